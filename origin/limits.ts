@@ -66,8 +66,8 @@ export const ORIGIN_LIMITS = {
   measureAgainMostMillis: 600_000,
   /** The most retries that can accumulate: enough for a pool of stale connections, too few to add load. */
   originRetriesInStore: 10,
-  /** Field lines of an origin's response: more than common servers send or clients accept. */
-  originHeaderBytes: 128 * KiB,
+  /** Field lines of an origin's response. The platform allows 128 KB, including those that Meridian adds. */
+  originHeaderBytes: 96 * KiB,
   /**
    * Uploads whose beginnings one origin client reads at once, in total and per client: more than a browser has
    * connections.
@@ -98,6 +98,9 @@ export const ORIGIN_LIMITS = {
   originReaderGoneMillis: 300_000,
   /** The precision of a body's timeouts at an edge. A silent event stream wakes its isolate this often. */
   directTickMillis: 400,
-  /** How long an event stream may be silent; other bodies have the origin's `idleTimeoutSeconds`. */
+  /**
+   * How long an event stream may be silent; other bodies have the origin's `idleTimeoutSeconds`. Cloudflare itself
+   * waits about two minutes for an origin's next byte.
+   */
   eventStreamIdleMillis: 600_000,
 } as const;

@@ -145,7 +145,7 @@ describe("heads", () => {
     answerWith(filler(ORIGIN_LIMITS.originHeaderBytes / 1024));
     const answer = await exchange(get(filler(EDGE_LIMITS.requestFieldBytes / 1024)));
     expect(statusOf(answer)).toBe(200);
-    expect(answer).toContain("X-Line-127: ");
+    expect(answer).toContain("X-Line-095: ");
     expect(seen).toContain("X-Line-063: ");
   });
 
