@@ -200,7 +200,8 @@ async function verifiedClaims(token: string, keys: LocalJWKSet, options: JWTVeri
 /** Fetches a key set. Throws if there is none. */
 async function fetchKeySet(url: string): Promise<JSONWebKeySet> {
   return within(after, TOKEN_LIMITS.keysTimeoutMillis, async (signal) => {
-    const response = await fetch(url, { signal, headers: { accept: "application/json" } });
+    // The platform's cache would keep a withdrawn key valid, and hide a new one.
+    const response = await fetch(url, { cache: "no-store", signal, headers: { accept: "application/json" } });
     if (!response.ok) throw new Error(`the issuer answered ${response.status}`);
     let text = "";
     for await (const piece of (response.body ?? new ReadableStream()).pipeThrough(new TextDecoderStream())) {

@@ -24,7 +24,7 @@ import { ORIGIN_LIMITS } from "./limits.ts";
 import { s3Path } from "./object-path.ts";
 import { contentTypeOf, OriginClient } from "./origin.ts";
 import type { OriginPorts, OriginReply, OriginRequest, Sending } from "./ports.ts";
-import { platformOptions, resolveOrigin } from "./resolve-origin.ts";
+import { platformOptions, resolveOrigin, UNDEMANDING_FIELDS } from "./resolve-origin.ts";
 import { signS3 } from "./sign-s3.worker.ts";
 import { watchUpload } from "./upload.worker.ts";
 
@@ -74,7 +74,7 @@ export function originSender(
       : undefined;
     const { method, bytes } = request.content ?? { method: request.method, bytes: null };
     const init: RequestInit = {
-      cf: platformOptions(target),
+      ...platformOptions(target),
       method,
       headers,
       body: upload?.body ?? (bytes as BodyInit | null),
@@ -142,6 +142,8 @@ function headersFor(environment: Environment, origin: Origin, request: OriginReq
     // HTTP does not allow this name or value. Client fields are valid, so it comes from the configuration.
     return undefined;
   }
+  // The runtime replaces an empty field too.
+  for (const [name, value] of UNDEMANDING_FIELDS) if (!headers.get(name)) headers.set(name, value);
   if (origin.secretHeader === undefined) return headers;
   const secret = secretNamed(environment, origin.secretHeader.secret);
   if (secret === undefined) return undefined;

@@ -58,10 +58,20 @@ export function resolveOrigin(origin: Origin, path: string, reach: Reach, client
   return { kind: "target", url: withPort, resolveOverride: base.hostname };
 }
 
-/** What the platform's `fetch` is told besides the request: `cf` of a Worker's `RequestInit`. */
+/** What the platform's `fetch` is told besides the request: members of a Worker's `RequestInit`. */
 export function platformOptions({ resolveOverride }: Pick<Target, "resolveOverride">) {
   // The platform's own cache lies between a Worker's fetch and the origin. It could return bytes from before a purge,
-  // although their fetch seems to begin now. `cacheTtl: -1` disables it without adding anything that the origin sees.
+  // although their fetch seems to begin now. Only this mode bypasses it (Workers documentation, "Fetch").
   // mutant: the-platforms-cache
-  return { cacheTtl: -1, resolveOverride };
+  return { cache: "no-store", cf: { resolveOverride } } as const;
 }
+
+/**
+ * Values that demand nothing, for a request that lacks these fields. With `cache: "no-store"` the runtime would send
+ * `no-cache` in both. Express and Next.js then never answer 304, and Apache's cache forwards every request. `0` is an
+ * unknown pragma, and the only value that nginx's `proxy_cache_bypass $http_pragma` treats as absent.
+ */
+export const UNDEMANDING_FIELDS = [
+  ["cache-control", "min-fresh=0"],
+  ["pragma", "0"],
+] as const;

@@ -66,7 +66,7 @@ const TRACE_TIMEOUT_MILLIS = 2_000;
 /** The data centre from which a request of this isolate leaves: the platform answers with its code. */
 async function findColo(): Promise<string | undefined> {
   try {
-    const answer = await fetch(TRACE, { cf: { cacheTtl: -1 }, signal: AbortSignal.timeout(TRACE_TIMEOUT_MILLIS) });
+    const answer = await fetch(TRACE, { cache: "no-store", signal: AbortSignal.timeout(TRACE_TIMEOUT_MILLIS) });
     return /^colo=([A-Z]{3})$/m.exec(await answer.text())?.[1];
   } catch {
     // Without a network, as in `wrangler dev`, the place is unknown.

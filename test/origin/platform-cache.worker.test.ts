@@ -9,16 +9,16 @@ import { originSender } from "../../origin/fetch.worker.ts";
 
 const ORIGIN = originSchema.parse({ url: "http://origin.test" });
 
-/** The platform's cache options of an origin fetch. */
-async function saidToPlatform(method: string, fields: readonly (readonly [string, string])[] = []): Promise<unknown> {
-  let cf: unknown;
-  const fetch = async (_url: string, init: RequestInit) => {
-    ({ cf } = init as { readonly cf?: unknown });
+/** An origin fetch as the runtime reads it. */
+async function sent(method: string, fields: readonly (readonly [string, string])[] = []): Promise<Request | undefined> {
+  let request: Request | undefined;
+  const fetch = async (url: string, init: RequestInit) => {
+    request = new Request(url, init);
     return new Response("x");
   };
   const send = originSender({ ORIGIN_SHOP: { fetch } } as unknown as Environment, "shop", ORIGIN, after);
   await send({ method, path: "/", fields, clientHost: "site.test" }).reply;
-  return cf;
+  return request;
 }
 
 describe("every fetch of an origin disables the platform's cache", () => {
@@ -29,6 +29,20 @@ describe("every fetch of an origin disables the platform's cache", () => {
     ["GET", [["range", "bytes=0-1"]]],
     ["GET", [["upgrade", "websocket"]]],
   ] as const)("%s with %o", async (method, fields) => {
-    expect(await saidToPlatform(method, fields)).toMatchObject({ cacheTtl: -1 });
+    expect((await sent(method, fields))?.cache).toBe("no-store");
+  });
+});
+
+describe.each([
+  ["cache-control", "min-fresh=0"],
+  ["pragma", "0"],
+])("%s, which the runtime would set to no-cache,", (name, undemanding) => {
+  test("demands nothing if the request lacks it, or if it is empty", async () => {
+    expect((await sent("GET"))?.headers.get(name)).toBe(undemanding);
+    expect((await sent("GET", [[name, ""]]))?.headers.get(name)).toBe(undemanding);
+  });
+
+  test("keeps a client's own value", async () => {
+    expect((await sent("GET", [[name, "no-cache"]]))?.headers.get(name)).toBe("no-cache");
   });
 });

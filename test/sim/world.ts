@@ -176,8 +176,8 @@ class World {
         ? (of: RegionId, id: VersionId) => this.#region(of).hub.target(async (hub) => hub.rollout.version(id))
         : undefined,
       origin: this.#origin,
-      read: (...[fetch, request, { cacheTtl }]: Parameters<ShardSurroundings["read"]>) =>
-        cacheTtl === -1 ? this.#read(fetch, request) : this.#platformCache.read(fetch, request),
+      read: (...[fetch, request, { cache }]: Parameters<ShardSurroundings["read"]>) =>
+        cache === "no-store" ? this.#read(fetch, request) : this.#platformCache.read(fetch, request),
       purgeRecords: this.#plan.purgeRecords,
       releases: this.#releases,
       fetches: this.#fetches,

@@ -158,6 +158,13 @@ export const timeoutSignals: Rule = (files) =>
       ({ path }) => `${path} calls AbortSignal.timeout: use \`within\` of ${TIMERS}, whose timer ends with the work`,
     );
 
+/** Calls of the global `fetch` in those other files that the platform's cache could answer. It answers no POST. */
+export const cachedFetches: Rule = (files) =>
+  files
+    .filter(({ path }) => OTHER_FETCHES.includes(path))
+    .filter(({ text }) => /(?<![.\w#])fetch\((?![^;]*(?:cache: "no-store"|method: "POST"))/.test(withoutComments(text)))
+    .map(({ path }) => `${path} lets the platform's cache answer a fetch: it should say cache: "no-store"`);
+
 /** Calls of the global `fetch` in the Worker's code. Nodes and bindings have a `fetch` method instead. */
 export const globalFetches: Rule = (files) =>
   files

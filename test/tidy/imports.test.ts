@@ -3,6 +3,7 @@
 
 import { describe, expect, test } from "vitest";
 import {
+  cachedFetches,
   clearedTimers,
   consoleCalls,
   globalFetches,
@@ -129,6 +130,13 @@ describe("fetches of external addresses", () => {
     expect(globalFetches(tree)).toEqual([]);
     expect(globalFetches(file("edge/a.worker.ts", "const answer = await fetch(url);"))).toHaveLength(1);
     expect(globalFetches(file("edge/a.worker.ts", "await node.fetch(url);\n  fetch(request: Request) {}"))).toEqual([]);
+  });
+
+  test("bypass that cache also if they are for keys or facts", () => {
+    expect(cachedFetches(tree)).toEqual([]);
+    const keys = (init: string) => file("config/json-web-token.worker.ts", `await fetch(url, { ${init} });`);
+    expect(cachedFetches(keys("cf: { cacheTtl: -1 }"))).toHaveLength(1);
+    expect(cachedFetches(keys('cache: "no-store"'))).toEqual([]);
   });
 });
 
