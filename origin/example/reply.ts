@@ -28,7 +28,7 @@ const KEPT_IN_304 = new Set([
   "expires",
   "last-modified",
   "vary",
-  "cache-tag",
+  "surrogate-key",
 ]);
 
 /** The reply, or 304 when the client has this version already (RFC 9110 section 13.2.2). */

@@ -66,7 +66,7 @@ export class Shop {
       case "sitemap.xml":
         return sitemap(visit);
       case "corners":
-        return html(cornersPage(CORNERS), [SHARED, ["Cache-Tag", "pages"]]);
+        return html(cornersPage(CORNERS), [SHARED, ["Surrogate-Key", "pages"]]);
       case "cart":
         return cart(visit);
       case "account":
@@ -99,7 +99,7 @@ export class Shop {
     const version = shopVersion(this.#versions);
     return html(homePage(allProducts(this.#versions)), [
       SHARED,
-      ["Cache-Tag", "pages,products"],
+      ["Surrogate-Key", "pages products"],
       ["ETag", `"shop-v${version}"`],
     ]);
   }
@@ -117,7 +117,7 @@ export class Shop {
     const [, number = "", kind] = /^(\d+)\.(svg|png)$/.exec(file) ?? [];
     const product = findProduct(number, this.#versions);
     if (product === undefined) return undefined;
-    const fields = [...this.#fieldsOf(product), ["Cache-Tag", "images"]] as const;
+    const fields = [...this.#fieldsOf(product), ["Surrogate-Key", "images"]] as const;
     return kind === "svg"
       ? reply(200, "image/svg+xml", drawSvg(product), fields)
       : reply(200, "image/png", drawPng(product), fields);
@@ -125,8 +125,8 @@ export class Shop {
 
   #fieldsOf(product: Product): Lines {
     const { etag, lastModified } = validatorsOf(product);
-    const tags = `product-${product.id},products,kind-${product.kind}`;
-    return [SHARED, ["Cache-Tag", tags], ["ETag", etag], ["Last-Modified", lastModified]];
+    const tags = `product-${product.id} products kind-${product.kind}`;
+    return [SHARED, ["Surrogate-Key", tags], ["ETag", etag], ["Last-Modified", lastModified]];
   }
 
   /** Fails so that of any n requests in a row the asked share fails: evenly spread, and the same in every run. */
@@ -162,7 +162,7 @@ function sitemap({ request: { headers } }: ShopVisit): Reply {
   const paths = ["/", ...allProducts(new Map()).map(({ id }) => `/products/${id}`)];
   const list = paths.map((path) => `<url><loc>${escapeHtml(site + path)}</loc></url>\n`).join("");
   const body = `<urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9">\n${list}</urlset>\n`;
-  return reply(200, "application/xml", body, [SHARED, ["Cache-Tag", "sitemap"]]);
+  return reply(200, "application/xml", body, [SHARED, ["Surrogate-Key", "sitemap"]]);
 }
 
 /** The cart is one visitor's: stored in a cookie, never in a shared cache. */
@@ -211,14 +211,14 @@ function cookieOf(visit: ShopVisit, name: string): string {
 const record = (id: string): Reply =>
   json({ record: id, residence: "EU" }, [
     SHARED,
-    ["Cache-Tag", "eu-records"],
+    ["Surrogate-Key", "eu-records"],
     ["ETag", `"record-${encodeURIComponent(id)}"`],
   ]);
 
 function greeting(visit: ShopVisit): Reply {
   const wanted = (visit.request.headers["accept-language"] ?? "").split(",").map((range) => range.trim().slice(0, 2));
   const language = wanted.find((code) => code in LANGUAGES) ?? "en";
-  const fields: Lines = [SHARED, ["Vary", "Accept-Language"], ["Content-Language", language], ["Cache-Tag", "pages"]];
+  const fields: Lines = [SHARED, ["Vary", "Accept-Language"], ["Content-Language", language], ["Surrogate-Key", "pages"]];
   return html(plainPage(LANGUAGES[language] ?? "", `You asked for ${wanted.join(", ") || "no language"}.`), fields);
 }
 

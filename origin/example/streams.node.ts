@@ -31,7 +31,7 @@ export async function sendLargeFile(url: URL, request: IncomingMessage, response
     "Content-Type": "application/octet-stream",
     "Accept-Ranges": "bytes",
     "Cache-Control": "public, max-age=3600",
-    "Cache-Tag": "files",
+    "Surrogate-Key": "files",
     "Last-Modified": "Mon, 05 Jan 2026 08:00:00 GMT",
     ETag: etag,
   };

@@ -54,7 +54,7 @@ describe("a conditional request", () => {
       ["Content-Type", "text/html"],
       ["ETag", '"v1"'],
       ["Last-Modified", "Mon, 05 Jan 2026 08:00:00 GMT"],
-      ["Cache-Tag", "pages"],
+      ["Surrogate-Key", "pages"],
     ],
     body: "text",
   };
@@ -75,7 +75,7 @@ describe("a conditional request", () => {
 
   it("keeps the validators and tags in a 304, and drops the body", () => {
     const reply = conditional(page, { "if-none-match": '"v1"' });
-    expect(reply.fields.map(([name]) => name)).toEqual(["ETag", "Last-Modified", "Cache-Tag"]);
+    expect(reply.fields.map(([name]) => name)).toEqual(["ETag", "Last-Modified", "Surrogate-Key"]);
     expect(reply.body).toBe("");
   });
 });

@@ -17,7 +17,7 @@ const KINDS: Readonly<Record<ScopeKind, { readonly name: string; readonly hint: 
     hint: "One per line: the path and everything below it.",
     example: "https://shop.example/blog",
   },
-  tags: { name: "Tags", hint: "One per line, as in the origin's Cache-Tag.", example: "product-42" },
+  tags: { name: "Tags", hint: "One per line, as in the origin's Surrogate-Key.", example: "product-42" },
   hosts: { name: "Hosts", hint: "One per line, without port; *. for subdomains.", example: "*.shop.example" },
   everything: { name: "Everything", hint: "", example: "" },
 };
