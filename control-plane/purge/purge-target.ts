@@ -1,6 +1,7 @@
 // The scopes that match a stored response, computed once when it is stored: its URL, each prefix of its path, its host
 // and the host's parents, its tags. A check is then a few look-ups. Long prefixes and names are cut at the same depth
-// in targets and in purges, so a purge may cover more than its scope, never less.
+// in targets and in purges, so a purge may cover more than its scope, never less. For the same reason tags match in any
+// case: origins written for Cloudflare rely on that ("Purge cache by cache-tags" in its documentation).
 
 import { ownCopy } from "../../config/own-copy.ts";
 import { purgeSpelling } from "../../config/spelling/purge-spelling.ts";
@@ -12,6 +13,7 @@ import { absoluteUrls } from "./scope.ts";
 export interface PurgeTarget {
   /** Absolute, after the entry's key rules, in the purge spelling. */
   readonly url: string;
+  /** In lower case. */
   readonly tags: readonly string[];
   /** `https://h/`, `https://h/a`, `https://h/a/` and so on. */
   readonly prefixes: readonly string[];
@@ -27,7 +29,7 @@ export function purgeTarget(url: string, tags: readonly string[]): PurgeTarget {
   const own = ownCopy(url);
   return {
     url: own,
-    tags: tags.map(ownCopy),
+    tags: tags.map((tag) => ownCopy(tag.toLowerCase())),
     prefixes: prefixEnds(own).map((end) => own.slice(0, end)),
     hosts: hostsOf(own),
   };
@@ -46,7 +48,7 @@ export function probesOf(scope: Scope, canonicalUrls: (url: string) => readonly 
     case "host":
       return [hostProbe(scope.host)];
     case "tag":
-      return [scope.tag];
+      return [scope.tag.toLowerCase()];
     case "everything":
       return [""];
   }

@@ -64,7 +64,7 @@ export function respelt(scope: Scope): Scope {
   return parsed.kind === "scope" ? parsed.scope : scope;
 }
 
-/** A tag: 1 to 1024 visible ASCII characters without comma or space, compared exactly. */
+/** A tag: 1 to 1024 visible ASCII characters without comma or space. It keeps its case, which matching ignores. */
 export function parseTagScope(text: string): ParsedScope {
   if (text.length === 0 || text.length > LIMITS.tagCharacters) {
     return invalid(`a tag has 1 to ${LIMITS.tagCharacters} characters`);

@@ -6,6 +6,7 @@ import type { StoredVariant } from "../../config/explanation.ts";
 import { toSeconds } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { matchingPurges } from "../../control-plane/purge/matching-purges.ts";
+import { tagsOf } from "../http/tags.ts";
 import { ageAt, ttlOf } from "../http/terms.ts";
 import { variantKey } from "../http/vary.ts";
 import { siblingOf } from "./coding/siblings.ts";
@@ -73,7 +74,7 @@ export function inspect(
       bytes: length === undefined ? undefined : Number(length),
       ageSeconds: Math.floor(toSeconds(ageAt(now(), terms.bornAt))),
       freshSeconds: Math.floor(toSeconds(ttlOf(terms, now()))),
-      tags: target.tags,
+      tags: tagsOf(response.fields),
       purges: matchingPurges(knowledge.purges, canonicalUrls, target, seen),
     };
   });

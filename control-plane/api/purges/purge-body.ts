@@ -49,7 +49,7 @@ export const purgeBodySchema = z
       description: "URLs without query: `https://h/a` covers `/a`, `/a/b` and `/a?x`, not `/ab`",
       example: ["https://shop.example/img"],
     }),
-    tags: list.meta({ description: "Compared exactly; visible ASCII without comma or space", example: ["product-7"] }),
+    tags: list.meta({ description: "Case is ignored; visible ASCII without comma or space", example: ["product-7"] }),
     hosts: list.meta({
       description: "Hosts without port, or `*.example.com` for its subdomains",
       example: ["shop.example"],

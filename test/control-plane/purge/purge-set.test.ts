@@ -46,6 +46,8 @@ describe("a purge matches", () => {
   const manyLabels = Array.from({ length: PURGE_LIMITS.scopeDepth + 3 }, (_, index) => `l${index}`).join(".");
   test.each<[string, Scope, string, string[]]>([
     ["the URL itself", url("https://h/a"), "https://h/a", []],
+    ["a tag that the origin writes with capitals", tag("shop-a"), "https://h/a", ["Shop-A"]],
+    ["a tag that the purge writes with capitals", tag("SHOP-a"), "https://h/a", ["shop-a"]],
     ["both schemes", url("//h/a"), "http://h/a", []],
     ["both schemes, over https", url("//h/a"), "https://h/a", []],
     ["a port that is one scheme's default", url("//h:80/a"), "http://h/a", []],
@@ -82,7 +84,7 @@ describe("a purge matches", () => {
     ["the domain itself", host("*.example"), "http://example/", []],
     ["a subdomain of an exact host", host("example"), "http://a.example/", []],
     ["a name that only ends alike", host("*.example"), "http://notexample/", []],
-    ["another tag", tag("t"), "https://h/a", ["T", "tt"]],
+    ["another tag", tag("t"), "https://h/a", ["u", "tt"]],
     ["a tag spelt like a URL", tag("https://h/a"), "https://h/a", []],
   ])("but not %s", (_, scope, entryUrl, tags) => {
     expect(verdictOf(scope, entryUrl, tags)).toBe("alive");
