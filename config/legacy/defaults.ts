@@ -4,5 +4,5 @@
 
 export const EARLIER_DEFAULTS = {
   origin: { maxConcurrent: 4, queueTimeoutSeconds: 10, headerTimeoutSeconds: 30, idleTimeoutSeconds: 30 },
-  route: { storeSetCookie: "explicit", websocket: false },
+  route: { storeSetCookie: "explicit", websocket: false, targets: ["CDN-Cache-Control", "Surrogate-Control"] },
 } as const;

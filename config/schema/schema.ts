@@ -128,7 +128,7 @@ export const routeSchema = z.strictObject({
     .array(fieldNameUnless(whyNotTargeted))
     .max(8)
     .superRefine(distinctFields)
-    .default(["CDN-Cache-Control", "Surrogate-Control"]),
+    .default(["Cloudflare-CDN-Cache-Control", "CDN-Cache-Control", "Surrogate-Control"]),
   /**
    * How to treat a 304 whose validator differs from the stored response's: `strict` fetches again (RFC 9111 section
    * 4.3.4), `lenient` trusts the origin and keeps the stored response, for servers that change the tag of compressed

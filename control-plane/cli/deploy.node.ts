@@ -14,7 +14,7 @@ import { REQUIRED_SECRETS, secretsNeeded } from "../../config/schema/secrets.ts"
 import { CONFIG_NAME, PROJECT, shown } from "../package/locations.node.ts";
 import { wranglerFile } from "../package/wrangler-file.node.ts";
 import { checkDeployment, describeMissingSecrets } from "./deploy-checks.ts";
-import { checkOrigin, type OriginFacts } from "./doctor/origin-checks.ts";
+import { checkOrigins, type OriginFacts } from "./doctor/origin-checks.ts";
 import { originFacts } from "./doctor/origin-facts.node.ts";
 import { EXIT, type ExitCode } from "./exit-codes.ts";
 import { makeToken } from "./new-token.node.ts";
@@ -63,7 +63,7 @@ export async function deploy(options: DeployOptions, config: Config, machine: Ma
   }
 
   const origins = await machine.askOrigins(openOrigins(config, settings));
-  for (const { severity, check, detail, advice } of origins.map(checkOrigin)) {
+  for (const { severity, check, detail, advice } of checkOrigins(origins)) {
     // Some origins accept only requests from Meridian, so one that does not answer here proves nothing.
     if (severity === "warning") machine.err(`warning: ${check}: ${detail}. ${advice}.`);
   }

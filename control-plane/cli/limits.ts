@@ -38,4 +38,6 @@ export const CLI_LIMITS = {
   tailRetryMillis: 500,
   /** A file of scopes to purge: 5,000 URLs of ordinary length fit. */
   scopeFileBytes: 4 * MiB,
+  /** Linked pages that `doctor` and `deploy` request from each origin, to see in which fields it sends tags. */
+  originPages: 6,
 } as const;

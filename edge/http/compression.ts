@@ -94,7 +94,7 @@ export function mayEncode(response: { readonly status: number; readonly fields: 
 
 /** `no-transform` (RFC 9111 section 5.2.2.6), in any of the fields that may contain it. */
 const forbidsTransforming = (fields: Fields): boolean =>
-  ["cache-control", "cdn-cache-control", "meridian-cdn-cache-control"].some((name) =>
+  ["cache-control", "cdn-cache-control", "cloudflare-cdn-cache-control", "meridian-cdn-cache-control"].some((name) =>
     membersOf(fields.get(name) ?? "").some((member) => member.toLowerCase() === "no-transform"),
   );
 

@@ -15,6 +15,7 @@ const END_TO_END: ReadonlySet<string> = new Set([
   "authorization",
   "cache-control",
   "cdn-cache-control",
+  "cloudflare-cdn-cache-control",
   "cookie",
   "host",
   "set-cookie",

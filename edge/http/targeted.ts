@@ -1,14 +1,14 @@
 // Which field controls this cache (RFC 9213): the first valid, non-empty field of the target list, else
-// `Cache-Control`. By default the list is `Meridian-CDN-Cache-Control`, `CDN-Cache-Control`, and the
-// `Surrogate-Control` of older CDNs, which has its own syntax. Only that one field counts, and `Expires` counts only
-// together with `Cache-Control`. A targeted field that does not parse is ignored; a lifetime in it that is not an
-// integer is zero (section 2.1).
+// `Cache-Control`. By default the list is `Meridian-CDN-Cache-Control`, `Cloudflare-CDN-Cache-Control`,
+// `CDN-Cache-Control`, and the `Surrogate-Control` of older CDNs, which has its own syntax. Only that one field counts,
+// and `Expires` counts only together with `Cache-Control`. A targeted field that does not parse is ignored; a lifetime
+// in it that is not an integer is zero (section 2.1).
 
+import { dictionaryOf } from "../../config/structured.ts";
 import { type Seconds, seconds } from "../../config/units.ts";
 import { type Directives, MAX_DELTA_SECONDS, NO_DIRECTIVES, parseCacheControl } from "./cache-control.ts";
 import type { Fields } from "./fields.ts";
 import { membersOf } from "./list.ts";
-import { dictionaryOf } from "./structured.ts";
 
 /** Meridian's own field, the first of every target list (RFC 9213 section 2.2). */
 export const OWN_TARGETED_FIELD = "meridian-cdn-cache-control";

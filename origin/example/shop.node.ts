@@ -218,7 +218,12 @@ const record = (id: string): Reply =>
 function greeting(visit: ShopVisit): Reply {
   const wanted = (visit.request.headers["accept-language"] ?? "").split(",").map((range) => range.trim().slice(0, 2));
   const language = wanted.find((code) => code in LANGUAGES) ?? "en";
-  const fields: Lines = [SHARED, ["Vary", "Accept-Language"], ["Content-Language", language], ["Surrogate-Key", "pages"]];
+  const fields: Lines = [
+    SHARED,
+    ["Vary", "Accept-Language"],
+    ["Content-Language", language],
+    ["Surrogate-Key", "pages"],
+  ];
   return html(plainPage(LANGUAGES[language] ?? "", `You asked for ${wanted.join(", ") || "no language"}.`), fields);
 }
 

@@ -3,6 +3,8 @@
 import fc from "fast-check";
 import { LIMITS } from "../../config/limits.ts";
 import { formatClientAssertion, parseClientAssertion } from "../../config/node/client-assertion.ts";
+import { dictionaryOf, listOf } from "../../config/structured.ts";
+import { groupsIn } from "../../config/tag-fields.ts";
 import { epochMillis } from "../../config/units.ts";
 import { ACCEPTED_FORMS, acceptedForm } from "../../edge/http/accept-encoding.ts";
 import { deltaSeconds, MAX_DELTA_SECONDS, parseCacheControl } from "../../edge/http/cache-control.ts";
@@ -13,8 +15,7 @@ import { invalidatedGroups, invalidatedUrls } from "../../edge/http/invalidate.t
 import { membersOf } from "../../edge/http/list.ts";
 import { multipartOf } from "../../edge/http/multipart.ts";
 import { rangeSpecs, readContentRange, selectRange } from "../../edge/http/range.ts";
-import { dictionaryOf, listOf } from "../../edge/http/structured.ts";
-import { groupsIn, tagsOf } from "../../edge/http/tags.ts";
+import { tagsOf } from "../../edge/http/tags.ts";
 import { selectDirectives } from "../../edge/http/targeted.ts";
 import { answersFor, conditionsOf, evaluateConditions, headSays, mergeNotModified } from "../../edge/http/validate.ts";
 import { normaliseSelecting, variantKey, varyOf } from "../../edge/http/vary.ts";

@@ -75,7 +75,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   zod: ["config/", "control-plane/"],
   aws4fetch: ["origin/"],
   jose: ["config/"],
-  "structured-headers": ["edge/", "control-plane/latency/"],
+  "structured-headers": ["config/", "edge/", "control-plane/latency/"],
   undici: ["control-plane/chaos/", "control-plane/cli/", "control-plane/latency/", "control-plane/local/"],
   miniflare: ["control-plane/local/"],
   workerd: ["control-plane/local/"],

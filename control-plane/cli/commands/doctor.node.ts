@@ -12,7 +12,7 @@ import { addCommonOptions, type CommonOptions, connect, isLoopback } from "../co
 import { checkCdn, checkReach } from "../doctor/cdn-checks.ts";
 import { checkConfiguration } from "../doctor/configuration-checks.ts";
 import { checkMachine } from "../doctor/machine-checks.ts";
-import { checkOrigin } from "../doctor/origin-checks.ts";
+import { checkOrigins } from "../doctor/origin-checks.ts";
 import { checkSite, type SiteFacts } from "../doctor/site/site-checks.ts";
 import { EXIT } from "../exit-codes.ts";
 import { CLI_LIMITS } from "../limits.ts";
@@ -96,7 +96,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const results = [
     ...checkMachine(machine),
     ...checkConfiguration(configuration),
-    ...origins.map(checkOrigin),
+    ...checkOrigins(origins),
     ...(answer.kind === "answer"
       ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...site]
       : [...site, checkReach(answer.failure, isNamed)]),

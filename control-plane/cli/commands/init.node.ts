@@ -6,6 +6,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { type Command, InvalidArgumentError } from "commander";
+import { lossText, lostFields } from "../../../config/lost-fields.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG, loadConfiguration } from "../../local/prepare/configuration.node.ts";
 import { DEFAULT_FRONT_DOOR } from "../../local/prepare/ports.ts";
 import {
@@ -85,7 +86,11 @@ async function init(
     if (written !== undefined) terminal.out(`Wrote ${shown(written)}, for deployments.`);
     terminal.out(`Wrote ${CONFIG_NAME}. Its comments say what to decide. To run it:  npx meridian up`);
   }
-  for (const warning of [...advice.warnings, ...otherNode()]) terminal.err(withDocumentPaths(`warning: ${warning}`));
+  const losses = lostFields(found.seen.map(({ fields }) => ({ get: (name) => fields[name] })))
+    .map(lossText)
+    .map(({ finding, advice }) => `The site ${finding}. ${advice}.`);
+  for (const warning of [...advice.warnings, ...losses, ...otherNode()])
+    terminal.err(withDocumentPaths(`warning: ${warning}`));
   terminal.exit(EXIT.done);
 }
 

@@ -1,7 +1,9 @@
 // Whether an origin answers, and whether another cache answers for it. Purges do not reach that cache, and Meridian
-// distrusts its hits only for a minute after a purge (edge/shard/purges/other-cache.ts).
+// distrusts its hits only for a minute after a purge (edge/shard/purges/other-cache.ts). Also whether the origin relies
+// on fields that a deployment does not receive.
 
 import type { ConnectionFault } from "../../../config/connection-faults.ts";
+import { lossText, lostFields } from "../../../config/lost-fields.ts";
 import { signOfCache } from "../../../config/sign-of-cache.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
 
@@ -20,6 +22,18 @@ export function adviceForFault({
 }: Pick<ConnectionFault, "advice">): string {
   if (!advice.includes("NODE_EXTRA_CA_CERTS")) return advice;
   return "Set NODE_EXTRA_CA_CERTS to the PEM file of its certificate or CA, for npx meridian up and for this command. A deployment needs a certificate that the platform trusts";
+}
+
+/** The results for origins that are servers: one for each, and a warning for each field that it must replace. */
+export const checkOrigins = (origins: readonly OriginFacts[]): CheckResult[] =>
+  origins.flatMap((origin) => [checkOrigin(origin), ...checkFields(origin)]);
+
+function checkFields({ name, url, answers }: OriginFacts): CheckResult[] {
+  if ("fault" in answers) return [];
+  return lostFields(answers.fields.map((fields) => ({ get: (field) => fields[field] }))).map((loss) => {
+    const { finding, advice } = lossText(loss);
+    return warning(`origin ${name} ${loss.kind}`, `${url} ${finding}`, advice);
+  });
 }
 
 export function checkOrigin({ name, url, answers }: OriginFacts): CheckResult {

@@ -53,6 +53,7 @@ export const isFile = (path: string): boolean => FILE_ENDINGS.some((ending) => p
 /** The field that controls Meridian: one meant for CDNs comes before the one for all caches (RFC 9213). */
 export const controlOf = ({ fields }: Seen): string =>
   fields["meridian-cdn-cache-control"] ??
+  fields["cloudflare-cdn-cache-control"] ??
   fields["cdn-cache-control"] ??
   fields["surrogate-control"] ??
   fields["cache-control"] ??

@@ -3,12 +3,12 @@
 // change everywhere as a purge. A rate limits that, so that a client's requests cannot fill every hub's log.
 
 import type { Route } from "../../../config/schema/schema.ts";
+import { groupsIn } from "../../../config/tag-fields.ts";
 import { type Bucket, takeFrom } from "../../../config/token-bucket.ts";
 import type { EpochMillis } from "../../../config/units.ts";
 import type { Scope } from "../../../control-plane/purge/event.ts";
 import type { Fields } from "../../http/fields.ts";
 import { invalidatedGroups, invalidatedUrls } from "../../http/invalidate.ts";
-import { groupsIn } from "../../http/tags.ts";
 import { canonicalUrls, earlierUrls, mayBeStored } from "../../request/cache-key.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { Change, EdgesBefore } from "../../tier/wire.ts";

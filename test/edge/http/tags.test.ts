@@ -62,6 +62,7 @@ it("clients get no field that is meant only for this cache", () => {
     "surrogate-key": "a",
     "surrogate-control": "max-age=1",
     "meridian-cdn-cache-control": "max-age=1",
+    "cloudflare-cdn-cache-control": "max-age=1",
     "cdn-cache-control": "max-age=1",
     "cache-groups": '"a"',
     "cache-control": "max-age=1",

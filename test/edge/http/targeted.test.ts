@@ -55,6 +55,18 @@ describe("RFC 9213 section 2.2: the target list", () => {
   });
 });
 
+describe("Cloudflare-CDN-Cache-Control, by default", () => {
+  test("keeps a response out of the cache that browsers may store", () => {
+    expect(refusalOf({ "cloudflare-cdn-cache-control": "no-store", "cache-control": "max-age=3600" })).toBe("no-store");
+  });
+
+  test("comes before CDN-Cache-Control, and after Meridian's own field", () => {
+    const response = { "cloudflare-cdn-cache-control": "max-age=60", "cdn-cache-control": "max-age=1" };
+    expect(termsOf(response).freshFor).toBe(60_000);
+    expect(termsOf({ ...response, "meridian-cdn-cache-control": "max-age=9" }).freshFor).toBe(9000);
+  });
+});
+
 describe("RFC 5861: a route's limit", () => {
   test.each<[string, Record<string, string>]>([
     ["the origin's windows", { "cache-control": "max-age=60, stale-while-revalidate=600, stale-if-error=600" }],
