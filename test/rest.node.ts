@@ -12,12 +12,13 @@ const CONFIG = fileURLToPath(new URL("./vitest.config.ts", import.meta.url));
 const VITEST = fileURLToPath(new URL("../node_modules/.bin/vitest", import.meta.url));
 const LOWEST = ["nice", "-n", "19"];
 
-/** Runs a project, and prints its output line by line except for its closing line. */
+/** Runs projects one after the other, and prints their output line by line except for the closing line. */
 async function run(
-  project: string,
+  projects: readonly string[],
   prefix: readonly string[] = [],
 ): Promise<{ readonly code: number; readonly tally: Tally }> {
-  const [command = "", ...parameters] = [...prefix, VITEST, "run", "--config", CONFIG, "--project", project];
+  const selection = projects.flatMap((project) => ["--project", project]);
+  const [command = "", ...parameters] = [...prefix, VITEST, "run", "--config", CONFIG, ...selection];
   const child = spawn(command, parameters, {
     stdio: ["ignore", "pipe", "inherit"],
     env: { ...process.env, ...(process.stdout.isTTY && { FORCE_COLOR: "1" }) },
@@ -34,7 +35,7 @@ async function run(
   return { code: code ?? 1, tally };
 }
 
-const runs = await Promise.all([run("scenario"), run("alerts"), run("proof", LOWEST)]);
+const runs = await Promise.all([run(["scenario", "platform"]), run(["alerts"]), run(["proof"], LOWEST)]);
 const sum = (kind: keyof Tally): number => runs.reduce((total, { tally }) => total + tally[kind], 0);
 console.log(closingLine({ passed: sum("passed"), failed: sum("failed"), skipped: sum("skipped") }));
 process.exitCode = Math.max(...runs.map(({ code }) => code));

@@ -47,7 +47,7 @@ export default defineConfig({
         test: {
           name: "pure",
           include: ["test/**/*.test.ts"],
-          exclude: [...SCENARIOS, ...PROOFS, ...STATEFUL, "test/{sites,package}/**"],
+          exclude: [...SCENARIOS, ...PROOFS, ...STATEFUL, "test/{platform,sites,package}/**"],
           // A separate worker for each file costs half a minute in total.
           isolate: false,
           ...units,
@@ -75,6 +75,10 @@ export default defineConfig({
           ...processes,
           sequence: { groupOrder: 3 },
         },
+      },
+      {
+        root,
+        test: { name: "platform", include: ["test/platform/*.test.ts"], ...processes, sequence: { groupOrder: 7 } },
       },
       { root, test: { name: "alerts", include: ALERTS, ...processes, sequence: { groupOrder: 4 } } },
       {
