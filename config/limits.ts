@@ -30,6 +30,20 @@ export const LIMITS = {
    */
   internalBodyBytes: 16 * MiB,
 
+  // --- calls between objects (node/call-depth.ts)
+  /** Invocations in one chain of calls; the platform refuses the next call (Cloudflare, "Errors and exceptions"). */
+  platformCallDepth: 16,
+  /**
+   * The deepest call that an object sends without waiting for a new chain. Shards may go deeper, so that a client's
+   * request need not wait because a hub has called. The rest is for a team's own Workers in front, and for late alarms.
+   */
+  callDepth: { hub: 8, meter: 8, shard: 10 },
+  /**
+   * How long a deeper call waits at most: a fraction of any timeout between nodes. An alarm usually takes milliseconds,
+   * but may take a minute.
+   */
+  deepCallMillis: 250,
+
   // --- requests between tiers
   /** Timeout for an answer's head, over all tiers and retries; origins get less. */
   requestBudgetMillis: 100_000,

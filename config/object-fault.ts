@@ -8,6 +8,9 @@
 /** Whether a node refused the request because it is overloaded. */
 export const isOverloaded = (cause: unknown): boolean => has(cause, "overloaded");
 
+/** Whether the platform refused a call because its chain of calls is too long. Only the error's text says so. */
+export const isTooDeep = (cause: unknown): boolean => /subrequest depth limit/i.test(String(cause));
+
 /**
  * Whether the same request, if it may be sent twice, is likely to succeed now: the object was restarting, for example.
  */

@@ -5,7 +5,7 @@
 
 import type { Environment } from "../config/node/environment.worker.ts";
 import { verifyMac } from "../config/node/peer-signature.worker.ts";
-import { Hub, Meter } from "./worker.ts";
+import { Hub, Meter, Shard } from "./worker.ts";
 
 const runtimeNow = Date.now;
 let aheadMillis = 0;
@@ -42,6 +42,12 @@ function withOwnClock(ctx: DurableObjectState): DurableObjectState {
 }
 
 export class LocalHub extends Hub {
+  constructor(ctx: DurableObjectState, env: Environment) {
+    super(withOwnClock(ctx), env);
+  }
+}
+
+export class LocalShard extends Shard {
   constructor(ctx: DurableObjectState, env: Environment) {
     super(withOwnClock(ctx), env);
   }

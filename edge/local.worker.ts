@@ -12,8 +12,8 @@ import { importToken } from "./local-tokens.worker.ts";
 import { serve } from "./serve.worker.ts";
 import { warm } from "./warm.worker.ts";
 
-export { LocalHub as Hub, LocalMeter as Meter } from "./local-clock.worker.ts";
-export { Internal, Shard } from "./worker.ts";
+export { LocalHub as Hub, LocalMeter as Meter, LocalShard as Shard } from "./local-clock.worker.ts";
+export { Internal } from "./worker.ts";
 
 type CountryOf = (address: string) => string | undefined;
 let reader: CountryOf | undefined;

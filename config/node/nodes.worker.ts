@@ -7,6 +7,7 @@ import { sendAgain } from "../object-fault.ts";
 import type { Config, ConfigInput } from "../schema/schema.ts";
 import type { CompiledConfig } from "../version/compiled.ts";
 import { isRegionId, type RegionId } from "../world/regions.ts";
+import { type CallDepth, withDepth } from "./call-depth.ts";
 import type { Environment } from "./environment.worker.ts";
 import { signPeer } from "./peer-signature.worker.ts";
 import type { Node, Nodes } from "./ports.worker.ts";
@@ -63,6 +64,12 @@ export function parseObjectName(name: string | undefined): { readonly region: Re
   return { region, index: Number(index ?? 0) };
 }
 
+const CALLS = Symbol("the calls of an object");
+
+/** An object's own environment: the same bindings, and `calls` for every call to a node that is found with it. */
+export const withCalls = (env: Environment, calls: CallDepth): Environment =>
+  Object.create(env, { [CALLS]: { value: calls } });
+
 function ownObject(env: Environment, kind: Kind, region: RegionId, index?: number): Node {
   const namespace = env[NAMESPACES[kind]];
   // The local run has no places to choose from.
@@ -72,7 +79,12 @@ function ownObject(env: Environment, kind: Kind, region: RegionId, index?: numbe
   const name = objectName(kind, region, index, generation);
   const locationHint = region as DurableObjectLocationHint;
   // A stub is unusable after an error, so each message has its own.
-  const send = (url: string, init?: RequestInit) => placed.getByName(name, { locationHint }).fetch(url, init);
+  const call = (url: string, init?: RequestInit) => placed.getByName(name, { locationHint }).fetch(url, init);
+  // An edge has no bound: its depth is constant.
+  const calls: CallDepth | undefined = Reflect.get(env, CALLS);
+  const send = (url: string, init?: RequestInit): Promise<Response> =>
+    calls?.send((depth) => call(withDepth(url, depth), init), isStream(init) ? "stream" : "repeatable") ??
+    call(url, init);
   return { fetch: (url, init) => (mayArriveTwice(url, init) ? sendAgain(() => send(url, init)) : send(url, init)) };
 }
 
@@ -80,8 +92,9 @@ function ownObject(env: Environment, kind: Kind, region: RegionId, index?: numbe
  * Whether a message may be sent again if the object restarts. The sender decides that for clients' requests
  * (edge/tier/reach.worker.ts). Of our own messages, a second purge is harmless, and all others have no second effect.
  */
-const mayArriveTwice = (url: string, init?: RequestInit): boolean =>
-  !url.endsWith("/request") && !(init?.body instanceof ReadableStream);
+const mayArriveTwice = (url: string, init?: RequestInit): boolean => !url.endsWith("/request") && !isStream(init);
+
+const isStream = (init?: RequestInit): boolean => init?.body instanceof ReadableStream;
 
 /**
  * The part of a namespace whose objects stay in a jurisdiction. `wrangler dev` runs on workerd alone, which has no

@@ -2,13 +2,14 @@
 // (hub.ts), and implements the core's ports with storage, alarms and calls to other nodes. Only our own nodes reach it,
 // by stub or over the signed internal port.
 
-import { DurableObject } from "cloudflare:workers";
 import type { z } from "zod";
 import { sha256 } from "../../config/digest.worker.ts";
+import { LIMITS } from "../../config/limits.ts";
 import { log } from "../../config/log.worker.ts";
 import { askNode, type NodeMessage } from "../../config/node/ask-node.worker.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
 import { answerFacts } from "../../config/node/node-facts.worker.ts";
+import { NodeObject } from "../../config/node/node-object.worker.ts";
 import { configOf, nodesOf, parseObjectName } from "../../config/node/nodes.worker.ts";
 import type { Node } from "../../config/node/ports.worker.ts";
 import { objectTimers } from "../../config/node/timers.worker.ts";
@@ -53,11 +54,12 @@ const NOTES = {
 /** By the names of the objects. */
 const memories = new Map<string, HubMemory>();
 
-export class Hub extends DurableObject<Environment> {
+export class Hub extends NodeObject {
   readonly #core: HubCore;
 
-  constructor(ctx: DurableObjectState, env: Environment) {
-    super(ctx, env);
+  constructor(ctx: DurableObjectState, bindings: Environment) {
+    super(ctx, bindings, LIMITS.callDepth.hub);
+    const { env } = this;
     const { region } = parseObjectName(ctx.id.name);
     const regions = regionsOf(configOf(env));
     const nodes = nodesOf(env);
@@ -91,7 +93,7 @@ export class Hub extends DurableObject<Environment> {
       now: () => epochMillis(Date.now()),
       random,
       timer: timerWith(after),
-      setAlarm: (at) => void ctx.storage.setAlarm(at),
+      setAlarm: (at) => this.workAt(at),
       note: ({ kind, ...note }) => log("warn", NOTES[kind], note),
       sha256,
     };
@@ -113,7 +115,7 @@ export class Hub extends DurableObject<Environment> {
     this.#core = new HubCore(place, ports);
   }
 
-  override async fetch(request: Request): Promise<Response> {
+  protected override async respond(request: Request): Promise<Response> {
     const url = new URL(request.url);
     const path = url.pathname.slice(1);
     const query = Object.fromEntries(url.searchParams);
@@ -166,7 +168,7 @@ export class Hub extends DurableObject<Environment> {
     return (await answerFacts(url.pathname, this.env)) ?? new Response("no such path on a hub\n", { status: 404 });
   }
 
-  override alarm(): Promise<void> {
+  protected override work(): Promise<void> {
     return this.#core.alarm();
   }
 

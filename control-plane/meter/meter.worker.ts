@@ -5,11 +5,12 @@
 // a crash loses only counts that were never reported. The alarm is set only while there are new counts, so an idle
 // meter costs nothing.
 
-import { DurableObject } from "cloudflare:workers";
+import { LIMITS } from "../../config/limits.ts";
 import { collectMillis } from "../../config/metrics/pace.worker.ts";
 import type { MeterAcknowledgement, MeterPush, PushId } from "../../config/metrics/tally.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
 import { answerFacts, isolateName } from "../../config/node/node-facts.worker.ts";
+import { NodeObject } from "../../config/node/node-object.worker.ts";
 import { configOf, nodesOf, parseObjectName } from "../../config/node/nodes.worker.ts";
 import { objectTimers, within } from "../../config/node/timers.worker.ts";
 import { METER_DATABASE } from "../../config/stored/databases.ts";
@@ -30,7 +31,7 @@ const KEY = "ledger";
 const edgeResponses = new Map<string | undefined, RecentResponses>();
 
 /** The Durable Object class METER. */
-export class Meter extends DurableObject<Environment> {
+export class Meter extends NodeObject {
   #ledger: MeterLedger | undefined;
   #dirty = false;
   #isAlarmSet = false;
@@ -43,12 +44,12 @@ export class Meter extends DurableObject<Environment> {
   #isUnsent = false;
 
   constructor(ctx: DurableObjectState, env: Environment) {
-    super(ctx, env);
+    super(ctx, env, LIMITS.callDepth.meter);
     migrateDatabase(ctx.storage, METER_DATABASE);
   }
 
   /** Answers 400 to an invalid push, 413 to one that is too large, and 404 to any other path. */
-  override async fetch(request: Request): Promise<Response> {
+  protected override async respond(request: Request): Promise<Response> {
     const { pathname } = new URL(request.url);
     if (request.method === "POST" && pathname === "/add") return this.#add(await request.text());
     if (request.method === "GET" && pathname === "/totals") return this.#totals();
@@ -63,7 +64,7 @@ export class Meter extends DurableObject<Environment> {
     return (await answerFacts(pathname, this.env)) ?? new Response(null, { status: 404 });
   }
 
-  override async alarm(): Promise<void> {
+  protected override async work(): Promise<void> {
     this.#isAlarmSet = false;
     await Promise.all([...this.#counting].map(([shard, last]) => this.#collect(shard, last)));
     const messages = await this.#messages();
@@ -71,7 +72,7 @@ export class Meter extends DurableObject<Environment> {
     this.ctx.waitUntil(this.#export.send(messages));
     // The last counts before a pause are exported too. A count that arrives earlier replaces this alarm.
     const { dueAt } = this.#export;
-    if (this.#isUnsent && dueAt !== undefined && !this.#isAlarmSet) await this.ctx.storage.setAlarm(dueAt);
+    if (this.#isUnsent && dueAt !== undefined && !this.#isAlarmSet) this.workAt(dueAt);
   }
 
   get #responses(): RecentResponses {
@@ -135,7 +136,7 @@ export class Meter extends DurableObject<Environment> {
     this.#isUnsent = true;
     if (this.#isAlarmSet) return;
     this.#isAlarmSet = true;
-    await this.ctx.storage.setAlarm(Date.now() + collectMillis(this.env));
+    this.workAt(epochMillis(Date.now() + collectMillis(this.env)));
   }
 
   /**

@@ -6,12 +6,13 @@
 // meter collects them), /watch (somebody listens to the region's requests), /trace (responses by request id), /alive.
 // /connections is for the shard's calls to itself (origin/connections.worker.ts). Clients cannot reach any of them.
 
-import { DurableObject } from "cloudflare:workers";
+import { LIMITS } from "../../config/limits.ts";
 import { log } from "../../config/log.worker.ts";
 import type { MeterPush } from "../../config/metrics/tally.ts";
 import { NODE_URL } from "../../config/node/ask-node.worker.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
 import { answerFacts } from "../../config/node/node-facts.worker.ts";
+import { NodeObject } from "../../config/node/node-object.worker.ts";
 import { configOf, nodesOf, parseObjectName } from "../../config/node/nodes.worker.ts";
 import { now, objectTimers } from "../../config/node/timers.worker.ts";
 import { partsOfUrl } from "../../config/spelling/normal-url.ts";
@@ -56,7 +57,7 @@ import { deleteShelf, ShelfShell } from "./shelf/shelf.worker.ts";
 import { dryRun } from "./store/dry-run.ts";
 import type { EntryStore } from "./store/entries.ts";
 
-export class Shard extends DurableObject<Environment> {
+export class Shard extends NodeObject {
   readonly #name: string;
   readonly #region: RegionId;
   readonly #index: number;
@@ -73,8 +74,9 @@ export class Shard extends DurableObject<Environment> {
     this.#after,
   );
 
-  constructor(ctx: DurableObjectState, env: Environment) {
-    super(ctx, env);
+  constructor(ctx: DurableObjectState, bindings: Environment) {
+    super(ctx, bindings, LIMITS.callDepth.shard);
+    const { env } = this;
     migrateDatabase(ctx.storage, SHARD_DATABASE);
     const config = configOf(env);
     this.#turns = new TurnsShell(ctx.storage);
@@ -132,7 +134,7 @@ export class Shard extends DurableObject<Environment> {
     });
   }
 
-  override async fetch(request: Request): Promise<Response> {
+  protected override async respond(request: Request): Promise<Response> {
     const { path } = partsOfUrl(request.url);
     switch (path) {
       case "/request":
