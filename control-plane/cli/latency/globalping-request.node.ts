@@ -30,7 +30,8 @@ export function readGlobalping(
   if (countries.length * probesPerPlace > LATENCY_LIMITS.globalpingProbes) {
     usage(`--probes uses at most ${LATENCY_LIMITS.globalpingProbes} probes: give fewer --places or --samples`);
   }
-  const token = environment.GLOBALPING_TOKEN;
+  // CI sets an empty variable for a missing secret, and a run needs no account.
+  const token = environment.GLOBALPING_TOKEN?.trim() || undefined;
   return {
     api: environment.GLOBALPING_API ?? "https://api.globalping.io",
     token,

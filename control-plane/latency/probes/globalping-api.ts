@@ -1,5 +1,6 @@
 // The part of Globalping's API that measurements use: `POST /v1/measurements` and `GET /v1/measurements/{id}`, after
-// its published OpenAPI document. Fields that are not needed are not checked.
+// its published OpenAPI document and its server's schemas (jsdelivr/globalping, `src/measurement/schema/`), which are
+// stricter. Fields of answers that are not needed are not checked.
 
 import * as z from "zod";
 import { millis } from "../../../config/units.ts";
@@ -9,20 +10,29 @@ import type { ProbeResult } from "../summary.ts";
 /** An HTTP measurement. `locations` can be an earlier measurement's id: then the same probes are used. */
 export const measurementRequest = (url: URL, locations: string | readonly { country: string; limit: number }[]) => ({
   type: "http",
-  target: url.hostname.replace(/^\[|\]$/g, ""),
+  // The server refuses the brackets of an IPv6 address, a name's final dot, and empty strings.
+  target: url.hostname.replace(/^\[|[\].]$/g, ""),
   locations,
   measurementOptions: {
     protocol: url.protocol === "https:" ? "HTTPS" : "HTTP",
     port: Number(url.port) || (url.protocol === "https:" ? 443 : 80),
-    request: { method: "GET", path: url.pathname, query: url.search.slice(1) },
+    request: { method: "GET", path: url.pathname, ...(url.search !== "" && { query: url.search.slice(1) }) },
   },
 });
 
 /** The answer to a new measurement (202). */
 export const createdMeasurement = z.object({ id: z.string().regex(/^[\w-]{1,64}$/), probesCount: z.number() });
 
-/** The answer to one that was refused. */
-export const measurementProblem = z.object({ error: z.object({ type: z.string(), message: z.string() }) });
+/** The answer to one that was refused. Only `params` says which fields are invalid, and why. */
+export const measurementProblem = z.object({
+  error: z.object({ type: z.string(), message: z.string(), params: z.record(z.string(), z.unknown()).optional() }),
+});
+
+/** A refusal's message, with the reason for each invalid field. */
+export function reasonOf({ error: { message, params = {} } }: z.output<typeof measurementProblem>): string {
+  const faults = Object.entries(params).map(([field, fault]) => `${field}: ${fault}`);
+  return faults.length === 0 ? message : `${message} (${faults.join("; ")})`;
+}
 
 const time = z.number().nonnegative().nullable();
 const finished = z.object({

@@ -17,6 +17,7 @@ import {
   measurement,
   measurementProblem,
   measurementRequest,
+  reasonOf,
   resultOf,
 } from "./globalping-api.ts";
 
@@ -133,7 +134,7 @@ class GlobalpingClient {
     if (read?.success) return read.data;
     const problem = readShape(measurementProblem, json);
     const reason = problem.success
-      ? problem.data.error.message
+      ? reasonOf(problem.data)
       : `an answer that is not understood (${response.statusCode})`;
     throw new GlobalpingRefusal(
       `Globalping refuses to measure: ${reason}${this.#advice(response.statusCode, response.headers)}`,

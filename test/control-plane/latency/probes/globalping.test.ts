@@ -1,9 +1,11 @@
-// Measuring by Globalping, against a fake of its API. The exchanges are written after its OpenAPI document: no test
-// contacts the real one.
+// Measuring by Globalping, against a fake of its API. Its answers follow the OpenAPI document, and its refusals the
+// server's source (jsdelivr/globalping: the schemas of measurements, and the middleware that validates).
+// No test contacts the real one.
 
 import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, isIP } from "node:net";
 import { afterEach, expect, it } from "vitest";
+import * as z from "zod";
 import { millis } from "../../../../config/units.ts";
 import { measureByGlobalping } from "../../../../control-plane/latency/probes/globalping.node.ts";
 
@@ -17,7 +19,37 @@ type Answer = readonly [status: number, body: unknown, headers?: Readonly<Record
 let server: Server | undefined;
 afterEach(() => server?.close());
 
-/** Starts a fake API that gives these answers in turn, the last one again and again. */
+/** The server's strings are never empty, its objects have no unknown keys, and a host name has no final dot. */
+const word = z.string().min(1, "is not allowed to be empty");
+const accepted = z.strictObject({
+  type: z.literal("http"),
+  target: word.refine(
+    (host) => isIP(host) !== 0 || /^([\w-]{1,63}\.)+([a-z]{2,}|xn[a-z\d-]{2,})$/.test(host),
+    "Provided target is not a valid domain name",
+  ),
+  locations: z.union([
+    word.max(128),
+    z
+      .array(z.strictObject({ country: word.regex(/^[A-Z]{2}$/), limit: z.number().min(1) }))
+      .refine((places) => places.reduce((sum, { limit }) => sum + limit, 0) <= 50),
+  ]),
+  measurementOptions: z.strictObject({
+    protocol: z.enum(["HTTP", "HTTPS", "HTTP2"]),
+    port: z.int().min(0).max(65_535),
+    request: z.strictObject({ method: z.enum(["GET", "HEAD"]), path: word, query: word.optional() }),
+  }),
+});
+
+function refusalOf(body: unknown): Answer | undefined {
+  const faults = accepted.safeParse(body).error?.issues.map(({ path, message }) => [path.join("."), message]);
+  if (faults === undefined) return undefined;
+  return [
+    400,
+    { error: { type: "validation_error", message: "Validation Failed", params: Object.fromEntries(faults) } },
+  ];
+}
+
+/** Starts a fake API that refuses invalid measurements, and else gives these answers, the last one repeatedly. */
 async function fakeApi(...answers: Answer[]): Promise<{ api: string; asked: Asked[] }> {
   const asked: Asked[] = [];
   server = createServer(async (request, response) => {
@@ -29,7 +61,8 @@ async function fakeApi(...answers: Answer[]): Promise<{ api: string; asked: Aske
       url: request.url ?? "",
       body: text === "" ? undefined : JSON.parse(text),
     });
-    const [status, body, headers] = answers[Math.min(asked.length, answers.length) - 1] as Answer;
+    const refusal = request.method === "POST" ? refusalOf(JSON.parse(text)) : undefined;
+    const [status, body, headers] = refusal ?? (answers[Math.min(asked.length, answers.length) - 1] as Answer);
     response.writeHead(status, { "content-type": "application/json", ...headers }).end(JSON.stringify(body));
   });
   await new Promise<void>((resolve) => server?.listen(0, "127.0.0.1", resolve));
@@ -69,10 +102,10 @@ const measurementOf = (status: string, results: unknown[]): Answer => [
 ];
 
 let now = 0;
-const measure = (api: string) =>
+const measure = (api: string, url = "https://cdn.example/a.css?v=2") =>
   measureByGlobalping({
     api,
-    url: new URL("https://cdn.example/a.css?v=2"),
+    url: new URL(url),
     places: [
       { name: "Japan", from: "JP" },
       { name: "Germany", from: "DE" },
@@ -133,6 +166,26 @@ it("fills the caches with a first measurement, and reports a second one with the
         { name: "Germany", series: { warm: { count: 1, errors: 0, times: [30] } } },
       ],
     },
+  });
+});
+
+it.each([
+  "https://cdn.example",
+  "https://cdn.example/a?",
+  "https://cdn.example./a#part",
+  "http://bücher.example:8080/ä b?ö",
+  "https://[2001:db8::1]/",
+])("sends a measurement that the server accepts for %s", async (url) => {
+  const finished = measurementOf("finished", []);
+  const { api } = await fakeApi(created("first"), finished, created("second"), finished);
+  expect(await measure(api, url)).toMatchObject({ kind: "measured" });
+});
+
+it("shows which field the server refuses, and why", async () => {
+  const { api } = await fakeApi();
+  expect(await measure(api, "https://intranet/")).toEqual({
+    kind: "refused",
+    detail: "Globalping refuses to measure: Validation Failed (target: Provided target is not a valid domain name)",
   });
 });
 
