@@ -96,7 +96,8 @@ export class Platform {
   async serve({ colo, script }: Edge, path: string, signal?: AbortSignal): Promise<Response> {
     this.parts.usage.workerRequests += 1;
     const request = new Request(`https://www.site.test/${path}`, {
-      headers: { "accept-encoding": "gzip, br" },
+      // A request with nothing to withhold from the origin would never be a scout.
+      headers: { "accept-encoding": "gzip, br", "user-agent": "Mozilla/5.0" },
       ...(signal && { signal }),
     });
     Object.defineProperty(request, "cf", { value: { colo } });

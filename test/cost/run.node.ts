@@ -122,7 +122,8 @@ export class Run {
   }
 
   #newPath({ colo }: Edge): string {
-    const path = `unique/${this.#unique++}`;
+    // Every second miss is for a new page, which costs a scout before its fill. A static file needs none.
+    const path = `unique/${this.#unique}${this.#unique++ % 2 === 0 ? "" : ".jpg"}`;
     const before = this.#requestedOnce.get(colo) ?? [];
     this.#requestedOnce.set(colo, [...before, { path, at: this.time.now }]);
     return path;

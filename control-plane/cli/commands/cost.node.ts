@@ -87,8 +87,10 @@ function costText(bill: Bill, platformCache: Bill, terminal: Terminal): string {
     table,
     "",
     `Dollars a month beyond what the plan includes, at the list prices of ${PRICES_READ_ON}. Traffic is free.`,
-    "Stored bytes are an upper limit: the full disks of all shards (`shelfMiB`). The last column is for the same hit ratio.",
-    `What requests cause was measured on ${MEASURED_ON} (npm run cost, in Meridian's repository).`,
+    "Durable Objects are billed in whole units (M, G), so their duration costs in steps.",
+    "Stored bytes are an upper limit: the full disks of all shards (`shelfMiB`).",
+    "The last column is a Worker behind Cloudflare's cache, at the same hit ratio. A zone's ordinary cache needs no Worker.",
+    `What requests cause was emulated on ${MEASURED_ON} (npm run cost, in Meridian's repository), not taken from a bill.`,
   ].join("\n");
 }
 

@@ -67,9 +67,10 @@ export const platformCacheBill = ({ requests, hits }: Pick<Traffic, "requests" |
   priced({ workerRequests: requests, workerMillis: requests * (1 - hits) * EDGE_MILLIS });
 
 function priced(amounts: Partial<Record<keyof typeof PRICES, number>>): Bill {
-  const items = Object.entries(PRICES).map(([key, { name, dollars, unit, included }]) => {
+  const items = Object.entries(PRICES).map(([key, { name, dollars, unit, included, billed }]) => {
     const amount = Math.round(amounts[key as keyof typeof PRICES] ?? 0);
-    return { name, amount, unit, dollars: (Math.max(0, amount - included) / UNITS[unit]) * dollars };
+    const units = Math.max(0, amount - included) / UNITS[unit];
+    return { name, amount, unit, dollars: (billed === "rounded-up" ? Math.ceil(units) : units) * dollars };
   });
   return { items, total: items.reduce((sum, { dollars }) => sum + dollars, PLAN_DOLLARS) };
 }

@@ -3,25 +3,25 @@
 
 import type { Measured } from "./ratios.ts";
 
-export const MEASURED_ON = "2026-12-21";
+export const MEASURED_ON = "2026-12-25";
 
 export const MEASURED: readonly Measured[] = [
-  {"load":{"regions":1,"perShard":0.317,"hits":0.4},"ratios":{"shard":1002,"lease":0,"shield":0,"hub":754,"meter":1551,"alarm":151,"subrequests":3907,"activeSeconds":72.8,"rowsWritten":776,"rowsRead":754}},
-  {"load":{"regions":1,"perShard":0.317,"hits":0.95},"ratios":{"shard":1002,"lease":0,"shield":0,"hub":734,"meter":1603,"alarm":161,"subrequests":3378,"activeSeconds":28.6,"rowsWritten":474,"rowsRead":734}},
-  {"load":{"regions":1,"perShard":3.17,"hits":0.4},"ratios":{"shard":1002,"lease":0,"shield":0,"hub":233,"meter":310,"alarm":15,"subrequests":2153,"activeSeconds":61.7,"rowsWritten":449,"rowsRead":234}},
-  {"load":{"regions":1,"perShard":3.17,"hits":0.95},"ratios":{"shard":1002,"lease":0,"shield":0,"hub":238,"meter":338,"alarm":16,"subrequests":1622,"activeSeconds":21.9,"rowsWritten":124,"rowsRead":238}},
-  {"load":{"regions":1,"perShard":30,"hits":0.4},"ratios":{"shard":1000,"lease":9.2,"shield":0,"hub":31.7,"meter":6.7,"alarm":1.7,"subrequests":1653.3,"activeSeconds":28.4,"rowsWritten":384.2,"rowsRead":31.7}},
-  {"load":{"regions":1,"perShard":30,"hits":0.95},"ratios":{"shard":989.2,"lease":9.2,"shield":0,"hub":32.5,"meter":3.3,"alarm":0.8,"subrequests":1080,"activeSeconds":15.7,"rowsWritten":94.2,"rowsRead":32.5}},
-  {"load":{"regions":3,"perShard":0.317,"hits":0.4},"ratios":{"shard":1003,"lease":0,"shield":378,"hub":1047,"meter":1278,"alarm":151,"subrequests":4310,"activeSeconds":170.1,"rowsWritten":1538,"rowsRead":907}},
-  {"load":{"regions":3,"perShard":0.317,"hits":0.95},"ratios":{"shard":1001,"lease":0,"shield":26,"hub":901,"meter":1361,"alarm":161,"subrequests":3328,"activeSeconds":45.5,"rowsWritten":524,"rowsRead":757}},
-  {"load":{"regions":3,"perShard":3.17,"hits":0.4},"ratios":{"shard":1000,"lease":0,"shield":355,"hub":265,"meter":102,"alarm":18,"subrequests":2329,"activeSeconds":119.6,"rowsWritten":574,"rowsRead":249}},
-  {"load":{"regions":3,"perShard":3.17,"hits":0.95},"ratios":{"shard":1000,"lease":0,"shield":25,"hub":259,"meter":102,"alarm":18,"subrequests":1432,"activeSeconds":29,"rowsWritten":191,"rowsRead":241}},
-  {"load":{"regions":3,"perShard":30,"hits":0.4},"ratios":{"shard":990.3,"lease":53.3,"shield":367.2,"hub":34.7,"meter":10,"alarm":2.5,"subrequests":2059.4,"activeSeconds":33.8,"rowsWritten":362.5,"rowsRead":33.1}},
-  {"load":{"regions":3,"perShard":30,"hits":0.95},"ratios":{"shard":918.6,"lease":54.4,"shield":29.2,"hub":32.2,"meter":6.7,"alarm":1.7,"subrequests":1091.1,"activeSeconds":18.3,"rowsWritten":141.9,"rowsRead":30.6}},
-  {"load":{"regions":6,"perShard":0.317,"hits":0.4},"ratios":{"shard":1004,"lease":0,"shield":496,"hub":1141,"meter":956,"alarm":127,"subrequests":4200,"activeSeconds":185,"rowsWritten":1331,"rowsRead":850}},
-  {"load":{"regions":6,"perShard":0.317,"hits":0.95},"ratios":{"shard":1000,"lease":0,"shield":35,"hub":1004,"meter":1019,"alarm":133,"subrequests":3099,"activeSeconds":49,"rowsWritten":510,"rowsRead":698}},
-  {"load":{"regions":6,"perShard":3.17,"hits":0.4},"ratios":{"shard":1000,"lease":1,"shield":483,"hub":232,"meter":63,"alarm":15,"subrequests":2377,"activeSeconds":119.6,"rowsWritten":461,"rowsRead":206}},
-  {"load":{"regions":6,"perShard":3.17,"hits":0.95},"ratios":{"shard":1000,"lease":4,"shield":35,"hub":220,"meter":59,"alarm":14,"subrequests":1367,"activeSeconds":30.1,"rowsWritten":225,"rowsRead":195}},
-  {"load":{"regions":6,"perShard":30,"hits":0.4},"ratios":{"shard":967.6,"lease":135.4,"shield":486.9,"hub":31.8,"meter":6.1,"alarm":1.5,"subrequests":2232.1,"activeSeconds":27.8,"rowsWritten":284,"rowsRead":27.9}},
-  {"load":{"regions":6,"perShard":30,"hits":0.95},"ratios":{"shard":711.7,"lease":138.9,"shield":43.2,"hub":30.8,"meter":5.6,"alarm":1.4,"subrequests":983.8,"activeSeconds":16.8,"rowsWritten":112.9,"rowsRead":27.2}},
+  {"load":{"regions":1,"perShard":0.317,"hits":0.4},"ratios":{"shard":1001,"lease":0,"shield":0,"hub":896,"meter":1549,"alarm":151,"subrequests":4346,"activeSeconds":120.9,"rowsWritten":1179,"rowsRead":762}},
+  {"load":{"regions":1,"perShard":0.317,"hits":0.95},"ratios":{"shard":1001,"lease":0,"shield":0,"hub":969,"meter":1571,"alarm":161,"subrequests":3599,"activeSeconds":32.6,"rowsWritten":472,"rowsRead":782}},
+  {"load":{"regions":1,"perShard":3.17,"hits":0.4},"ratios":{"shard":1002,"lease":0,"shield":0,"hub":300,"meter":310,"alarm":15,"subrequests":2524,"activeSeconds":100.3,"rowsWritten":849,"rowsRead":239}},
+  {"load":{"regions":1,"perShard":3.17,"hits":0.95},"ratios":{"shard":1003,"lease":0,"shield":0,"hub":253,"meter":333,"alarm":16,"subrequests":1655,"activeSeconds":26.2,"rowsWritten":126,"rowsRead":230}},
+  {"load":{"regions":1,"perShard":30,"hits":0.4},"ratios":{"shard":1000,"lease":9.2,"shield":0,"hub":35.8,"meter":6.7,"alarm":1.7,"subrequests":1962.5,"activeSeconds":31.6,"rowsWritten":782.5,"rowsRead":31.7}},
+  {"load":{"regions":1,"perShard":30,"hits":0.95},"ratios":{"shard":989.2,"lease":9.2,"shield":0,"hub":48.3,"meter":3.3,"alarm":0.8,"subrequests":1118.3,"activeSeconds":19.2,"rowsWritten":90.8,"rowsRead":32.5}},
+  {"load":{"regions":3,"perShard":0.317,"hits":0.4},"ratios":{"shard":1002,"lease":0,"shield":565,"hub":1097,"meter":1284,"alarm":151,"subrequests":4854,"activeSeconds":262.4,"rowsWritten":1950,"rowsRead":927}},
+  {"load":{"regions":3,"perShard":0.317,"hits":0.95},"ratios":{"shard":1001,"lease":0,"shield":40,"hub":1023,"meter":1353,"alarm":161,"subrequests":3476,"activeSeconds":53,"rowsWritten":524,"rowsRead":804}},
+  {"load":{"regions":3,"perShard":3.17,"hits":0.4},"ratios":{"shard":1000,"lease":0,"shield":550,"hub":278,"meter":102,"alarm":18,"subrequests":2841,"activeSeconds":171.7,"rowsWritten":1489,"rowsRead":252}},
+  {"load":{"regions":3,"perShard":3.17,"hits":0.95},"ratios":{"shard":1000,"lease":0,"shield":36,"hub":271,"meter":102,"alarm":18,"subrequests":1478,"activeSeconds":36.3,"rowsWritten":191,"rowsRead":237}},
+  {"load":{"regions":3,"perShard":30,"hits":0.4},"ratios":{"shard":990.3,"lease":53.6,"shield":553.1,"hub":35.3,"meter":10,"alarm":2.5,"subrequests":2548.6,"activeSeconds":34.2,"rowsWritten":1168.1,"rowsRead":33.3}},
+  {"load":{"regions":3,"perShard":30,"hits":0.95},"ratios":{"shard":919.2,"lease":54.4,"shield":44.4,"hub":33.1,"meter":6.7,"alarm":1.7,"subrequests":1132.8,"activeSeconds":22.8,"rowsWritten":156.9,"rowsRead":31.4}},
+  {"load":{"regions":6,"perShard":0.317,"hits":0.4},"ratios":{"shard":1004,"lease":0,"shield":744,"hub":1150,"meter":943,"alarm":127,"subrequests":4746,"activeSeconds":283.6,"rowsWritten":2101,"rowsRead":860}},
+  {"load":{"regions":6,"perShard":0.317,"hits":0.95},"ratios":{"shard":1000,"lease":0,"shield":52,"hub":1065,"meter":1008,"alarm":134,"subrequests":3187,"activeSeconds":58.6,"rowsWritten":514,"rowsRead":730}},
+  {"load":{"regions":6,"perShard":3.17,"hits":0.4},"ratios":{"shard":1000,"lease":1,"shield":746,"hub":242,"meter":63,"alarm":15,"subrequests":2950,"activeSeconds":155.2,"rowsWritten":1325,"rowsRead":211}},
+  {"load":{"regions":6,"perShard":3.17,"hits":0.95},"ratios":{"shard":1000,"lease":4,"shield":51,"hub":220,"meter":59,"alarm":14,"subrequests":1408,"activeSeconds":38.5,"rowsWritten":217,"rowsRead":193}},
+  {"load":{"regions":6,"perShard":30,"hits":0.4},"ratios":{"shard":968.1,"lease":135.4,"shield":725.7,"hub":33.6,"meter":6.1,"alarm":1.5,"subrequests":2771.1,"activeSeconds":28.5,"rowsWritten":904,"rowsRead":28.1}},
+  {"load":{"regions":6,"perShard":30,"hits":0.95},"ratios":{"shard":712.1,"lease":138.9,"shield":68.3,"hub":30.7,"meter":5.6,"alarm":1.4,"subrequests":1036.1,"activeSeconds":20.2,"rowsWritten":161.3,"rowsRead":26.9}},
 ];

@@ -1,6 +1,8 @@
 // Cloudflare's list prices for Workers Paid, as read on 2026-12-01 in its documentation: the pages "Pricing" of Workers
 // and "Pricing" of Durable Objects. `npx meridian cost` multiplies what it expects with them. Look up today's, and
-// change them here if they differ.
+// change them here if they differ. Workers are billed in proportion. For Durable Objects, the excess is rounded up to
+// whole units. The page says so of "each metered dimension", but under requests and duration only; storage is rounded
+// too, which is the dearer reading by at most 1.21 dollars.
 
 /** When the prices were read. */
 export const PRICES_READ_ON = "2026-12-01";
@@ -18,16 +20,24 @@ interface Price {
   readonly unit: keyof typeof UNITS;
   /** How many a month the plan includes. */
   readonly included: number;
+  /** Whether a part of a `unit` costs its share, or as much as a whole one. */
+  readonly billed: "in-proportion" | "rounded-up";
 }
 
 export const PRICES = {
-  workerRequests: { name: "Worker requests", dollars: 0.3, unit: "M", included: 10e6 },
-  workerMillis: { name: "Worker CPU, ms", dollars: 0.02, unit: "M", included: 30e6 },
-  objectRequests: { name: "Durable Object requests", dollars: 0.15, unit: "M", included: 1e6 },
-  objectDuration: { name: "Durable Object duration, GB-s", dollars: 12.5, unit: "M", included: 400_000 },
-  rowsWritten: { name: "Rows written", dollars: 1, unit: "M", included: 50e6 },
-  rowsRead: { name: "Rows read", dollars: 0.001, unit: "M", included: 25e9 },
-  storedBytes: { name: "Stored bytes", dollars: 0.2, unit: "G", included: 5e9 },
+  workerRequests: { name: "Worker requests", dollars: 0.3, unit: "M", included: 10e6, billed: "in-proportion" },
+  workerMillis: { name: "Worker CPU, ms", dollars: 0.02, unit: "M", included: 30e6, billed: "in-proportion" },
+  objectRequests: { name: "Durable Object requests", dollars: 0.15, unit: "M", included: 1e6, billed: "rounded-up" },
+  objectDuration: {
+    name: "Durable Object duration, GB-s",
+    dollars: 12.5,
+    unit: "M",
+    included: 400_000,
+    billed: "rounded-up",
+  },
+  rowsWritten: { name: "Rows written", dollars: 1, unit: "M", included: 50e6, billed: "rounded-up" },
+  rowsRead: { name: "Rows read", dollars: 0.001, unit: "M", included: 25e9, billed: "rounded-up" },
+  storedBytes: { name: "Stored bytes", dollars: 0.2, unit: "G", included: 5e9, billed: "rounded-up" },
 } as const satisfies Record<string, Price>;
 
 /** Memory for which an object is billed, however little it uses, in gigabytes. */

@@ -51,6 +51,23 @@ describe("a bill", () => {
     expect(total).toBeCloseTo(6.8);
   });
 
+  test.each([
+    [400_000, 0],
+    [400_001, 12.5],
+    [1_400_000, 12.5],
+    // Example 2 of Cloudflare's page "Pricing" of Durable Objects.
+    [11_059_200, 137.5],
+  ])("rounds the objects' duration up: %d GB-s cost %d dollars", (gigabyteSeconds, dollars) => {
+    const measured = [at(1, 1, 1, 0, gigabyteSeconds / 0.128)];
+    const { items } = billOf({ requests: 1_000, regions: 1, shards: 64, hits: 1, shelfMiB: 0 }, measured);
+    expect(items[3]).toMatchObject({ amount: gigabyteSeconds, dollars });
+  });
+
+  test("rounds the objects' requests up, but not the Worker's", () => {
+    const { items } = billOf({ requests: 10.5e6, regions: 1, shards: 1, hits: 1, shelfMiB: 0 }, [at(1, 1, 1, 0)]);
+    expect(items.slice(0, 3).map(({ dollars }) => dollars)).toEqual([0.15, 0, 1.5]);
+  });
+
   test("has no more time than there is", () => {
     const { items } = billOf({ requests: 100e6, regions: 1, shards: 4, hits: 1, shelfMiB: 0 }, [at(1, 1, 1, 0, 1e6)]);
     expect(items[3]?.amount).toBe(Math.round(6 * 2_629_800 * 0.128));
