@@ -173,6 +173,15 @@ export const LIMITS = {
    * lets a request's work continue for 30.
    */
   exportSendMillis: 10_000,
+  /**
+   * The pause after a failed delivery doubles from `first` to `most`. A receiver's `Retry-After` counts up to `asked`,
+   * so that a wrong one does not stop telemetry for hours.
+   */
+  exportPauseMillis: { first: 5_000, most: 60_000, asked: 600_000 },
+  /** Redirects of a receiver that one delivery follows. */
+  exportRedirects: 3,
+  /** What is read of a collector's answer, and what is logged of its reason for rejecting items. */
+  exportAnswerCharacters: { read: 65_536, logged: 300 },
 
   // --- responses by request id
   /** Characters of a URL, and of a member of Cache-Status. */

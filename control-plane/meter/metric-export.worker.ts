@@ -9,7 +9,8 @@ import { askNode } from "../../config/node/ask-node.worker.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
 import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
 import type { MetricsSettings } from "../../config/schema/telemetry-schema.ts";
-import { OTLP_RETRIED } from "../../config/telemetry/otlp.ts";
+import { Backoff } from "../../config/telemetry/backoff.ts";
+import { OTLP } from "../../config/telemetry/otlp.ts";
 import { post } from "../../config/telemetry/post.worker.ts";
 import type { After } from "../../config/timers.ts";
 import { type EpochMillis, epochMillis } from "../../config/units.ts";
@@ -20,14 +21,19 @@ import { METER_LIMITS } from "./limits.ts";
 import { metricRequests } from "./otlp-metrics.ts";
 import { zeroSeries } from "./prometheus.ts";
 
+/** It belongs to the isolate, whose meters have one collector: the platform evicts an idle object after seconds. */
+const collectorBackoff = new Backoff();
+
 export class MetricExport {
   readonly #env: Environment;
   readonly #after: After;
+  readonly #backoff: Backoff;
   #isSending = false;
   /** When the last messages were sent, whether or not they arrived. */
   #sentAt = Number.NEGATIVE_INFINITY;
 
-  constructor(env: Environment, after: After) {
+  constructor(env: Environment, after: After, backoff: Backoff = collectorBackoff) {
+    this.#backoff = backoff;
     this.#env = env;
     this.#after = after;
   }
@@ -43,7 +49,7 @@ export class MetricExport {
   get dueAt(): EpochMillis | undefined {
     const settings = this.#settings;
     const from = this.#isSending ? Date.now() : this.#sentAt;
-    return settings && epochMillis(Math.max(0, from + 1000 * settings.everySeconds));
+    return settings && epochMillis(Math.max(this.#backoff.until, from + 1000 * settings.everySeconds));
   }
 
   /**
@@ -60,19 +66,24 @@ export class MetricExport {
     return metricRequests({ region, since, totals: { ...counted, counters }, scraped, at: epochMillis(Date.now()) });
   }
 
-  /** Sends messages one after another. Never rejects. */
+  /** Sends messages one after another, until one fails. Never rejects. */
   async send(messages: readonly string[]): Promise<void> {
     const settings = this.#settings;
     if (settings === undefined || messages.length === 0) return;
-    const how = { env: this.#env, retried: OTLP_RETRIED, after: this.#after };
+    const how = { env: this.#env, protocol: OTLP, after: this.#after };
     this.#isSending = true;
     try {
       for (const message of messages) {
-        const sent = await post(settings, message, { "content-type": "application/json" }, how);
-        if (sent === "dropped") log("warn", "the collector refuses metrics");
+        const delivery = await post(settings, message, { "content-type": "application/json" }, how);
+        if (delivery.kind === "failed") {
+          this.#backoff.failed(Date.now(), Math.random(), delivery.retryAfterMillis);
+          log("warn", "metrics cannot be delivered", { problem: delivery.problem });
+          return;
+        }
+        this.#backoff.answered();
+        if (delivery.kind === "dropped") log("warn", "the collector refuses metrics", { status: delivery.status });
+        else if (delivery.partly) log("warn", "the collector objects to some metrics", { ...delivery.partly });
       }
-    } catch (problem) {
-      log("warn", "metrics cannot be delivered", { problem: `${problem}` });
     } finally {
       this.#isSending = false;
     }

@@ -5,7 +5,7 @@ import { LIMITS } from "../../config/limits.ts";
 import { boundAs, type Environment } from "../../config/node/environment.worker.ts";
 import { after, within } from "../../config/node/timers.worker.ts";
 import type { RequestLogSettings } from "../../config/schema/request-log-schema.ts";
-import { gzip, post } from "../../config/telemetry/post.worker.ts";
+import { type Delivery, gzip, post } from "../../config/telemetry/post.worker.ts";
 import type { Background } from "../background.worker.ts";
 import type { LineBatch } from "../export/batch-buffer.ts";
 import { Exporter } from "../export/exporter.worker.ts";
@@ -35,11 +35,11 @@ async function deliver(
   { id, at, lines }: LineBatch,
   { to, secretHeader }: RequestLogSettings,
   env: Environment,
-): Promise<"sent" | "dropped"> {
+): Promise<Delivery> {
   const text = lines.join("");
   if (typeof to === "string") {
     const fields = { "content-type": TYPE, "meridian-log-batch": id };
-    return post({ to, secretHeader }, text, fields, { env, retried: RETRIED, after });
+    return post({ to, secretHeader }, text, fields, { env, protocol: { retried: RETRIED }, after });
   }
   const bucket = boundAs(env, to.bucket) as R2Bucket | undefined;
   if (bucket === undefined) throw new Error(`wrangler.toml has no R2 bucket with the binding ${to.bucket}`);
@@ -52,5 +52,5 @@ async function deliver(
     const late = new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
     return Promise.race([put, late]);
   });
-  return "sent";
+  return { kind: "sent" };
 }

@@ -3,8 +3,8 @@
 import type { Environment } from "../../config/node/environment.worker.ts";
 import { after, now } from "../../config/node/timers.worker.ts";
 import type { TracesSettings } from "../../config/schema/traces-schema.ts";
-import { OTLP_RETRIED } from "../../config/telemetry/otlp.ts";
-import { post } from "../../config/telemetry/post.worker.ts";
+import { OTLP } from "../../config/telemetry/otlp.ts";
+import { type Delivery, post } from "../../config/telemetry/post.worker.ts";
 import type { Background } from "../background.worker.ts";
 import type { LineBatch } from "../export/batch-buffer.ts";
 import { Exporter } from "../export/exporter.worker.ts";
@@ -27,11 +27,6 @@ export function traceRequest(
   exporter.add(spansOf({ ...requestOf(), context, region: background.region }), settings, background);
 }
 
-function deliver({ lines }: LineBatch, settings: TracesSettings, env: Environment): Promise<"sent" | "dropped"> {
-  return post(
-    settings,
-    exportRequest(lines),
-    { "content-type": "application/json" },
-    { env, retried: OTLP_RETRIED, after },
-  );
+function deliver({ lines }: LineBatch, settings: TracesSettings, env: Environment): Promise<Delivery> {
+  return post(settings, exportRequest(lines), { "content-type": "application/json" }, { env, protocol: OTLP, after });
 }

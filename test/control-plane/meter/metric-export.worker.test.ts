@@ -3,6 +3,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import type { Environment } from "../../../config/node/environment.worker.ts";
 import { after } from "../../../config/node/timers.worker.ts";
+import { Backoff } from "../../../config/telemetry/backoff.ts";
 import { epochMillis } from "../../../config/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { MetricExport } from "../../../control-plane/meter/metric-export.worker.ts";
@@ -35,5 +36,19 @@ test("while a collector is slow, the next messages are due later, never in the p
   expect(await metrics.prepare("weur", totals)).toEqual([]);
   resolve(new Response());
   await sending;
+  expect(await metrics.prepare("weur", totals)).not.toEqual([]);
+});
+
+test.each([429, 522])("after the status %d, even a new meter waits as long as Retry-After says", async (status) => {
+  vi.useFakeTimers();
+  const collector = vi.fn(async () => new Response(null, { status, headers: { "retry-after": "90" } }));
+  vi.stubGlobal("fetch", collector);
+  const backoff = new Backoff();
+  await new MetricExport(env, after, backoff).send(["first", "second"]);
+  expect(collector).toHaveBeenCalledOnce();
+  const metrics = new MetricExport(env, after, backoff);
+  vi.setSystemTime(Date.now() + 89_999);
+  expect(await metrics.prepare("weur", totals)).toEqual([]);
+  vi.setSystemTime(Date.now() + 1);
   expect(await metrics.prepare("weur", totals)).not.toEqual([]);
 });

@@ -5,18 +5,29 @@ import { LIMITS } from "../../../config/limits.ts";
 import type { Environment } from "../../../config/node/environment.worker.ts";
 import { Exporter } from "../../../edge/export/exporter.worker.ts";
 import { EXPORT_LIMITS } from "../../../edge/export/limits.ts";
+import { edgeTally } from "../../../edge/tally.worker.ts";
 
 afterEach(() => {
   vi.useRealTimers();
+  vi.restoreAllMocks();
 });
 
 const DELIVERY_MILLIS = 3;
 
-type Delivery = "sent" | "failed" | "dropped" | "ended";
+const DELIVERIES = {
+  sent: { kind: "sent" },
+  partly: { kind: "sent", partly: { rejected: 2, reason: "too old" } },
+  dropped: { kind: "dropped", status: 413 },
+  throttled: { kind: "failed", problem: "429", retryAfterMillis: 120_000 },
+} as const;
+
+type Delivery = keyof typeof DELIVERIES | "failed" | "ended";
 
 /** An exporter whose receiver gives these answers, then accepts everything except `poison`. */
 function makeExporter(...answers: Delivery[]) {
   vi.useFakeTimers();
+  // Every pause is as short as it can be.
+  vi.spyOn(Math, "random").mockReturnValue(0);
   const received: string[] = [];
   const work: Promise<unknown>[] = [];
   const exporter = new Exporter<undefined>({
@@ -29,7 +40,7 @@ function makeExporter(...answers: Delivery[]) {
       // The platform has ended the request that delivers: nothing of it continues.
       if (answer === "ended") return new Promise(() => undefined);
       if (answer === "failed") throw new Error("the receiver answered 503");
-      return answer;
+      return DELIVERIES[answer];
     },
   });
   const waitUntil = (one: Promise<unknown>): void => void work.push(one);
@@ -121,4 +132,47 @@ test("a batch that the receiver cannot process does not hold up later ones for e
     await pass();
   }
   expect(received.filter((one) => one.endsWith("sent"))).toEqual(["bc sent"]);
+});
+
+test("a receiver that keeps failing is asked ever more rarely, and gets everything once it is back", async () => {
+  const { received, add, pass } = makeExporter(...Array<Delivery>(6).fill("failed"));
+  const attemptsAt: number[] = [];
+  for (let round = 0; round < 21; round += 1) {
+    const before = received.length;
+    add("x");
+    await pass();
+    if (received.length > before) attemptsAt.push(round);
+  }
+  expect(attemptsAt).toEqual([0, 1, 2, 4, 8, 14, 20]);
+  await pass();
+  const sent = received.filter((one) => one.endsWith(" sent"));
+  expect(sent.join("").replaceAll(" sent", "")).toBe("x".repeat(21));
+});
+
+test("a receiver that asks for a pause gets not even a full batch, and no timer waits for it", async () => {
+  const { received, add, pass } = makeExporter("throttled");
+  add("a");
+  await pass();
+  await vi.advanceTimersByTimeAsync(100_000);
+  add("x".repeat(EXPORT_LIMITS.exportBatchCharacters));
+  await pass();
+  expect([received, vi.getTimerCount()]).toEqual([["a throttled"], 0]);
+  await vi.advanceTimersByTimeAsync(15_000);
+  add("b");
+  await pass();
+  expect(received[1]).toBe("a sent");
+});
+
+test("what a collector rejects of a batch counts as dropped, and is not sent again", async () => {
+  const { received, add, pass } = makeExporter("partly");
+  const count = vi.spyOn(edgeTally("weur"), "count");
+  for (const line of ["a", "b", "c"]) add(line);
+  await pass();
+  expect(count.mock.calls).toEqual([
+    ["meridian_traces_total", { delivery: "dropped" }, 2],
+    ["meridian_traces_total", { delivery: "sent" }, 1],
+  ]);
+  add("d");
+  await pass();
+  expect(received).toEqual(["abc partly", "d sent"]);
 });
