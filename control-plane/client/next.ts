@@ -100,5 +100,6 @@ function pathsIn(tags: readonly string[]): string[] {
 function urlAt(site: string, path: string): string {
   const url = new URL(site);
   url.pathname = `${url.pathname}/${path}`.replace(/\/+/g, "/").replace(/\/$/, "");
-  return url.href;
+  // The API refuses a final `*`, which it takes for a wildcard. Purges match both spellings.
+  return url.href.replace(/\*$/, "%2A");
 }

@@ -55,6 +55,7 @@ test("no tag or path makes the control API refuse the other tags of its purge", 
         expect(readPurgeValue(purge(SITE, ["posts", start + rest]), {})).toMatchObject({ kind: "purge" });
       }
     }),
+    { examples: [["_N_T_/", "*"]] },
   );
 });
 
