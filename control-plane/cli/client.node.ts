@@ -1,7 +1,8 @@
 // The control API's client: turns every response into a checked value or a named failure. It never prints, and never
 // throws for a network or server fault. It calls routes by their declarations, so that requests and responses have the
 // routes' types, and responses are checked by the routes' schemas. Unknown fields are accepted, since a newer
-// deployment may add them (nothing is renamed or removed within /v1).
+// deployment may add them (nothing is renamed or removed within /v1). It follows no redirect: the secrets are for the
+// API's address only.
 
 import { lookup } from "node:dns";
 import type { LookupFunction } from "node:net";
@@ -12,6 +13,12 @@ import { parseJson } from "../../config/parse-json.ts";
 import { readShape } from "../../config/read-shape.ts";
 import { type AnswerOf, type ApiRoute, addressOf, type Given, type LineOf, schemaOf } from "../api/route.ts";
 import { problemSchema } from "../api/schemas.ts";
+import {
+  diversionOf,
+  type ServiceToken,
+  type ServiceTokenNames,
+  serviceTokenFields,
+} from "../client/cloudflare-access.ts";
 import type { CommandFailure } from "./failure.ts";
 import { CLI_LIMITS } from "./limits.ts";
 
@@ -38,15 +45,23 @@ export interface AskOptions<Value> {
 const lookUp: LookupFunction = (hostname, options, callback) =>
   lookup(/\.localhost$/i.test(hostname) ? "localhost" : hostname, options, callback);
 
+/** The variables with a service token of Cloudflare Access. It has no options, which other users could read. */
+export const ACCESS_VARIABLES: ServiceTokenNames = {
+  clientId: "MERIDIAN_ACCESS_CLIENT_ID",
+  clientSecret: "MERIDIAN_ACCESS_CLIENT_SECRET",
+};
+
 export class ApiClient {
   readonly api: string;
   readonly #token: string | undefined;
+  readonly #access: ServiceToken | undefined;
   readonly #dispatcher: Dispatcher;
 
-  /** `api` is scheme, host and port. Without a token only public routes answer. */
-  constructor(api: string, token: string | undefined) {
+  /** `api` is scheme, host and port. Without a token or a service token, only public routes answer. */
+  constructor(api: string, token: string | undefined, access?: ServiceToken) {
     this.api = api;
     this.#token = token;
+    this.#access = access;
     this.#dispatcher = new Agent({
       connect: { timeout: CLI_LIMITS.cliConnectMillis, lookup: lookUp },
       keepAliveTimeout: 1000,
@@ -58,16 +73,16 @@ export class ApiClient {
     given: Given<R>,
     { as, timeoutMillis }: AskOptions<Value> = {},
   ): Promise<ApiAnswer<Value>> {
-    let status: number;
+    let response: Dispatcher.ResponseData;
     let text: string;
     try {
-      const response = await this.#send(route, given, timeoutMillis);
-      status = response.statusCode;
+      response = await this.#send(route, given, timeoutMillis);
       text = await response.body.text();
     } catch (error) {
       return failed({ kind: "unreachable", api: this.api, ...causeOf(error) });
     }
-    if (!isSuccess(status)) return failed(this.#refusal(route, status, text));
+    const { statusCode: status } = response;
+    if (!isSuccess(status)) return failed(this.#refusal(route, response, text));
     const schema = as ?? (schemaOf(route, status) as z.ZodType<Value> | undefined);
     const value = schema && readAs(schema, upgradeAnswer(route.path, parseJson(text)));
     if (value === undefined) return failed({ kind: "not-the-api", api: this.api, path: route.path, status });
@@ -87,7 +102,7 @@ export class ApiClient {
     try {
       const response = await this.#send(route, given, timeoutMillis);
       const { statusCode: status } = response;
-      if (!isSuccess(status)) return this.#refusal(route, status, await response.body.text());
+      if (!isSuccess(status)) return this.#refusal(route, response, await response.body.text());
       // Leaving before the end aborts the answer, which the stream reports as an error although nothing went wrong.
       response.body.on("error", () => undefined);
       for await (const line of linesOf(response.body)) {
@@ -114,6 +129,7 @@ export class ApiClient {
       headers: {
         accept: "application/json, application/jsonl, application/problem+json",
         ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
+        ...serviceTokenFields(this.#access),
         ...(body === undefined ? {} : { "content-type": "application/json" }),
       },
       body: body && JSON.stringify(body),
@@ -123,10 +139,13 @@ export class ApiClient {
     });
   }
 
-  #refusal({ path }: ApiRoute, status: number, text: string): CommandFailure {
+  #refusal({ path }: ApiRoute, { statusCode: status, headers }: Dispatcher.ResponseData, text: string): CommandFailure {
     const problem = readAs(problemSchema, parseJson(text))?.data;
-    if (!problem) return { kind: "not-the-api", api: this.api, path, status };
-    return { kind: "problem", problem, tokenGiven: this.#token !== undefined };
+    if (problem) return { kind: "problem", problem, tokenGiven: this.#token !== undefined };
+    const { api } = this;
+    const field = (name: string): string | undefined => headers[name]?.toString();
+    const diversion = diversionOf({ api, status, field }, this.#access, ACCESS_VARIABLES);
+    return diversion === undefined ? { kind: "not-the-api", api, path, status } : { kind: "diverted", ...diversion };
   }
 }
 

@@ -2,10 +2,11 @@
 // --api, MERIDIAN_API, the current run, the default port. For the token: --token, MERIDIAN_TOKEN, the local admin
 // token, which is never sent to another machine. **Decided: an empty variable is an error.** A CI system sets an empty
 // one for a missing secret: continuing without it would use another token or fail with a 401 that blames the token.
-// White space around a value is ignored.
+// White space around a value is ignored. A service token of Cloudflare Access comes from two variables.
 
 import type { Command } from "commander";
-import { ApiClient, type FailedAnswer } from "./client.node.ts";
+import { faultOfServiceToken, isTokenText } from "../client/cloudflare-access.ts";
+import { ACCESS_VARIABLES, ApiClient, type FailedAnswer } from "./client.node.ts";
 import { EXIT, type ExitCode } from "./exit-codes.ts";
 import { type CommandFailure, describeFailure, failureAsJson } from "./failure.ts";
 import { readAdminToken, readRun } from "./local-run.node.ts";
@@ -39,11 +40,18 @@ export function connect(command: Command, options: CommonOptions, terminal: Term
     usage(`${address?.name ?? "run.json"} must not contain a user name or password: the API uses tokens (--token)`);
   }
   const token = givenValue({ name: "--token", value: options.token }, "MERIDIAN_TOKEN", terminal, usage);
-  if (token !== undefined && !/^[!-~]+$/.test(token.value)) {
+  if (token !== undefined && !isTokenText(token.value)) {
     usage(`${token.name} contains characters that no token has: white space, or anything but visible ASCII`);
   }
+  const variable = (name: string) => givenValue({ name, value: undefined }, name, terminal, usage)?.value;
+  const access = {
+    clientId: variable(ACCESS_VARIABLES.clientId),
+    clientSecret: variable(ACCESS_VARIABLES.clientSecret),
+  };
+  const fault = faultOfServiceToken(access, ACCESS_VARIABLES);
+  if (fault !== undefined) usage(fault);
   const given = token?.value;
-  return new ApiClient(origin, given ?? (isLoopback(hostname) ? readAdminToken(terminal.folder) : undefined));
+  return new ApiClient(origin, given ?? (isLoopback(hostname) ? readAdminToken(terminal.folder) : undefined), access);
 }
 
 /** The trimmed value of an option or its variable, and which of the two it came from. Empty is a usage error. */

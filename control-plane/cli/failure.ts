@@ -4,6 +4,7 @@
 import type { z } from "zod";
 import { connectionFault } from "../../config/connection-faults.ts";
 import type { problemSchema } from "../api/schemas.ts";
+import type { Diversion } from "../client/cloudflare-access.ts";
 
 export type CommandFailure =
   /** No answer came. `code` is the system's or the HTTP client's (ECONNREFUSED, UND_ERR_HEADERS_TIMEOUT). */
@@ -12,6 +13,8 @@ export type CommandFailure =
   | { readonly kind: "problem"; readonly problem: z.output<typeof problemSchema>; readonly tokenGiven: boolean }
   /** The response is not the control API's. */
   | { readonly kind: "not-the-api"; readonly api: string; readonly path: string; readonly status: number }
+  /** Something in front of the API, such as Cloudflare Access, refused or redirected the request. */
+  | ({ readonly kind: "diverted" } & Diversion)
   /** A receipt's signature does not verify. */
   | { readonly kind: "not-signed"; readonly code: "unknown-key" | "forged"; readonly detail: string };
 
@@ -29,6 +32,8 @@ export function describeFailure(failure: CommandFailure): string[] {
         `${failure.api} is not Meridian's control API: it answered ${failure.status} to ${failure.path}.`,
         "The control API has an address of its own, which npx meridian up shows (usually http://127.0.0.1:8786). Give it with --api, or omit --api for the local run.",
       ];
+    case "diverted":
+      return [failure.summary, failure.advice];
     case "problem":
       return describeProblem(failure);
     case "not-signed":
@@ -102,13 +107,18 @@ function describeProblem({ problem, tokenGiven }: Extract<CommandFailure, { kind
   }
 }
 
-/** A failure for `--json`: `code` is the API's, or `unreachable`, `not-the-api`, `unknown-key`, `forged`. */
+/**
+ * A failure for `--json`: `code` is the API's, or `unreachable`, `not-the-api`, `access-refused`, `unknown-key`,
+ * `forged`.
+ */
 export function failureAsJson(failure: CommandFailure): { readonly error: Readonly<Record<string, unknown>> } {
   switch (failure.kind) {
     case "problem":
       return { error: failure.problem };
     case "not-signed":
       return { error: { code: failure.code, detail: failure.detail } };
+    case "diverted":
+      return { error: { code: failure.code, detail: describeFailure(failure).join(" ") } };
     case "unreachable":
     case "not-the-api":
       return { error: { code: failure.kind, detail: describeFailure(failure).join(" ") } };

@@ -16,11 +16,12 @@ export interface ErrorFacts {
  * Every failure of a call. `code` is that of the API's problem, or
  * - `unreachable`: no answer came, after all attempts, or the API's address is none;
  * - `not-the-api`: something else answers at this address;
+ * - `access-refused`: Cloudflare Access did not let the call through, or the service token is malformed;
  * - `not-reached`: a purge was accepted, but is not in the requested state yet.
  */
 export class MeridianError extends Error {
   override readonly name = "MeridianError";
-  readonly code: Problem["code"] | "unreachable" | "not-the-api" | "not-reached";
+  readonly code: Problem["code"] | "unreachable" | "not-the-api" | "access-refused" | "not-reached";
   readonly problem: Problem | undefined;
   readonly receipt: Receipt | undefined;
 

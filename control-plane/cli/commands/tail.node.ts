@@ -95,4 +95,5 @@ async function tail(command: Command, terminal: Terminal): Promise<void> {
 }
 
 /** Whether the same request may succeed later. */
-const mayPass = (failure: CommandFailure): boolean => failure.kind !== "problem" || failure.problem.status >= 500;
+const mayPass = (failure: CommandFailure): boolean =>
+  failure.kind === "problem" ? failure.problem.status >= 500 : failure.kind !== "diverted";

@@ -9,8 +9,11 @@ inputs:
     description: The control API's address, for example https://cdn-control.example.com
     required: true
   token:
-    description: A token with the scope purge. Keep it in a secret
-    required: true
+    description: A token with the scope purge. Keep it in a secret. Needed unless controlAccess grants that scope to the service token
+  access-client-id:
+    description: If Cloudflare Access protects the control API, the client id of a service token
+  access-client-secret:
+    description: That service token's client secret. Keep it in a secret
   urls:
     description: URLs to purge, one per line
   prefixes:

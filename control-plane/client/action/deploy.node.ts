@@ -23,7 +23,9 @@ function output(name: string, value: string | number): void {
 }
 
 async function deploy(): Promise<void> {
-  const client = new MeridianClient({ api: input("api"), token: input("token") });
+  const names = { clientId: "access-client-id", clientSecret: "access-client-secret" };
+  const access = { clientId: input(names.clientId), clientSecret: input(names.clientSecret), names };
+  const client = new MeridianClient({ api: input("api"), token: input("token"), access });
   const receipt = await purge(client);
   const [urls, sitemap] = [lines("prefetch"), input("sitemap") || undefined];
   if (urls.length === 0 && sitemap === undefined) return;

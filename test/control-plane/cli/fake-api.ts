@@ -20,11 +20,14 @@ export interface Asked {
   readonly method: string;
   readonly url: string;
   readonly token: string | undefined;
+  /** The client id and the secret for Cloudflare Access, with a space between them. */
+  readonly serviceToken: string | undefined;
   readonly body: Record<string, unknown> | undefined;
 }
 export interface Reply {
   readonly status: number;
   readonly body: unknown;
+  readonly fields?: Readonly<Record<string, string>>;
 }
 /** The response. `hang up` closes the connection without one. */
 export type Answering = (asked: Asked, count: number) => Reply | "hang up";
@@ -40,7 +43,7 @@ export class FakeApi {
     this.#server = createServer((request, response) => {
       void this.#answer(request).then((reply) => {
         if (reply === "hang up") return request.socket.destroy();
-        response.writeHead(reply.status, { "content-type": "application/json" });
+        response.writeHead(reply.status, { "content-type": "application/json", ...reply.fields });
         response.end(typeof reply.body === "string" ? reply.body : JSON.stringify(reply.body));
       });
     });
@@ -55,10 +58,12 @@ export class FakeApi {
 
   async #answer(request: IncomingMessage): Promise<Reply | "hang up"> {
     const body = await text(request);
+    const { "cf-access-client-id": id, "cf-access-client-secret": secret } = request.headers;
     const asked: Asked = {
       method: request.method ?? "",
       url: request.url ?? "",
       token: request.headers.authorization,
+      serviceToken: id && `${id} ${secret}`,
       body: body === "" ? undefined : JSON.parse(body),
     };
     this.asked.push(asked);

@@ -9,6 +9,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
 import { ROOT } from "../../tidy/source-tree.ts";
 import { type Answering, FakeApi, problemReply, RECEIPT } from "../cli/fake-api.ts";
+import { behindAccess, SERVICE_TOKEN } from "./access-gate.ts";
 
 const ACTION = "control-plane/client/action";
 const declaration = readFileSync(`${ROOT}${ACTION}/action.yml`, "utf8");
@@ -107,4 +108,14 @@ test("a purge that is not complete in time fails the step, and nothing is warmed
 test("a refused purge fails the step with the API's reason", async () => {
   const run = await deploy(() => problemReply("scope-missing", "the token ci lacks the scope purge"), { tags: "blog" });
   expect(run).toMatchObject({ exit: 1, said: expect.stringContaining("lacks the scope purge") });
+});
+
+test("behind Cloudflare Access, the step passes with a service token, and else names its inputs", async () => {
+  const answering = behindAccess(() => ({ status: 200, body: { ...RECEIPT, state: "complete" } }));
+  const refused = await deploy(answering, { tags: "blog" });
+  expect(refused).toMatchObject({ exit: 1, outputs: "" });
+  expect(refused.said).toMatch(/^::error::Cloudflare Access .* access-client-id and access-client-secret\.\n$/);
+  api.stop();
+  const access = { "access-client-id": SERVICE_TOKEN.clientId, "access-client-secret": SERVICE_TOKEN.clientSecret };
+  expect(await deploy(answering, { tags: "blog", ...access })).toMatchObject({ exit: 0, faults: "" });
 });

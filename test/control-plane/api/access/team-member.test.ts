@@ -5,7 +5,7 @@ import { exportJWK, generateKeyPair, type JWTPayload, SignJWT } from "jose";
 import { beforeAll, expect, test } from "vitest";
 import { TokenChecker } from "../../../../config/json-web-token.worker.ts";
 import { validate } from "../../../../config/schema/validate.ts";
-import { Deployment } from "../deployment.ts";
+import { Deployment, TOKENS } from "../deployment.ts";
 
 const TEAM = "https://ops.cloudflareaccess.com";
 const config = validate({
@@ -67,6 +67,15 @@ test.each<[string, JWTPayload, number]>([
   ["a session that is over", { email: "ann@shop.example", exp: Date.parse("2026-11-20T10:14:00Z") / 1000 }, 401],
 ])("%s reads with status %#", async (_, claims, status) => {
   expect((await ask(await start(), claims)).status).toBe(status);
+});
+
+test.each<[string, JWTPayload, string, number]>([
+  ["has no grant", { common_name: "other.access" }, TOKENS.admin, 200],
+  ["has a grant for another scope", { common_name: "ci.access" }, TOKENS.admin, 200],
+  ["has a grant, and the bearer token is unknown", { email: "ann@shop.example" }, "unknown", 401],
+])("a bearer token decides alone if the caller whom Access names %s", async (_, claims, token, status) => {
+  const headers = { authorization: `Bearer ${token}` };
+  expect((await ask(await start(), claims, "/v1/top", { headers })).status).toBe(status);
 });
 
 test("the audit log and receipts name the person in a form that no token's name can have", async () => {

@@ -1,0 +1,82 @@
+// How programs pass Cloudflare Access in front of the control API, for the command line and the published client: the
+// fields of a service token, and what to say about an answer that comes from Access instead of the API (Cloudflare's
+// documentation, "Service tokens"). No text from here contains a secret, or the query of a redirect.
+
+/** A service token of Cloudflare Access. Both parts may be unset variables: then none is sent. */
+export interface ServiceToken {
+  readonly clientId: string | undefined;
+  readonly clientSecret: string | undefined;
+}
+
+/** What a program's user calls the two parts: variables, inputs or options. */
+export type ServiceTokenNames = { readonly [Part in keyof ServiceToken]: string };
+
+/** Whether a text can be a token or a part of one. An HTTP client refuses others with an error that quotes them. */
+export const isTokenText = (text: string): boolean => /^[!-~]+$/.test(text);
+
+/** What is wrong with a service token; undefined if it can be sent, or if both parts are empty. */
+export function faultOfServiceToken(token: ServiceToken | undefined, names: ServiceTokenNames): string | undefined {
+  const parts = (["clientId", "clientSecret"] as const).map((part) => [names[part], token?.[part]?.trim()] as const);
+  if (parts.every(([, value]) => !value)) return undefined;
+  for (const [name, value] of parts) {
+    if (!value) return `${name} is missing: a service token of Cloudflare Access has a client id and a client secret`;
+    if (!isTokenText(value)) return `${name} must be the value alone: visible ASCII, without a field's name or spaces`;
+  }
+  return undefined;
+}
+
+/** The request fields for a service token without a fault; none if it is empty. */
+export function serviceTokenFields(token: ServiceToken | undefined): Readonly<Record<string, string>> {
+  const [id, secret] = [token?.clientId?.trim(), token?.clientSecret?.trim()];
+  return id && secret ? { "cf-access-client-id": id, "cf-access-client-secret": secret } : {};
+}
+
+/** An answer that is neither a success nor one of the API's problems. */
+export interface ForeignAnswer {
+  readonly api: string;
+  readonly status: number;
+  /** A response field, by its name in lower case. */
+  readonly field: (name: string) => string | undefined;
+}
+
+/** Why a call did not reach the API, and what to do. */
+export interface Diversion {
+  /** `access-refused` only if the answer is certainly that of Access. */
+  readonly code: "access-refused" | "not-the-api";
+  readonly summary: string;
+  readonly advice: string;
+}
+
+/**
+ * Explains a redirect or a refusal; undefined for other answers. Access redirects to its login page, or answers 401 or
+ * 403. Its documents name no field that marks a refusal, so one without the usual mark gets the same advice.
+ */
+export function diversionOf(
+  { api, status, field }: ForeignAnswer,
+  sent: ServiceToken | undefined,
+  names: ServiceTokenNames,
+): Diversion | undefined {
+  const location = status >= 300 && status < 400 ? field("location") : undefined;
+  const target = location !== undefined && URL.canParse(location, api) ? new URL(location, api) : undefined;
+  const isRefusal = status === 401 || status === 403;
+  const isLogin = target?.hostname.endsWith(".cloudflareaccess.com") || target?.pathname.startsWith("/cdn-cgi/access/");
+  const both = `${names.clientId} and ${names.clientSecret}`;
+  const step = sent?.clientId?.trim()
+    ? `check ${both}, that the service token has not expired, and that a policy with the action Service Auth includes it.`
+    : `create a service token, include it in a policy with the action Service Auth, and give it as ${both}.`;
+  if (isLogin || (isRefusal && field("cf-access-domain") !== undefined)) {
+    const how = isLogin ? "it asks for a login" : `it answered ${status}`;
+    const summary = `Cloudflare Access did not let the request through to ${api}: ${how}.`;
+    return { code: "access-refused", summary, advice: `To pass it, ${step}` };
+  }
+  if (isRefusal) {
+    const summary = `${api} refused the request with status ${status}, but the answer is not from Meridian's control API.`;
+    return { code: "not-the-api", summary, advice: `Check the address. If Cloudflare Access protects it, ${step}` };
+  }
+  if (target === undefined) return undefined;
+  return {
+    code: "not-the-api",
+    summary: `${api} redirects to ${target.origin} with status ${status}, which Meridian's control API never does.`,
+    advice: "Tokens do not follow redirects. Give the control API's own address.",
+  };
+}

@@ -1,0 +1,17 @@
+// A stand-in for Cloudflare Access in front of a fake control API. It follows the documentation's page "Service
+// tokens": a request with the token's two fields passes, and others get a redirect to the login page, or 401 or 403.
+// The page names no field of a refusal. Users report `Cf-Access-Domain`, so there are refusals with and without it.
+
+import type { Answering, Reply } from "../cli/fake-api.ts";
+
+export const SERVICE_TOKEN = { clientId: "ci.access", clientSecret: "cfast_secret" } as const;
+
+/** The login page is on the same server, where a client that follows the redirect is seen. */
+export const LOGIN: Reply = { status: 302, body: "", fields: { location: "/cdn-cgi/access/login/control?meta=jwt" } };
+export const FORBIDDEN: Reply = { status: 403, body: "<html>", fields: { "cf-access-domain": "control.example" } };
+
+/** Lets requests with `SERVICE_TOKEN` through to `api`, and gives all others the `refusal`. */
+export const behindAccess =
+  (api: Answering, refusal: Reply = LOGIN): Answering =>
+  (asked, count) =>
+    asked.serviceToken === `${SERVICE_TOKEN.clientId} ${SERVICE_TOKEN.clientSecret}` ? api(asked, count) : refusal;

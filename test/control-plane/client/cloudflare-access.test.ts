@@ -1,0 +1,104 @@
+// The command line and the published client behind Cloudflare Access, over real connections: both pass with a service
+// token, say what to do without one, and keep their secrets.
+
+import { inspect } from "node:util";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { register as purge } from "../../../control-plane/cli/commands/purge.node.ts";
+import { register as tail } from "../../../control-plane/cli/commands/tail.node.ts";
+import { MeridianClient, type MeridianError } from "../../../control-plane/client/client.web.ts";
+import { diversionOf, type ServiceToken } from "../../../control-plane/client/cloudflare-access.ts";
+import { FakeApi, RECEIPT, type Reply } from "../cli/fake-api.ts";
+import { runCommand } from "../cli/run-command.ts";
+import { behindAccess, FORBIDDEN, LOGIN, SERVICE_TOKEN } from "./access-gate.ts";
+
+let api: FakeApi;
+beforeEach(() => {
+  api = new FakeApi();
+});
+afterEach(() => api.stop());
+
+const start = (refusal?: Reply): Promise<string> =>
+  api.start(behindAccess(({ url }) => ({ status: 200, body: url.startsWith("/v1/tail") ? "" : RECEIPT }), refusal));
+
+/** Makes one call. `code` is undefined after a success; `said` is everything that the program shows. */
+type Caller = (api: string, access?: ServiceToken, token?: string) => Promise<{ code?: string; said: string }>;
+
+const byCommand =
+  (register: typeof purge, ...words: string[]): Caller =>
+  async (address, access, token) => {
+    const variables = {
+      MERIDIAN_API: address,
+      MERIDIAN_TOKEN: token,
+      MERIDIAN_ACCESS_CLIENT_ID: access?.clientId,
+      MERIDIAN_ACCESS_CLIENT_SECRET: access?.clientSecret,
+    };
+    const environment = JSON.parse(JSON.stringify(variables));
+    const { out, err, exit } = await runCommand(register, [...words, "--json"], { environment });
+    return { code: exit === 0 ? undefined : exit === 2 ? "usage" : JSON.parse(out).error.code, said: out + err };
+  };
+
+const byClient: Caller = (address, access, token) =>
+  new MeridianClient({ api: address, token, access }).purge({ tags: ["a"] }).then(
+    () => ({ said: "" }),
+    (error: MeridianError) => ({ code: error.code, said: inspect(error) }),
+  );
+
+describe.each<[string, Caller, string]>([
+  ["a command", byCommand(purge, "purge", "--tag", "a"), "MERIDIAN_ACCESS_CLIENT_SECRET"],
+  ["a command with a stream", byCommand(tail, "tail"), "MERIDIAN_ACCESS_CLIENT_SECRET"],
+  ["the published client", byClient, "access.clientSecret"],
+])("%s", (_, call, secretsName) => {
+  test.each(["mine", undefined])("passes with a service token, and sends the bearer token %s", async (token) => {
+    const access = { ...SERVICE_TOKEN, clientSecret: `${SERVICE_TOKEN.clientSecret}\n` };
+    expect((await call(await start(), access, token)).code).toBeUndefined();
+    expect(api.asked.map((asked) => asked.token)).toEqual([token && `Bearer ${token}`]);
+  });
+
+  test.each<[string, Reply, string]>([
+    ["a login page", LOGIN, "access-refused"],
+    ["a refusal of Access", FORBIDDEN, "access-refused"],
+    ["a refusal without a mark", { status: 401, body: "" }, "not-the-api"],
+  ])("says after %s what to give or to check, and asks only once", async (_what, refusal, code) => {
+    const address = await start(refusal);
+    const without = await call(address, undefined, "mine");
+    const wrong = await call(address, { ...SERVICE_TOKEN, clientSecret: "cfast_wrong" }, "mine");
+    expect(without).toEqual({ code, said: expect.stringMatching(`create a service token.*${secretsName}`) });
+    expect(wrong).toEqual({ code, said: expect.stringMatching(`check .*${secretsName}.*Service Auth`) });
+    expect(wrong.said).not.toMatch(/cfast_|meta=/);
+    expect(api.asked).toHaveLength(2);
+  });
+
+  test.each([301, 302, 307])("takes no secret along a redirect with the status %d", async (status) => {
+    const elsewhere = new FakeApi();
+    const location = await elsewhere.start(() => ({ status: 200, body: RECEIPT }));
+    const outcome = await call(await api.start(() => ({ status, body: "", fields: { location } })), SERVICE_TOKEN);
+    elsewhere.stop();
+    expect(outcome).toEqual({ code: "not-the-api", said: expect.stringContaining(`redirects to ${location}`) });
+    expect(elsewhere.asked).toEqual([]);
+  });
+
+  test.each([undefined, "", "cfast_a\ncfast_b", "CF-Access-Client-Secret: cfast_a"])(
+    "names the secret %j as the fault without showing it, and sends nothing",
+    async (clientSecret) => {
+      const { code, said } = await call(await start(), { ...SERVICE_TOKEN, clientSecret }, "mine");
+      expect([code, said]).toEqual([expect.any(String), expect.stringContaining(secretsName)]);
+      expect(said).not.toContain("cfast_");
+      expect(api.asked).toEqual([]);
+    },
+  );
+
+  test("does not show a malformed bearer token", async () => {
+    const { said } = await call(await start(), SERVICE_TOKEN, "mrd_a\nmrd_b");
+    expect(said).toContain("characters that no token has");
+    expect(said).not.toContain("mrd_");
+  });
+});
+
+test.each([
+  ["https://ops.cloudflareaccess.com/login", "access-refused"],
+  ["https://notcloudflareaccess.com/?cloudflareaccess.com", "not-the-api"],
+  ["http://[", undefined],
+])("a redirect to %s is %s", (location, code) => {
+  const answer = { api: "https://control.example", status: 302, field: () => location };
+  expect(diversionOf(answer, undefined, { clientId: "id", clientSecret: "secret" })?.code).toBe(code);
+});
