@@ -2,6 +2,8 @@
 // gets what the origin answers. Everything else leaves stored pages alone. The rows build on each other.
 
 import { beforeAll, expect, test } from "vitest";
+import { FakeApi, RECEIPT } from "../control-plane/cli/fake-api.ts";
+import { behindAccess, SERVICE_TOKEN } from "../control-plane/client/access-gate.ts";
 import { cacheStatusOf, HIT, type Running } from "../fixtures/cluster.node.ts";
 import { requirePackages } from "./debian.node.ts";
 import { freePorts } from "./meridian.node.ts";
@@ -173,6 +175,25 @@ test("a purge that fails does not fail the change, and WP-Cron retries it", asyn
     );
     await visit("/wp-cron.php");
   });
+});
+
+test("behind Cloudflare Access, a login page is a failure, and a service token passes", async ({ onTestFinished }) => {
+  const api = new FakeApi();
+  const address = await api.start(behindAccess(() => ({ status: 200, body: RECEIPT })));
+  onTestFinished(() => {
+    api.stop();
+    return connect(cdn.cluster.token);
+  });
+  const retriesAfterPurge = async (access: Readonly<Record<string, string>>): Promise<string> => {
+    await site.configure({ MERIDIAN_API: address, MERIDIAN_TOKEN: "mine", ...access });
+    await site.php("do_action('meridian_purge')");
+    return site.php("echo wp_clear_scheduled_hook('meridian_purge_host')");
+  };
+  expect(await retriesAfterPurge({})).toBe("1");
+  const { clientId, clientSecret } = SERVICE_TOKEN;
+  const access = { MERIDIAN_ACCESS_CLIENT_ID: clientId, MERIDIAN_ACCESS_CLIENT_SECRET: clientSecret };
+  expect(await retriesAfterPurge(access)).toBe("0");
+  expect(api.asked.map(({ url }) => url)).toEqual(["/v1/purges", "/v1/purges"]);
 });
 
 test.each([
