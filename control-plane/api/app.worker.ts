@@ -24,6 +24,7 @@ import type { ControlPorts } from "./ports.worker.ts";
 import { mountPrefetch } from "./prefetch.worker.ts";
 import { problem } from "./problems.ts";
 import { mountPurges } from "./purges/purges.worker.ts";
+import { TagWarning } from "./purges/tag-warning.worker.ts";
 import { mountRollout } from "./rollout/rollout.worker.ts";
 import { type ControlApp, type ControlEnv, type Mount, problemResponse } from "./route.worker.ts";
 import { mountTail } from "./tail/tail.worker.ts";
@@ -39,6 +40,7 @@ export function controlApp(ports: ControlPorts): ControlApp {
     ports,
     buckets: new Map<string, Bucket>(),
     quota: new PurgeQuota(),
+    tagWarning: new TagWarning(ports),
     created: new CreatedTokens(),
     refusals: new RefusalSampler(SAMPLED),
   };

@@ -22,6 +22,11 @@ export const API_LIMITS = {
   idempotencyKeyCharacters: 128,
   /** How long the API waits for a hub, beyond the command's own wait, before it tries another region's. */
   hubAnswerMillis: 5_000,
+  /**
+   * How long after its start a purge by tag waits for meters, while none of them knows of tags: a round trip to the
+   * farthest region. Only the answer waits.
+   */
+  tagWarningMillis: 400,
   /** The timeout for one node in a diagnosis. The node may have to start before it computes. */
   diagnosisMillis: 5_000,
   /** Characters of the request fields for an explanation: far more than those that select a response. */

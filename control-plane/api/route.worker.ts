@@ -13,6 +13,7 @@ import { type Admitting, admit } from "./access/admission.worker.ts";
 import type { PurgeQuota } from "./access/purge-quota.ts";
 import type { AppliedLimit } from "./access/rate-limit-fields.ts";
 import { type ApiProblem, problem } from "./problems.ts";
+import type { TagWarning } from "./purges/tag-warning.worker.ts";
 import type { ApiRoute, QueryOf } from "./route.ts";
 
 /** Variables that middleware passes to handlers. */
@@ -42,6 +43,7 @@ export interface Mount extends Admitting {
   /** Those that are mounted, for their description. */
   readonly routes: ApiRoute[];
   readonly quota: PurgeQuota;
+  readonly tagWarning: TagWarning;
   readonly refusals: RefusalSampler;
 }
 

@@ -45,6 +45,14 @@ const signatureSchema = z
   })
   .meta({ description: "Ed25519 over the receipt without this member, as canonical JSON (RFC 8785); base64url" });
 
+const warningsSchema = z
+  .array(z.strictObject({ code: z.string(), detail: z.string() }))
+  .optional()
+  .meta({
+    description:
+      "Why the purge may remove less than expected; only in the answer to POST. no-tags-seen: it names tags, and no response has ever had one",
+  });
+
 export const receiptSchema = z
   .strictObject({
     id: z.string().meta({ description: "The purge's dot: region, incarnation and number in its hub's log" }),
@@ -79,6 +87,7 @@ export const receiptSchema = z
     ),
     missing: z.array(region).meta({ description: "Regions not known to have it yet" }),
     detail: z.string().optional().meta({ description: "Why the requested state is not reached" }),
+    warnings: warningsSchema,
     signature: signatureSchema,
   })
   .meta({ id: "Receipt", example: EXAMPLES.receipt });
@@ -120,6 +129,7 @@ export const dryRunSchema = z
       z.strictObject({ region, entries: count.optional(), bytes: count.optional(), reason: z.string().optional() }),
     ),
     missing: z.array(region).meta({ description: "Regions that did not answer: their entries are not counted" }),
+    warnings: warningsSchema,
   })
   .meta({ id: "DryRun", description: "What a purge would invalidate. Nothing was purged", example: EXAMPLES.dryRun });
 

@@ -263,7 +263,9 @@ function withReceipt(state: PageState, purge: Purge): PageState {
 function withFormReceipt(state: PageState, purge: Purge): PageState {
   const { submission } = state.form;
   if (submission.kind !== "sent" || submission.receipt.id !== purge.id) return state;
-  return { ...state, form: { ...state.form, submission: sent(purge) } };
+  // Only the first receipt has warnings.
+  const { warnings } = submission.receipt;
+  return { ...state, form: { ...state.form, submission: sent({ ...purge, ...(warnings && { warnings }) }) } };
 }
 
 const sent = (receipt: Purge) => ({ kind: "sent", receipt }) as const;

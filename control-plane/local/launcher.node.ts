@@ -44,6 +44,7 @@ import { importTokens } from "./state/import-tokens.node.ts";
 import { mendDatabases } from "./state/mend-databases.node.ts";
 import { localSecrets } from "./state/secrets.node.ts";
 import { DEFAULT_STATE_FOLDER, StateFolder } from "./state/state-folder.node.ts";
+import { lossNotices } from "./supervision/loss-notices.node.ts";
 
 /** The address database that comes with the dependencies: countries only, under a free licence. */
 const GEO_DATABASE = fileURLToPath(
@@ -231,6 +232,7 @@ async function addRegions(cluster: Cluster, plan: Plan, script: string): Promise
     CLUSTER_KEY: await plan.folder.clusterKey(),
     API_TOKENS: JSON.stringify([await plan.folder.adminRecord()]),
   };
+  const onLine = lossNotices((text) => plan.onEvent({ kind: "notice", text }));
   for (const [id, regionPorts] of ports) {
     const process = new LocalRegion({
       region: id,
@@ -243,6 +245,7 @@ async function addRegions(cluster: Cluster, plan: Plan, script: string): Promise
       logFile: plan.folder.regionLog(id),
       mend: () => mendRegion(plan, id),
       onLost: () => cluster.lost(process, "its process exited"),
+      onLine,
       onError: (region, text) =>
         plan.onEvent({ kind: "notice", text: `region ${region}: ${text} (more in ${plan.folder.regionLog(region)})` }),
     });

@@ -51,6 +51,8 @@ export interface RegionOptions {
   readonly onLost: (region: RegionId) => void;
   /** Called with an error of the runtime, in one line. */
   readonly onError: (region: RegionId, text: string) => void;
+  /** Called with every line of the runtime. */
+  readonly onLine?: (line: RuntimeLine) => void;
 }
 
 /** A region's process. `start` and `stop` wait for each other; calling either twice does nothing more. */
@@ -151,6 +153,7 @@ export class LocalRegion {
 
   #heard(line: RuntimeLine): void {
     this.#log?.line(`${line.level}: ${line.message}`);
+    this.options.onLine?.(line);
     const news = originNews(line);
     // Every shard has its own breaker; only the first change is reported.
     if (news !== undefined && this.#breakerTexts.get(news.origin) !== news.text) {

@@ -27,6 +27,14 @@ export interface StoredLedger {
   readonly tops?: { readonly names: Tops; readonly halvedAt: EpochMillis };
   /** The isolate that wrote it. */
   readonly isolate?: string;
+  /** Whether a shard has fetched a response with tags. Absent if the ledger began when shards did not report that. */
+  readonly tags?: "none" | "seen";
+}
+
+/** The meter's answer to `/tags`. `unknown`: responses with tags may have been stored without a report. */
+export interface TagsAnswer {
+  readonly v: 1;
+  readonly tags: "none" | "seen" | "unknown";
 }
 
 /** `counted`: added now; `repeated`: added before. Either way the sender may discard the push. */
@@ -41,7 +49,7 @@ export class MeterLedger {
    * isolate stored the state, a restart or a deploy ended all isolates since, so stored gauges are dropped.
    */
   constructor(stored: StoredLedger | undefined, now: EpochMillis, isolate: string) {
-    const state = stored ?? { v: 1, since: now, totals: emptyTotals(), gaugesAt: {}, sources: {}, samples: [] };
+    const state = stored ?? emptyLedger(now);
     const isSameIsolate = state.isolate === isolate;
     this.#state = isSameIsolate ? state : { ...state, totals: { ...state.totals, gauges: {} }, gaugesAt: {}, isolate };
   }
@@ -74,6 +82,16 @@ export class MeterLedger {
   /** What was requested most in the last minutes. */
   get tops(): Tops {
     return this.#state.tops?.names ?? {};
+  }
+
+  /** Whether the region has ever had a response with tags. */
+  get tags(): TagsAnswer {
+    return { v: 1, tags: this.#state.tags ?? "unknown" };
+  }
+
+  /** Records that a shard has fetched a response with tags. */
+  noteTags(): void {
+    this.#state = { ...this.#state, tags: "seen" };
   }
 
   /** The state to store. The next `add` changes it, so store or copy it first. */
@@ -115,6 +133,16 @@ export class MeterLedger {
     }
   }
 }
+
+const emptyLedger = (since: EpochMillis): StoredLedger => ({
+  v: 1,
+  since,
+  totals: emptyTotals(),
+  gaugesAt: {},
+  sources: {},
+  samples: [],
+  tags: "none",
+});
 
 const spanOf = (now: EpochMillis): EpochMillis =>
   epochMillis(Math.floor(now / LIMITS.meterSampleMillis) * LIMITS.meterSampleMillis);

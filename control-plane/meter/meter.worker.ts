@@ -1,5 +1,5 @@
 // A region's meter: the Durable Object around the ledger. It answers POST /add (a push from an isolate), GET /totals,
-// GET /tops and POST /trace (responses of edges by request id), and passes on requests as they happen (/lines, /tail).
+// GET /tops, /tags and POST /trace (edges' responses by id), and passes on requests as they happen (/lines, /tail).
 // A shard pushes once; then the meter collects its counts every few seconds, until there are none. So shards need no
 // timers. Counts are written then, and reported only after they are written: so a scraped counter never decreases, and
 // a crash loses only counts that were never reported. The alarm is set only while there are new counts, so an idle
@@ -53,6 +53,7 @@ export class Meter extends NodeObject {
     const { pathname } = new URL(request.url);
     if (request.method === "POST" && pathname === "/add") return this.#add(await request.text());
     if (request.method === "GET" && pathname === "/totals") return this.#totals();
+    if (pathname === "/tags") return this.#tags(request);
     if (request.method === "GET" && pathname === "/tops") return Response.json((await this.#load()).tops);
     if (request.method === "POST" && pathname === "/lines") {
       return Response.json(this.#tail.add(await request.json(), epochMillis(Date.now())));
@@ -156,6 +157,17 @@ export class Meter extends NodeObject {
     } catch {
       // A shard that cannot be reached is an expected state.
     }
+  }
+
+  /** A GET asks whether the region has had tags, and a POST reports that it has. That is written before the answer. */
+  async #tags(request: Request): Promise<Response> {
+    const ledger = await this.#load();
+    if (request.method === "POST") {
+      this.#dirty ||= ledger.tags.tags !== "seen";
+      ledger.noteTags();
+      await Promise.all([this.#write(), request.text()]);
+    }
+    return Response.json(ledger.tags);
   }
 
   async #totals(): Promise<Response> {

@@ -238,4 +238,6 @@ export const SHARD_LIMITS = {
   compressAtOnceBytes: 64 * KiB,
   /** Plain bodies that requests in other codings may join in one shard; beyond it they ask the origin themselves. */
   plainBodies: 256,
+  /** Timeout for telling the meter that responses have tags, and the pause between attempts. The meter may be cold. */
+  tagReportMillis: 5_000,
 } as const;

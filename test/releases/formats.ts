@@ -15,7 +15,7 @@ import type {
   Refusal,
   ShardsCommand,
 } from "../../control-plane/hub/commands.ts";
-import type { StoredLedger } from "../../control-plane/meter/ledger.ts";
+import type { StoredLedger, TagsAnswer } from "../../control-plane/meter/ledger.ts";
 import type { ControlEvent, MembershipEvent, MinVersion, Scope } from "../../control-plane/purge/event.ts";
 import type { Settles } from "../../control-plane/purge/settle.ts";
 import type { Dot } from "../../control-plane/purge/vector.ts";
@@ -95,6 +95,7 @@ interface Messages extends AccessMessages, rollout.RolloutMessages {
   "/tail answer": TailAnswer;
   "/totals answer": MeterTotals;
   "/tops answer": Tops;
+  "/tags answer": TagsAnswer;
   "stored by a meter": StoredLedger;
 }
 
@@ -466,6 +467,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
   "/tail answer": { v: 1, lines: [tailLine], omitted: "number", next: position },
   "/totals answer": { v: 1, since: "instant", totals: measurements, samples: [sample] },
   "/tops answer": tops,
+  "/tags answer": { v: 1, tags: { none: "", seen: "", unknown: "" } },
   "stored by a meter": {
     v: 1,
     since: "instant",
@@ -475,5 +477,6 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     samples: [sample],
     "tops?": { names: tops, halvedAt: "instant" },
     "isolate?": text,
+    "tags?": { none: "", seen: "" },
   },
 };

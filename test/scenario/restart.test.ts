@@ -18,6 +18,7 @@ const CLIENTS = { enam: "US", weur: "NL" } as const;
 
 let origin: PlainOrigin;
 let cdn: Running;
+const notices: string[] = [];
 beforeAll(async () => {
   origin = await startPlainOrigin();
   for (const path of PATHS) {
@@ -29,6 +30,7 @@ beforeAll(async () => {
   cdn = await startCdn(25_100, {
     regions: REGIONS,
     input: { origins: { site: { url: origin.url, shield: "enam" } }, regions, routes },
+    onEvent: (event) => void (event.kind === "notice" && notices.push(event.text)),
   });
 });
 afterAll(async () => {
@@ -78,6 +80,8 @@ test("all regions are killed: the origin gets no request for what they had store
   );
   expect(await visitAll()).toEqual(before);
   expect(requests()).toBe(2 * PATHS.length + 2);
+  // The tags work here, but would not in a deployment. That is said once, for all pages and restarts.
+  expect(notices.filter((text) => text.includes("sends tags only in Cache-Tag"))).toHaveLength(1);
 }, 180_000);
 
 test("a file that is larger than memory costs the origin one download", async () => {

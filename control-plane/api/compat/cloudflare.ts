@@ -67,11 +67,18 @@ export interface CloudflareAnswer {
   readonly result: { readonly id: string; readonly state: Receipt["state"] } | null;
 }
 
-/** The answer for a purge that a hub accepted, with an optional note for the client. */
-export const cloudflareReceipt = ({ id, state }: Receipt, note?: string): CloudflareAnswer => ({
+/** The answer for a purge that a hub accepted, with an optional note and warnings for the client. */
+export const cloudflareReceipt = (
+  { id, state }: Receipt,
+  note?: string,
+  warnings: readonly { readonly detail: string }[] = [],
+): CloudflareAnswer => ({
   success: true,
   errors: [],
-  messages: note === undefined ? [] : [{ code: 202, message: note }],
+  messages: [
+    ...(note === undefined ? [] : [{ code: 202, message: note }]),
+    ...warnings.map(({ detail }) => ({ code: 200, message: detail })),
+  ],
   result: { id, state },
 });
 

@@ -32,9 +32,9 @@ async function purge(on: Mount, context: Context, severity: "soft" | "hard"): Pr
     return text.kind === "problem" ? text : readCloudflarePurge(text.value, severity, on.ports.config.aliases);
   });
   if (purged.kind === "problem") return refuse(purged.problem, purged.fields);
-  const { receipt, wait, status, headers } = purged.value;
+  const { receipt, warnings, wait, status, headers } = purged.value;
   const note = status === 200 ? undefined : `accepted, but not ${wait} yet: see ${headers.location}`;
-  return Response.json(cloudflareReceipt(receipt, note), { status, headers });
+  return Response.json(cloudflareReceipt(receipt, note, warnings), { status, headers });
 }
 
 /** A global key belongs to an account. There are no accounts here, only tokens with scopes. */

@@ -2,18 +2,16 @@
 // the formats can differ. Those are the caller's.
 
 import type { Context } from "hono";
-import type { Receipt } from "../../hub/commands.ts";
 import { admit } from "../access/admission.worker.ts";
 import { type Result, refusedFor } from "../problems.ts";
 import type { PurgeBody } from "../purges/purge-body.ts";
 import { receiptStatus } from "../purges/receipts.ts";
-import { submitPurge } from "../purges/submit-purge.worker.ts";
+import { type SubmittedPurge, submitPurge } from "../purges/submit-purge.worker.ts";
 import type { Mount } from "../route.worker.ts";
 import { readWait, type Wait } from "./wait.ts";
 
 /** An accepted purge, and what its answer has in every format. */
-export interface CompatiblePurge {
-  readonly receipt: Receipt;
+export interface CompatiblePurge extends SubmittedPurge {
   /** The state that the client has waited for. */
   readonly wait: Wait;
   /** 200 if that state is reached, else 202. */
@@ -40,8 +38,8 @@ export async function purgeCompatibly(
   const request = { ...body.request, command: { ...body.request.command, wait: wait.value } };
   const submitted = await submitPurge(on, { token: admission.token, request, context });
   if (submitted.kind === "problem") return submitted;
-  const receipt = submitted.value;
+  const { receipt } = submitted.value;
   const headers = { location: `/v1/purges/${receipt.id}` };
   const status = receiptStatus(receipt.state, wait.value);
-  return { kind: "value", value: { receipt, wait: wait.value, status, headers } };
+  return { kind: "value", value: { ...submitted.value, wait: wait.value, status, headers } };
 }

@@ -62,22 +62,23 @@ async function purge(on: Mount, call: Call<unknown>, via: RegionId | undefined):
     // Each shard scans its whole store for each scope.
     const taken = on.quota.take(call.token.name, request.scopes.length, undefined, ports.now());
     addLimit(call.context, ...taken.limits);
-    return taken.kind === "taken" ? dryRun(ports, request) : problemResponse(taken.problem, taken.fields);
+    return taken.kind === "taken" ? dryRun(on, request) : problemResponse(taken.problem, taken.fields);
   }
 
   const submitted = await submitPurge(on, { token: call.token, request, via, context: call.context });
   if (submitted.kind === "problem") return problemResponse(submitted.problem, submitted.fields);
-  const receipt = submitted.value;
+  const { receipt, warnings } = submitted.value;
   const { wait } = request.command;
   const location = { location: `/v1/purges/${receipt.id}` };
-  const signed = await ports.signer.sign(receiptAnswer(receipt, wait));
+  const signed = await ports.signer.sign({ ...receiptAnswer(receipt, wait), warnings });
   return jsonResponse(receiptSchema, signed, receiptStatus(receipt.state, wait), location);
 }
 
-async function dryRun(ports: ControlPorts, request: PurgeRequest): Promise<Response> {
+async function dryRun({ ports, tagWarning }: Mount, request: PurgeRequest): Promise<Response> {
   const scopes = request.scopes.map(({ scope }) => scope);
   const command: DryRunRequest = { v: 1, scopes };
-  const answers = await askAll<DryRunResponse>(ports, ports.hub, { path: "/dry-run", command });
+  const asking = askAll<DryRunResponse>(ports, ports.hub, { path: "/dry-run", command });
+  const [answers, warnings] = await Promise.all([asking, tagWarning.during(asking, scopes)]);
   const { bodies, missing } = answersIn(answers);
   return jsonResponse(dryRunSchema, {
     dryRun: true,
@@ -91,6 +92,7 @@ async function dryRun(ports: ControlPorts, request: PurgeRequest): Promise<Respo
         : { region: answer.region, reason: reasonOf(answer) },
     ),
     missing,
+    warnings,
   });
 }
 

@@ -13,6 +13,7 @@ import { askHubs, problemOf } from "../nodes.worker.ts";
 import { type ApiProblem, problem, type Result, refusedFor } from "../problems.ts";
 import type { Mount } from "../route.worker.ts";
 import type { PurgeRequest } from "./purge-body.ts";
+import type { PurgeWarnings } from "./tag-warning.worker.ts";
 
 /** A purge requested by an admitted token. */
 export interface Submission {
@@ -23,11 +24,20 @@ export interface Submission {
   readonly context: Context;
 }
 
+/** A purge that a hub has accepted. */
+export interface SubmittedPurge {
+  readonly receipt: Receipt;
+  readonly warnings: PurgeWarnings;
+}
+
 /**
  * Requests a purge from a hub, if the token may purge all of it. Problems: host-not-allowed, too-many-requests,
  * idempotency-conflict, hub-unreachable, not-joined, not-durable, storage-failed.
  */
-export async function submitPurge({ ports, quota }: Mount, submission: Submission): Promise<Result<Receipt>> {
+export async function submitPurge(
+  { ports, quota, tagWarning }: Mount,
+  submission: Submission,
+): Promise<Result<SubmittedPurge>> {
   const { token, request } = submission;
   const outside = hostsOutside(token, request);
   if (outside !== undefined) return refusedFor(outside);
@@ -37,13 +47,16 @@ export async function submitPurge({ ports, quota }: Mount, submission: Submissio
   const scopes = request.scopes.map(({ scope }) => scope);
   const command: PurgeCommand = { ...request.command, scopes, ...requesterOf(ports, submission.context) };
   const held = millis(command.wait === "accepted" ? 0 : command.timeoutSeconds * 1000);
-  const answer = await askHubs<Receipt>(ports, submission.via ?? ports.ownRegion, { path: "/purges", command }, held);
+  // The hub is asked first, because the platform lets an invocation wait for only six answers at a time.
+  const asking = askHubs<Receipt>(ports, submission.via ?? ports.ownRegion, { path: "/purges", command }, held);
+  const warnings = tagWarning.during(asking, scopes);
+  const answer = await asking;
   if (answer.kind !== "answer") return refusedFor(problemOf(answer));
   const { severity } = command;
   for (const { kind } of scopes) ports.tally.count("meridian_purge_scopes_total", { severity, scope: kind });
   const meter = () => ports.meter(ports.ownRegion);
   pushPaced(ports.tally, meter, (work) => submission.context.executionCtx.waitUntil(work));
-  return { kind: "value", value: answer.body };
+  return { kind: "value", value: { receipt: answer.body, warnings: await warnings } };
 }
 
 /** The problem with scopes that the token may not purge; undefined if it may purge all. */

@@ -130,6 +130,7 @@ async function ask(urls: readonly string[], command: Command, terminal: Terminal
       const answer = await client.ask(ROUTES.purge, given, { as: dryRunSchema });
       if (answer.kind === "failed") return fail(answer.failure, options, terminal);
       terminal.out(options.json ? JSON.stringify(answer.value) : dryRunText(answer.value, terminal));
+      warn(answer.value, terminal);
       return terminal.exit(answer.value.missing.length > 0 ? EXIT.partial : EXIT.done);
     }
     const key = options.idempotencyKey ?? `cli-${randomUUID()}`;
@@ -143,11 +144,17 @@ async function ask(urls: readonly string[], command: Command, terminal: Terminal
       return;
     }
     terminal.out(options.json ? JSON.stringify(answer.value) : receiptText(answer.value, terminal));
+    warn(answer.value, terminal);
     // 202: the requested state is not reached (yet).
     terminal.exit(answer.status === 200 ? EXIT.done : EXIT.partial);
   } finally {
     await client.close();
   }
+}
+
+/** Warnings go to standard error, so that a script which keeps the output still shows them. */
+function warn({ warnings = [] }: Pick<ApiReceipt, "warnings">, terminal: Terminal): void {
+  for (const { detail } of warnings) terminal.err(`warning: ${detail}`);
 }
 
 /** The purge's fields for an origin that lags. A tag may lack its quotes, since shells remove them. */

@@ -50,6 +50,7 @@ async function purge(client: MeridianClient): Promise<Receipt | undefined> {
   });
   output("receipt", receipt.id);
   output("state", receipt.state);
+  for (const { detail } of receipt.warnings ?? []) annotate("warning", detail);
   return receipt;
 }
 

@@ -33,6 +33,7 @@ import { withBudget } from "../request/shard-request.ts";
 import type { EntryStore } from "../store/entries.ts";
 import { askOrigin, isForWhole, noteTransition } from "./ask-origin.worker.ts";
 import { ShieldAsker } from "./ask-shield.ts";
+import { reportLostFields, reportTags } from "./field-news.worker.ts";
 
 /** What the shell needs of its shard. */
 interface ShardParts {
@@ -58,6 +59,7 @@ interface ShardParts {
  */
 export class UpstreamShell {
   readonly #env: Environment;
+  readonly #region: RegionId;
   readonly #config: Config;
   readonly #asker: ShieldAsker;
   readonly #origins: Map<string, WorkerOriginClient>;
@@ -70,6 +72,7 @@ export class UpstreamShell {
   constructor(env: Environment, region: RegionId, of: ShardParts) {
     const { config, knowledge, tally, after, origins, connections, ...store } = of;
     this.#env = env;
+    this.#region = region;
     this.#config = config;
     this.#origins = origins;
     this.#connections = connections;
@@ -111,8 +114,11 @@ export class UpstreamShell {
   }
 
   /** See `Upstream`. */
-  ask(request: UpstreamRequest): Promise<UpstreamResult> {
-    return this.#asker.ask(request);
+  async ask(request: UpstreamRequest): Promise<UpstreamResult> {
+    const answer = await this.#asker.ask(request);
+    if (answer.kind === "answer")
+      reportTags({ env: this.#env, region: this.#region, after: this.#after }, answer.fields);
+    return answer;
   }
 
   async #askShield(to: ShardPlace, request: UpstreamRequest, patience: Millis): Promise<ShardReply> {
@@ -155,6 +161,7 @@ export class UpstreamShell {
       waitUntil: () => undefined,
     });
     for (const name of originGroup(route.origin, this.#config)) this.#show(name);
+    if (answer.kind === "answer") reportLostFields(this.#env, answer.origin ?? route.origin, answer.fields);
     return answer;
   }
 

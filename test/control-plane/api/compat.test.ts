@@ -93,6 +93,7 @@ describe("Cloudflare's purge_cache", () => {
     ],
   ])("accepts %s", async (_what, body, scopes) => {
     const world = await Deployment.start();
+    world.meter("weur").ledger.noteTags();
     const { status, answer, response } = await cloudflare(world, body);
     expect([status, answer]).toEqual([
       200,
@@ -194,6 +195,7 @@ describe("Cloudflare's purge_cache", () => {
     expect([waiting.status, waiting.answer.result?.state]).toEqual([202, "accepted"]);
     expect(waiting.answer.messages[0]?.message).toContain("/v1/purges/weur.abcd12.1");
     world.hub("weur").state = "applied";
+    world.meter("weur").ledger.noteTags();
     const reached = await cloudflare(world, { tags: ["a"] }, { fields: { "meridian-wait": "Applied" } });
     expect([reached.status, reached.answer.result?.state, reached.answer.messages]).toEqual([200, "applied", []]);
   });

@@ -173,6 +173,7 @@ export class FakeMeter implements Node {
     if (facts !== undefined) return facts;
     if (pathname === "/trace")
       return Response.json(this.traced.filter(({ requestId }) => requestId === JSON.parse(init.body as string)));
+    if (pathname === "/tags") return Response.json(this.ledger.tags);
     if (pathname === "/tops") return Response.json(this.ledger.tops);
     if (pathname === "/totals") return Response.json(this.ledger.totals(this.#world.time));
     if (pathname === "/tail") return Response.json(this.tail.read(JSON.parse(init.body as string), this.#world.time));

@@ -28,6 +28,13 @@ describe("a purge that is not what its author means", () => {
     expect(api.asked).toEqual([]);
   });
 
+  it("shows the API's warning on standard error, with --json too, and still succeeds", async () => {
+    const warnings = [{ code: "no-tags-seen", detail: "No response has had a tag." }];
+    const run = await purge(() => receipt({ warnings }), ["--tag", "a", "--json"]);
+    expect(run).toMatchObject({ exit: 0, err: expect.stringContaining("warning: No response has had a tag.") });
+    expect(JSON.parse(run.out)).toMatchObject({ warnings });
+  });
+
   it("says that nothing matched a mistyped URL, and how to see what is stored", async () => {
     const regions = [{ region: "weur", state: "complete", entries: 0 }];
     const scopes = { ...RECEIPT.scopes, urls: ["https://h/a"], tags: [] };

@@ -83,6 +83,12 @@ test("a deployment purges what changed, waits, and then warms what is newer", as
   ]);
 });
 
+test("a purge's warning becomes an annotation, and does not fail the step", async () => {
+  const warnings = [{ code: "no-tags-seen", detail: "No response has had a tag." }];
+  const run = await deploy(() => ({ status: 200, body: { ...RECEIPT, warnings } }), { tags: "blog" });
+  expect(run).toMatchObject({ exit: 0, said: expect.stringContaining("::warning::No response has had a tag.\n") });
+});
+
 test("a deployment that changed nothing purges nothing, and still warms", async () => {
   const run = await deploy(() => ({ status: 200, body: `${JSON.stringify(ended)}\n` }), {
     urls: "\n",

@@ -157,6 +157,16 @@ describe("a purge", () => {
     }
   });
 
+  it("keeps its warning, which later receipts lack", () => {
+    const warnings = [{ code: "no-tags-seen", detail: "No response has had a tag." }];
+    const accepted = stateAfter(signedIn, typed, sent, {
+      kind: "purge-accepted",
+      purge: { ...purge("new"), warnings },
+    });
+    const { submission } = reduce(accepted, refreshed(5, [purge("new", "applied")])).form;
+    expect(submission).toMatchObject({ receipt: { state: "applied", warnings } });
+  });
+
   it("does not disturb the next one that is already being written", () => {
     const state = stateAfter(signedIn, typed, sent, { kind: "purge-accepted", purge: purge("new") }, typed, {
       kind: "receipt",

@@ -224,3 +224,12 @@ test("gauges end with their isolate, and everything else is kept", () => {
   expect(restarted.gauges).toEqual({});
   expect(restarted.counters).toEqual({ [REQUESTS]: 10 });
 });
+
+test("a ledger remembers tags across restarts, and one from a release that did not record them is unsure", () => {
+  const ledger = new MeterLedger(undefined, T0, "before");
+  const { tags: _tags, ...earlier } = ledger.stored();
+  expect(new MeterLedger(earlier, at(10), "after").tags.tags).toBe("unknown");
+  expect(new MeterLedger(ledger.stored(), at(10), "after").tags.tags).toBe("none");
+  ledger.noteTags();
+  expect(new MeterLedger(ledger.stored(), at(10), "after").tags.tags).toBe("seen");
+});

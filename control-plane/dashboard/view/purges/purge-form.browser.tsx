@@ -4,6 +4,7 @@
 import type { JSX } from "preact";
 import type { PageControls } from "../../controls.ts";
 import { formatBytes, formatPlural } from "../../format.ts";
+import type { Purge } from "../../model.ts";
 import { bodyOf, type FieldError, fieldErrors, type PurgeForm, progressOf, summaryOf } from "../../purge-form.ts";
 import type { PageState } from "../../state.ts";
 import { explain } from "../problem.browser.ts";
@@ -31,6 +32,11 @@ export function purgeFormPanel({ form }: PageState, controls: PageControls): JSX
         {buttons(form, ready, controls)}
         <div class="result" role="status">
           {result(form, errors)}
+          {warningsOf(form).map(({ code, detail }) => (
+            <p key={code} class="error">
+              {detail}
+            </p>
+          ))}
         </div>
       </form>
     </section>
@@ -87,4 +93,9 @@ function result({ submission }: PurgeForm, errors: readonly FieldError[]): JSX.E
         </div>
       );
   }
+}
+
+function warningsOf({ submission }: PurgeForm): NonNullable<Purge["warnings"]> {
+  if (submission.kind === "tried") return submission.found.warnings ?? [];
+  return submission.kind === "sent" ? (submission.receipt.warnings ?? []) : [];
 }

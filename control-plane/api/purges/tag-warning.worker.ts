@@ -1,0 +1,66 @@
+// Warns of a purge by tag if no response has ever had a tag, as happens when the origin sends only `Cache-Tag`. Such a
+// purge is complete, and removes nothing. The warning needs proof: every region's meter must answer that it knows of
+// none (control-plane/meter/ledger.ts). A meter that is silent, late or unsure prevents the warning, never the purge.
+
+import { LIMITS } from "../../../config/limits.ts";
+import { millis } from "../../../config/units.ts";
+import { regionsOf } from "../../../config/world/places.ts";
+import type { RegionId } from "../../../config/world/regions.ts";
+import type { TagsAnswer } from "../../meter/ledger.ts";
+import type { Scope } from "../../purge/event.ts";
+import { API_LIMITS } from "../limits.ts";
+import { ask } from "../nodes.worker.ts";
+import type { ControlPorts } from "../ports.worker.ts";
+import type { UnsignedReceipt } from "./receipts.ts";
+
+/** Why a purge may not do what its author expects; undefined if nothing is known against it. */
+export type PurgeWarnings = UnsignedReceipt["warnings"];
+
+const NO_TAGS = {
+  code: "no-tags-seen",
+  detail:
+    "No cached response has had a tag so far, so a purge by tag removes nothing. The origin must send its tags in Surrogate-Key, Edge-Cache-Tag or Cache-Groups: Cloudflare removes Cache-Tag before a Worker sees it.",
+};
+
+/** One for each instance of the API, so that a CDN with tags asks only once. */
+export class TagWarning {
+  readonly #ports: ControlPorts;
+  /** A meter has said that there are tags, or may be. That never changes. */
+  #mayHaveTags = false;
+
+  constructor(ports: ControlPorts) {
+    this.#ports = ports;
+  }
+
+  /**
+   * The warnings for these scopes, once `work` (the purge) is done. The meters are asked meanwhile, and awaited only if
+   * the purge takes less than `tagWarningMillis`. Never rejects.
+   */
+  async during(work: Promise<unknown>, scopes: readonly Scope[]): Promise<PurgeWarnings> {
+    if (this.#mayHaveTags || !scopes.some(({ kind }) => kind === "tag")) return undefined;
+    const patience = this.#ports.deadline(millis(API_LIMITS.tagWarningMillis));
+    const late = new Promise((resolve) => patience.addEventListener("abort", resolve));
+    const givenUp = Promise.allSettled([work, late]).then(() => false);
+    return (await Promise.race([this.#hasSeenNone(), givenUp])) ? [NO_TAGS] : undefined;
+  }
+
+  /** The nearest meter is asked first, and usually settles it. Any other answer than "none" ends the wait. */
+  async #hasSeenNone(): Promise<boolean> {
+    const { config, ownRegion } = this.#ports;
+    if (!(await this.#saysNone(ownRegion))) return false;
+    const others = regionsOf(config).filter((region) => region !== ownRegion);
+    const answers = others.map((region) => this.#saysNone(region));
+    const objection = new Promise<false>((resolve) => {
+      for (const answer of answers) void answer.then((isNone) => isNone || resolve(false));
+    });
+    return Promise.race([objection, Promise.all(answers).then((all) => all.every(Boolean))]);
+  }
+
+  async #saysNone(region: RegionId): Promise<boolean> {
+    const meter = { node: this.#ports.meter(region), region };
+    const answer = await ask<TagsAnswer>(this.#ports, meter, { path: "/tags" }, millis(LIMITS.gatherTimeoutMillis));
+    if (answer.kind !== "answer") return false;
+    if (answer.body.tags !== "none") this.#mayHaveTags = true;
+    return answer.body.tags === "none";
+  }
+}

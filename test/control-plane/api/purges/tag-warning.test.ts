@@ -1,0 +1,79 @@
+// The warning for a purge by tag: it needs every meter's word that there were no tags, and never holds up a purge.
+
+import { expect, test, vi } from "vitest";
+import { keySetSchema, receiptSchema } from "../../../../control-plane/api/schemas.ts";
+import { checkSignature } from "../../../../control-plane/cli/purge/receipt-signature.node.ts";
+import { Deployment, REGIONS_OF_TEST } from "../deployment.ts";
+
+const BY_TAG = { tags: ["product-7"] };
+const WARNED = [{ code: "no-tags-seen", detail: expect.stringContaining("Surrogate-Key") }];
+const never = (): Promise<Response> => new Promise(() => undefined);
+
+async function warningsOf(answering: Promise<Response>): Promise<unknown> {
+  const response = await answering;
+  expect(response.status).toBe(200);
+  return ((await response.json()) as { readonly warnings?: unknown }).warnings;
+}
+
+/** Replaces the answers of a region's meter about tags, and returns the questions that it gets. */
+function answering(world: Deployment, region: (typeof REGIONS_OF_TEST)[number], answer: () => Promise<Response>) {
+  const meter = world.meter(region);
+  const own = meter.fetch.bind(meter);
+  const asked: string[] = [];
+  meter.fetch = (url, init) => (url.endsWith("/tags") && asked.push(url) ? answer() : own(url, init));
+  return asked;
+}
+
+test("a purge by tag warns if no region has had a tag, and the signature covers the warning", async () => {
+  const world = await Deployment.start();
+  const receipt = receiptSchema.parse(await (await world.purge(BY_TAG)).json());
+  const keys = keySetSchema.parse(await (await world.request("/v1/keys")).json());
+  expect(receipt.warnings).toEqual(WARNED);
+  expect(checkSignature(receipt, keys).kind).toBe("signed");
+  expect(checkSignature({ ...receipt, warnings: undefined }, keys).kind).toBe("not-signed");
+});
+
+test("a dry run and Cloudflare's call warn too, and a purge without tags does not", async () => {
+  const world = await Deployment.start();
+  expect(await warningsOf(world.purge({ ...BY_TAG, dryRun: true }))).toEqual(WARNED);
+  const headers = { "content-type": "application/json" };
+  const init = { as: "purge", method: "POST", headers, body: JSON.stringify(BY_TAG) } as const;
+  const answer = await (await world.request("/client/v4/zones/any/purge_cache", init)).json();
+  expect(answer).toMatchObject({ success: true, messages: [{ message: expect.stringContaining("Surrogate-Key") }] });
+  expect(await warningsOf(world.purge({ urls: ["https://shop.example/a"] }))).toBeUndefined();
+});
+
+test.each(REGIONS_OF_TEST)("the first tag in %s ends the warnings, and the questions", async (region) => {
+  const world = await Deployment.start();
+  expect(await warningsOf(world.purge(BY_TAG))).toEqual(WARNED);
+  const asked = answering(world, region, async () => Response.json({ v: 1, tags: "seen" }));
+  for (const _ of [1, 2]) expect(await warningsOf(world.purge(BY_TAG))).toBeUndefined();
+  expect(asked).toHaveLength(1);
+});
+
+test.each<[string, () => Promise<Response>]>([
+  ["cannot be reached", () => Promise.reject(new TypeError("connection refused"))],
+  ["is of a release without the question", async () => new Response(null, { status: 404 })],
+  ["began under such a release", async () => Response.json({ v: 1, tags: "unknown" })],
+])("a meter that %s prevents the warning, not the purge", async (_name, answer) => {
+  const world = await Deployment.start();
+  answering(world, "apac", answer);
+  expect(await warningsOf(world.purge(BY_TAG))).toBeUndefined();
+});
+
+test("a silent meter is not awaited once another one knows of tags", async () => {
+  const world = await Deployment.start();
+  answering(world, "enam", never);
+  world.meter("apac").ledger.noteTags();
+  expect(await warningsOf(world.purge(BY_TAG))).toBeUndefined();
+});
+
+test("a silent meter delays neither the hub's part nor, beyond its time, the answer", async () => {
+  const time = new AbortController();
+  const world = await Deployment.start({ deadline: () => time.signal });
+  answering(world, "weur", never);
+  const answer = world.purge(BY_TAG);
+  await vi.waitFor(() => expect(world.hub("weur").commands).toHaveLength(1));
+  time.abort();
+  expect(await warningsOf(answer)).toBeUndefined();
+});
