@@ -19,7 +19,7 @@ import { actionsOf, type RouteActions } from "./action/route-actions.ts";
 import { answerFields } from "./answer.ts";
 import { lengthOf } from "./body/body-parts.ts";
 import { discard } from "./body/source.ts";
-import { cfFacts } from "./cf-facts.worker.ts";
+import { cfFacts, restoreAcceptEncoding } from "./cf-facts.worker.ts";
 import { vouchedAddress } from "./client-assertion.worker.ts";
 import { connect } from "./connection.worker.ts";
 import { askDirectly } from "./direct.worker.ts";
@@ -94,6 +94,7 @@ export async function serve(
   const arrivedAt = now();
   const { method, url, headers } = request;
   const received = { method, url, fields: withoutInternal(Fields.from(headers)) };
+  if (ownRegion(env) === undefined) restoreAcceptEncoding(request, received.fields);
   const content = new RequestContent(request);
   const spent: Spent = {};
   let arrival = { env, requestId: newRequestId(), arrivedAt, waitUntil, sent: request, received, content, spent };

@@ -32,6 +32,21 @@ export function acceptedForm(value: string): AcceptedForm {
   return told.sort().join(", ") as AcceptedForm;
 }
 
+/** What the platform writes into the field of every request, whatever the client sent. */
+const PLATFORM_VALUES: ReadonlySet<string> = new Set(["br, gzip", "gzip, br"]);
+
+/**
+ * The Accept-Encoding that a client sent to the platform; undefined for none. `field` is what has arrived, and
+ * `original` is `request.cf.clientAcceptEncoding` (Cloudflare, "HTTP headers"). Without `original`, the platform's
+ * value may stand for no field at all, and an unencoded response is right for any client. A narrower value stays: the
+ * platform has left it alone, or a team's own Worker has set it because it reads the body.
+ */
+export function clientAcceptEncoding(field: string | undefined, original: string | undefined): string | undefined {
+  if (field === undefined || field === original) return field;
+  const isReplaced = PLATFORM_VALUES.has(field) || (original !== undefined && acceptedForm(field) === "br, gzip");
+  return isReplaced ? original || undefined : field;
+}
+
 /** The coding in which we encode text for a client of this form; undefined for none. */
 export const chosenCoding = (form: AcceptedForm): Coding | undefined =>
   CODINGS.find((coding) => form.split(", ").includes(coding));

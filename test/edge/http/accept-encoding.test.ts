@@ -3,7 +3,13 @@
 
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
-import { ACCEPTED_FORMS, acceptedForm, CODINGS, chosenCoding } from "../../../edge/http/accept-encoding.ts";
+import {
+  ACCEPTED_FORMS,
+  acceptedForm,
+  CODINGS,
+  chosenCoding,
+  clientAcceptEncoding,
+} from "../../../edge/http/accept-encoding.ts";
 import { normaliseSelecting } from "../../../edge/http/vary.ts";
 
 describe("Accept-Encoding is reduced to six forms", () => {
@@ -71,4 +77,17 @@ describe("Accept-Encoding is reduced to six forms", () => {
       }),
     );
   });
+});
+
+test.each<[string, string | undefined, string | undefined, string | undefined]>([
+  ["the platform has replaced it", "br, gzip", "identity", "identity"],
+  ["the platform has written another list", "br, gzip, zstd", "gzip", "gzip"],
+  ["the client sent the platform's value", "br, gzip", "br, gzip", "br, gzip"],
+  ["the client sent none", "br, gzip", undefined, undefined],
+  ["the client sent none, in the other spellings", "gzip, br", "", undefined],
+  ["the platform has left it alone", "gzip, deflate, br", undefined, "gzip, deflate, br"],
+  ["a Worker in front has narrowed it", "identity", "gzip, br", "identity"],
+  ["a Worker in front has removed it", undefined, "gzip, br", undefined],
+])("the client's own value is used behind the platform: %s", (_, field, original, expected) => {
+  expect(clientAcceptEncoding(field, original)).toBe(expected);
 });
