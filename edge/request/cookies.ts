@@ -22,6 +22,11 @@ export interface Cookie {
 const anyOf = (...lines: readonly string[]): RegExp =>
   new RegExp(`^(?:${lines.join(" ").replaceAll(".", "\\.").replaceAll("*", ".*").replaceAll(" ", "|")})$`);
 
+/** The cookies that Cloudflare sets (its page "Cloudflare Cookies"). */
+const OF_PLATFORM =
+  "__cf_bm __cflb __cfruid __cfseq* __cfwaitingroom* _cfuvid cf_clearance cf_chl_* cf_ob_info cf_use_ob";
+const PLATFORM = anyOf(OF_PLATFORM);
+
 const IGNORED = anyOf(
   // Analytics.
   "_ga _ga_* _gid _gat _gat_* __utm* _dc_gtm_* AMP_* FPID FPLC _pk_* mtm_* MATOMO_SESSID _hj* _clck _clsk _ym_*",
@@ -32,7 +37,8 @@ const IGNORED = anyOf(
   // Widgets for marketing, chat, payment and consent.
   "__hs* hubspotutk _mkto_trk __kla_id intercom-* crisp-client* __zlcmid __stripe_* Optanon* euconsent-v2 didomi_token",
   // The platform and load balancers.
-  "meridian-* __cf* _cfuvid cf_clearance cf_chl_* CF_AppSession AWSALB* AWSELB ARRAffinity* GCLB",
+  OF_PLATFORM,
+  "meridian-* __cf* CF_AppSession AWSALB* AWSELB ARRAffinity* GCLB",
 );
 
 const LOCALE = anyOf(
@@ -64,6 +70,22 @@ export function cookiesIn(lines: readonly string[]): Cookie[] {
     if (text !== "") cookies.push({ name: text.slice(0, Math.max(0, equals)), value: text.slice(equals + 1) });
   }
   return cookies;
+}
+
+/** The name of the cookie that a line of Set-Cookie sets (RFC 6265 section 4.1). */
+export const nameSetBy = (line: string): string => (line.split(/[=;]/, 1)[0] ?? "").trim();
+
+/**
+ * A response's fields without the platform's cookies. An origin that is behind Cloudflare itself seems to set them, but
+ * they say nothing about the response, and belong to one visitor.
+ */
+export function withoutPlatformCookies(response: Fields): Fields {
+  const lines = response.all("set-cookie");
+  const own = lines.filter((line) => !PLATFORM.test(nameSetBy(line)));
+  if (own.length === lines.length) return response;
+  const fields = response.only((name) => name !== "set-cookie");
+  for (const line of own) fields.append("set-cookie", line);
+  return fields;
 }
 
 /** What a cookie means on a route. */

@@ -10,6 +10,7 @@ import { decideStore, isOriginError, permitsOthers, type StoreRefusal, type Stor
 import { selectDirectives } from "../http/targeted.ts";
 import type { Policy, StoredResponse } from "../http/terms.ts";
 import { varyOf } from "../http/vary.ts";
+import { withoutPlatformCookies } from "../request/cookies.ts";
 import { holdsFile } from "../request/static-files.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { cookiesSetBy, guestCookiesOf } from "./guest-cookies.ts";
@@ -133,11 +134,12 @@ export type Lesson =
 /** What the response to a visitor's GET shows about sharing its URL with such visitors. */
 export function lessonOf(answer: StoreResponse, visitor: VisitorFacts, policy: Policy): Lesson {
   if (isOriginError(answer.status) || answer.status === 412 || answer.status === 416) return { kind: "nothing" };
-  const response = { ...answer, status: wholeStatus(answer.status) };
-  const decision = decideStore({ method: "GET", fields: answer.fields, personal: false }, response, policy);
+  const fields = withoutPlatformCookies(answer.fields);
+  const response = { ...answer, fields, status: wholeStatus(answer.status) };
+  const decision = decideStore({ method: "GET", fields, personal: false }, response, policy);
   if (decision.kind === "refuse") {
     const { reason } = decision;
-    const unless = reason === "set-cookie" ? cookiesSetBy(answer.fields) : [];
+    const unless = reason === "set-cookie" ? cookiesSetBy(fields) : [];
     return lacksAny(visitor, unless) ? { kind: "private", reason, unless } : { kind: "private", reason };
   }
   const stored = { ...response, terms: decision.terms };

@@ -9,6 +9,7 @@ import { hasExplicitLifetime } from "../http/freshness.ts";
 import { isToken } from "../http/list.ts";
 import { isOriginError } from "../http/store.ts";
 import type { Policy } from "../http/terms.ts";
+import { nameSetBy } from "../request/cookies.ts";
 import { holdsFile, namesFile } from "../request/static-files.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import type { RequestContext } from "../tier/wire.ts";
@@ -22,8 +23,7 @@ export const GUEST_COOKIES_FIELD = `${INTERNAL_PREFIX}guest-cookies`;
 export const guestCookiesOf = (stored: Fields): string[] => stored.get(GUEST_COOKIES_FIELD)?.split(";") ?? [];
 
 /** The names of the cookies that a response sets (RFC 6265 section 4.1). */
-export const cookiesSetBy = (fields: Fields): string[] =>
-  fields.all("set-cookie").map((line) => (line.split(/[=;]/, 1)[0] ?? "").trim());
+export const cookiesSetBy = (fields: Fields): string[] => fields.all("set-cookie").map(nameSetBy);
 
 /** What a shared fill tells the next tier about its visitor: the names of its cookies, without their values. */
 export function fillFor({ cookies }: VisitorFacts): RequestContext["fill"] {

@@ -20,6 +20,7 @@ import { discard } from "../../body/source.ts";
 import { Fields } from "../../http/fields.ts";
 import { PSEUDONYM, via } from "../../http/forwardable.ts";
 import { wholeTarget } from "../../request/cache-key.ts";
+import { withoutPlatformCookies } from "../../request/cookies.ts";
 import { forwardedFields } from "../../request/forwarded.ts";
 import { nameSite, presentAsSameOrigin } from "../../request/site-names.ts";
 import { scriptBodyOf } from "../../tier/message.worker.ts";
@@ -166,7 +167,9 @@ async function attempt(
     countFailure(tally, origin, outcome.error);
     return { answer: originFailed(outcome, origin), elsewhere: FAILURES[outcome.error].elsewhere };
   }
-  const fields = Fields.from(outcome.fields);
+  const given = Fields.from(outcome.fields);
+  // A response for one client keeps the platform's cookies: one of them binds the client to a server.
+  const fields = context.passes || request.isOwn ? given : withoutPlatformCookies(given);
   nameSite(fields, outcome.status, named);
   countReply(tally, origin, outcome.status, fields);
   const answer = {
