@@ -74,18 +74,36 @@ export const flightMemory = new FlightMemory();
  * object, they never return it, and the isolate would count it for ever.
  */
 export class ObjectMemory {
+  readonly #isolate: Hold;
   #held = 0;
-  #isReset = false;
+  /** `silent`: nothing was taken or returned since the last check. `suspended`: the isolate does not count it. */
+  #state: "active" | "silent" | "suspended" | "reset" = "active";
+
+  /** `isolate`: the count of which this is a part. */
+  constructor(isolate: Hold = flightMemory.hold) {
+    this.#isolate = isolate;
+  }
 
   readonly hold: Hold = (byteLength) => {
-    if (this.#isReset) return;
+    if (this.#state === "reset") return;
+    const uncounted = this.#state === "suspended" ? this.#held : 0;
+    this.#state = "active";
     this.#held += byteLength;
-    flightMemory.hold(byteLength);
+    this.#isolate(uncounted + byteLength);
   };
+
+  /** Returns everything if nothing was taken or returned since the last call. It counts again once something is. */
+  suspendIfSilent(): void {
+    if (this.#state === "active") this.#state = "silent";
+    else if (this.#state === "silent") {
+      this.#state = "suspended";
+      this.#isolate(-this.#held);
+    }
+  }
 
   /** Returns everything. Call it when the object has a new instance. */
   reset(): void {
     this.hold(-this.#held);
-    this.#isReset = true;
+    this.#state = "reset";
   }
 }

@@ -1,15 +1,19 @@
-// What outlives the instance of a shard: the memory of its isolate, which several shards may share.
+// What outlives the instance of a shard: the memory of its isolate, which several shards may share. A shard that is
+// evicted finds its entries here again. But it may also live in another isolate for a while, and return.
 
 import { sharesOf } from "../../config/memory-budget.ts";
 import { LABEL_VALUES } from "../../config/metrics/metric-catalogue.ts";
 import { isolateName } from "../../config/node/node-facts.worker.ts";
+import { now } from "../../config/node/timers.worker.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { bytes } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
-import { flightMemory, type ObjectMemory } from "../body/flight-memory.ts";
+import { flightMemory } from "../body/flight-memory.ts";
 import { shardTally } from "../tally.worker.ts";
 import { KnownVersions } from "../version/known-versions.ts";
+import { holdCoder } from "./coding/encode.worker.ts";
+import { Instances } from "./instances.ts";
 import { Observed } from "./observed.ts";
 import { EdgeLeases } from "./purges/edge-leases.ts";
 import { IsolateKnowledge } from "./purges/isolate-knowledge.ts";
@@ -29,8 +33,8 @@ interface InIsolate {
   folds: PurgeSet["folds"] | undefined;
 }
 
-/** By the names of the objects: what their latest instances hold. */
-export const objectMemory = new Map<string, ObjectMemory>();
+/** What the instances of all shards here hold. */
+export const instances = new Instances({ hold: flightMemory.hold, holdCoder });
 
 /** How often keys were requested of all shards here. */
 export const frequencies = new Frequencies();
@@ -67,6 +71,26 @@ export function inIsolate(region: RegionId, compiled: Config): InIsolate {
     byRegion.set(region, shared);
   }
   return shared;
+}
+
+/** Under this key a shard stores the name of the isolate in which it started last. */
+const LAST_ISOLATE = "isolate";
+
+/**
+ * Call it when a shard starts. If the shard was last in another isolate, this one has missed the changes by unsafe
+ * methods since it left, and whatever responses have shown. So its entries and the predictions are dropped, and edges
+ * drop their copies. Purges, leases and versions stay: they come from the hub, and are valid only under a lease. A row
+ * is written only for a change of isolate.
+ */
+export function dropIfMoved(name: string, stored: Pick<SyncKvStorage, "get" | "put">, shared: InIsolate): void {
+  const last = stored.get<string>(LAST_ISOLATE);
+  if (last === isolateName()) return;
+  stored.put(LAST_ISOLATE, isolateName());
+  if (last !== undefined) shared.edges.assumeCopies(now());
+  if (![...shared.shards.values()].includes(name)) return;
+  entries?.deleteWhere(name, () => true);
+  predictor.clear();
+  shared.edges.missedChanges();
 }
 
 /** Counts the purges that were folded since the last call. */

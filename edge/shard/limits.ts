@@ -128,6 +128,11 @@ export const SHARD_LIMITS = {
    */
   shelfPauseMillis: 600_000,
   /**
+   * If a shard neither takes nor returns memory for this long, it has probably left the isolate, which then stops
+   * counting what it holds. Longer than a request waits for an origin.
+   */
+  silentInstanceMillis: 300_000,
+  /**
    * A batch of this size is written at once, which takes 5 to 15 ms. Memory may have evicted the entries of a smaller
    * one, so each shard of an isolate adds up to this much.
    */

@@ -38,6 +38,7 @@ export interface CommonParts {
   readonly ring: OwnRing;
   readonly after: After;
   readonly hold: Hold;
+  readonly holdCoder: Hold;
   readonly origins: Map<string, WorkerOriginClient>;
   readonly connections: Connections;
   readonly ask: OtherShards["ask"];

@@ -13,7 +13,7 @@ import { NODE_URL } from "../../config/node/ask-node.worker.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
 import { answerFacts } from "../../config/node/node-facts.worker.ts";
 import { NodeObject } from "../../config/node/node-object.worker.ts";
-import { configOf, nodesOf, parseObjectName } from "../../config/node/nodes.worker.ts";
+import { configOf, nodesOf, ownRegion, parseObjectName } from "../../config/node/nodes.worker.ts";
 import { now, objectTimers } from "../../config/node/timers.worker.ts";
 import { partsOfUrl } from "../../config/spelling/normal-url.ts";
 import { SHARD_DATABASE } from "../../config/stored/databases.ts";
@@ -28,7 +28,7 @@ import { ConnectionProbe } from "../../origin/connections.worker.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { TurnAsked } from "../action/turns.ts";
 import { TurnsShell } from "../action/turns.worker.ts";
-import { ObjectMemory } from "../body/flight-memory.ts";
+import type { Hold } from "../body/flight-memory.ts";
 import { OwnRing } from "../ring/own-ring.ts";
 import { underOwnRoute } from "../route/own-route.ts";
 import { learnWatch } from "../tail/watched.worker.ts";
@@ -41,7 +41,7 @@ import { fetchVersion } from "../version/fetch-version.worker.ts";
 import { ShardVersions } from "../version/shard-versions.ts";
 import { FAILURES } from "./answer/failures.ts";
 import { releaseFailure } from "./answer/release.ts";
-import { countFolds, entriesOfIsolate, frequencies, inIsolate, objectMemory } from "./isolate.worker.ts";
+import { countFolds, dropIfMoved, entriesOfIsolate, frequencies, inIsolate, instances } from "./isolate.worker.ts";
 import { SHARD_LIMITS } from "./limits.ts";
 import { applyPurges } from "./purges/apply-purges.worker.ts";
 import { askHub } from "./purges/ask-hub.worker.ts";
@@ -68,7 +68,7 @@ export class Shard extends NodeObject {
   readonly #turns: TurnsShell;
   readonly #versions: ShardVersions<VersionHandler>;
   readonly #after = objectTimers();
-  readonly #memory = new ObjectMemory();
+  readonly #hold: Hold;
   readonly #probe = new ConnectionProbe(
     () => nodesOf(this.env).shard(this.#region, this.#index).fetch(`${NODE_URL}/connections`),
     this.#after,
@@ -86,6 +86,8 @@ export class Shard extends NodeObject {
     this.#index = index;
     this.#entries = entriesOfIsolate(config);
     this.#shared = inIsolate(region, config);
+    // A shard of the local run cannot leave its process.
+    if (ownRegion(env) === undefined) dropIfMoved(this.#name, ctx.storage.kv, this.#shared);
     this.#shared.shards.set(index, this.#name);
     const { knowledge, versions: known } = this.#shared;
     const after = this.#after;
@@ -95,9 +97,8 @@ export class Shard extends NodeObject {
       knowledge,
     );
     const ring = new OwnRing({ config, region, shard: index }, () => knowledge.ring);
-    objectMemory.get(this.#name)?.reset();
-    objectMemory.set(this.#name, this.#memory);
-    const { hold } = this.#memory;
+    const { hold, holdCoder } = instances.begin(this.#name);
+    this.#hold = hold;
     this.#shelf =
       config.shelfMiB > 0 ? new ShelfShell(ctx, config.shelfMiB, { now, after, hold, frequencies }) : undefined;
     if (this.#shelf === undefined) deleteShelf(ctx.storage);
@@ -113,6 +114,7 @@ export class Shard extends NodeObject {
       ring,
       after,
       hold,
+      holdCoder,
       origins: new Map(),
       connections: new Connections({ now, after, measure: () => this.#probe.measure() }),
       ask: (...asked) => this.#askOther(...asked),
@@ -152,7 +154,7 @@ export class Shard extends NodeObject {
       case "/held":
         return answerStored(request, this.#versions);
       case "/segment":
-        return takeSegment(request, this.#versions, this.#memory.hold);
+        return takeSegment(request, this.#versions, this.#hold);
       case "/dry-run": {
         const { scopes } = await request.json<{ scopes: Scope[] }>();
         const { canonicalUrls } = this.#shared.versions;
@@ -289,6 +291,7 @@ export class Shard extends NodeObject {
     tally.set("meridian_shard_bytes", { shard }, bytes);
     this.#shelf?.count(tally, shard);
     countFolds(this.#region, this.#shared);
+    instances.check(now());
     this.#announce();
   }
 

@@ -100,7 +100,7 @@ export class Platform {
       headers: { "accept-encoding": "gzip, br", "user-agent": "Mozilla/5.0" },
       ...(signal && { signal }),
     });
-    Object.defineProperty(request, "cf", { value: { colo } });
+    Object.defineProperty(request, "cf", { value: { colo, clientAcceptEncoding: "gzip, br" } });
     const env = this.env(colo, FREE, "edge");
     return script.serve(request, env, (work) => void work, { countryOf: () => undefined });
   }
@@ -276,14 +276,23 @@ class EmulatedStorage {
     this.#object.waits(-1);
   }
 
+  readonly kv = {
+    get: (key: string): unknown => {
+      this.#usage.rowsRead += 1;
+      return structuredClone(this.#values.get(key));
+    },
+    put: (key: string, value: unknown): void => {
+      this.#usage.rowsWritten += 1;
+      this.#values.set(key, structuredClone(value));
+    },
+  };
+
   async get(key: string): Promise<unknown> {
-    this.#usage.rowsRead += 1;
-    return structuredClone(this.#values.get(key));
+    return this.kv.get(key);
   }
 
   async put(key: string, value: unknown): Promise<void> {
-    this.#usage.rowsWritten += 1;
-    this.#values.set(key, structuredClone(value));
+    this.kv.put(key, value);
   }
 
   async setAlarm(at: number): Promise<void> {

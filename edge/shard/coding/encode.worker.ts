@@ -19,27 +19,37 @@ import {
 } from "node:zlib";
 import type { After } from "../../../config/timers.ts";
 import { type Bytes, millis } from "../../../config/units.ts";
+import type { Hold } from "../../body/flight-memory.ts";
 import type { ByteSource } from "../../body/source.ts";
 import type { Coding } from "../../http/accept-encoding.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import type { SiblingPorts } from "./siblings.ts";
 
-/** Encoders and decoders active in this isolate. */
-let activeCoders = 0;
+/** Bytes that the encoders and decoders of this isolate hold. */
+let heldByCoders = 0;
 
-/**
- * The encoder and decoder of one shard, with its timers. `memory`: bytes for all encoders and decoders of the isolate.
- */
-export const codersWith = (after: After, memory: Bytes): Pick<SiblingPorts, "encode" | "decode"> => ({
+/** Counts them for the isolate. A shard counts through its instance (instances.ts), so a reset returns them. */
+export const holdCoder: Hold = (byteLength) => {
+  heldByCoders += byteLength;
+};
+
+/** What the coders need of their shard. */
+interface CoderPorts {
+  readonly after: After;
+  readonly holdCoder: Hold;
+}
+
+/** The encoder and decoder of one shard. `memory`: bytes for all encoders and decoders of the isolate. */
+export const codersWith = (ports: CoderPorts, memory: Bytes): Pick<SiblingPorts, "encode" | "decode"> => ({
   encode(plain, coding, length) {
     if (length !== undefined && length <= SHARD_LIMITS.compressAtOnceBytes) return atOnce(plain, coding, length);
-    return isRoomIn(memory) ? new Coded(plain, () => encoderOf(coding, length), after) : undefined;
+    return isRoomIn(memory) ? new Coded(plain, () => encoderOf(coding, length), ports) : undefined;
   },
   decode: (encoded, coding) =>
-    isRoomIn(memory) ? new Coded(encoded, () => ({ coder: DECODERS[coding](), flush: undefined }), after) : undefined,
+    isRoomIn(memory) ? new Coded(encoded, () => ({ coder: DECODERS[coding](), flush: undefined }), ports) : undefined,
 });
 
-const isRoomIn = (memory: Bytes): boolean => (activeCoders + 1) * SHARD_LIMITS.encoderBytes <= memory;
+const isRoomIn = (memory: Bytes): boolean => heldByCoders + SHARD_LIMITS.encoderBytes <= memory;
 
 /** A coder, and its flush operation. */
 interface Engine {
@@ -115,7 +125,7 @@ const DECODERS = { br: createBrotliDecompress, zstd: createZstdDecompress, gzip:
 class Coded implements ByteSource {
   readonly #source: ByteSource;
   readonly #begin: () => Engine;
-  readonly #after: After;
+  readonly #ports: CoderPorts;
   #engine: Engine | undefined;
   /** Output that has not been read yet. */
   readonly #ready: Uint8Array[] = [];
@@ -126,10 +136,10 @@ class Coded implements ByteSource {
   #hasUnflushed = false;
   #wake: (() => void) | undefined;
 
-  constructor(source: ByteSource, begin: () => Engine, after: After) {
+  constructor(source: ByteSource, begin: () => Engine, ports: CoderPorts) {
     this.#source = source;
     this.#begin = begin;
-    this.#after = after;
+    this.#ports = ports;
   }
 
   async read(): Promise<Uint8Array | undefined> {
@@ -153,7 +163,7 @@ class Coded implements ByteSource {
 
   #start(): Engine {
     const engine = this.#begin();
-    activeCoders += 1;
+    this.#ports.holdCoder(SHARD_LIMITS.encoderBytes);
     engine.coder.on("data", (chunk) => {
       // The chunk is a small part of a large buffer. Copying it keeps the buffer from staying in memory.
       this.#ready.push(new Uint8Array(chunk));
@@ -181,7 +191,7 @@ class Coded implements ByteSource {
   /** Writes one chunk, or flushes if none arrives soon. False at the end; the coder then outputs the rest by itself. */
   async #feedOnce({ coder, flush }: Engine): Promise<boolean> {
     this.#next ??= this.#source.read();
-    if (flush !== undefined && this.#hasUnflushed && (await isLate(this.#next, this.#after))) {
+    if (flush !== undefined && this.#hasUnflushed && (await isLate(this.#next, this.#ports.after))) {
       this.#hasUnflushed = false;
       await new Promise<void>((resolve) => coder.flush(flush, resolve));
       return true;
@@ -202,7 +212,7 @@ class Coded implements ByteSource {
     if (this.#end !== "open") return;
     this.#end = end;
     if (this.#engine !== undefined) {
-      activeCoders -= 1;
+      this.#ports.holdCoder(-SHARD_LIMITS.encoderBytes);
       this.#engine.coder.destroy();
     }
     this.#wake?.();

@@ -24,6 +24,8 @@ export class EdgeLeases {
   /** By the same hash, the second of the last change. */
   readonly #changedAt = new Uint32Array(SHARD_LIMITS.copiedUrls);
   #lastCopyAt = 0;
+  /** The second until which another isolate may have permitted copies of any URL. */
+  #anyCopiedAt = 0;
 
   /** `isolate`: a name that no other isolate has, and this one not after it has lost its memory. */
   constructor(isolate: string) {
@@ -63,6 +65,18 @@ export class EdgeLeases {
     return true;
   }
 
+  /** A shard has come from another isolate, which alone knows what it permitted edges to copy. */
+  assumeCopies(now: EpochMillis): void {
+    this.#anyCopiedAt = secondsOf(now);
+  }
+
+  /** Changes may have been made that are not listed here. Each edge drops its copies when it next asks for a lease. */
+  missedChanges(): void {
+    this.#changes.length = 0;
+    this.#characters = 0;
+    this.#count += 1;
+  }
+
   /** A change by an unsafe method. Call it after the shard's own entries were invalidated. */
   change(change: Change, now: EpochMillis): EdgesBefore {
     this.#changes.push(change);
@@ -74,6 +88,7 @@ export class EdgeLeases {
     const isRecent = (second: number): boolean => secondsOf(now) - second <= SHARD_LIMITS.copiedSeconds;
     const slots = change.urls.map((url) => hash32(url) % SHARD_LIMITS.copiedUrls);
     const copied =
+      isRecent(this.#anyCopiedAt) ||
       slots.some((slot) => isRecent(this.#copiedAt[slot] ?? 0)) ||
       (change.groups.length > 0 && isRecent(this.#lastCopyAt));
     for (const slot of slots) this.#changedAt[slot] = secondsOf(now);

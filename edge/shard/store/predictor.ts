@@ -58,6 +58,11 @@ export class Predictor {
     return this.#hints.calculatedSize;
   }
 
+  /** Forgets all hints. */
+  clear(): void {
+    this.#hints.clear();
+  }
+
   /** What is known of a request's URL. */
   predict(request: Predicted, purges: PurgeSet, now: EpochMillis): Prediction {
     const ofKey = this.#hints.get(request.key);

@@ -45,6 +45,7 @@ interface ShardParts {
   readonly tally: Tally;
   readonly after: After;
   readonly hold: Hold;
+  readonly holdCoder: Hold;
   /**
    * The clients of origins, by their settings. All versions of the configuration share them, and so the limits of what
    * an origin gets.
@@ -82,7 +83,7 @@ export class UpstreamShell {
     const origin = (request: UpstreamRequest, route: Route) => this.#askOrigin(request, route);
     this.#negotiation = new Negotiation({
       ...store,
-      ...codersWith(after, sharesOf(config.memoryMiB).encoders),
+      ...codersWith(of, sharesOf(config.memoryMiB).encoders),
       config,
       knowledge,
       origin,

@@ -359,6 +359,16 @@ describe("a change by an unsafe method", () => {
     expect(edges.grant(asks, knowledge, at).changed).toBeUndefined();
   });
 
+  test("wait for edges while copies may exist that a shard permitted in another isolate", () => {
+    const { now } = new EdgeWorld();
+    const edges = new EdgeLeases("one");
+    expect(edges.change(CHANGE, now).copied).toBe(false);
+    edges.assumeCopies(now);
+    const isCopiedAfter = (seconds: number) => edges.change(CHANGE, epochMillis(now + seconds * 1_000)).copied;
+    expect(isCopiedAfter(SHARD_LIMITS.copiedSeconds)).toBe(true);
+    expect(isCopiedAfter(SHARD_LIMITS.copiedSeconds + 1)).toBe(false);
+  });
+
   test("are forgotten sooner if their URLs are long, because a client chooses that", () => {
     const edges = new EdgeLeases("one");
     const { knowledge, now } = new EdgeWorld();
