@@ -1,42 +1,173 @@
 // The main scenarios, with the deployed script in three regions under all of the platform's rules.
 
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
-import { PATIENT, type Platform, SITE, startPlatform } from "./fixture/platform.node.ts";
+import { hash } from "node:crypto";
+import { once } from "node:events";
+import type { ServerResponse } from "node:http";
+import { brotliDecompressSync } from "node:zlib";
+import { afterEach, expect, test } from "vitest";
+import { SITE } from "./fixture/platform.node.ts";
+import { listen } from "./fixture/relay.node.ts";
+import { CACHEABLE, THREE_REGIONS, useSite } from "./fixture/site.node.ts";
+import { regionOf } from "./fixture/wire.ts";
 
-const REGIONS = ["weur", "enam", "apac"] as const;
+const stopped = await listen(() => undefined);
+await stopped.stop();
 
-let origin: PlainOrigin;
-let platform: Platform;
-beforeAll(async () => {
-  origin = await startPlainOrigin();
-  platform = await startPlatform({
-    entry: PATIENT,
-    names: { "origin.example.com": origin.url },
-    config: {
-      origins: { site: { url: "https://origin.example.com", place: "weur" } },
-      regions: { weur: {}, enam: {}, apac: {} },
-      routes: [{ name: "all", origin: "site" }],
+const site = useSite(
+  {
+    origins: {
+      stopped: { url: "https://stopped.example.com", place: "weur" },
+      unknown: { url: "https://unknown.example.com", place: "weur" },
+      breaking: { url: "https://origin.example.com", place: "weur" },
     },
-  });
-});
-afterAll(async () => {
-  await platform?.stop();
-  await origin?.stop();
+    regions: { weur: { jurisdiction: "eu" }, enam: {}, apac: {} },
+    routes: [
+      ...["stopped", "unknown", "breaking"].map((name) => ({ name, origin: name, match: { paths: [`/${name}/*`] } })),
+      { name: "bound", origin: "site", match: { paths: ["/bound/*"] }, residency: ["weur"] },
+    ],
+  },
+  { farMillis: 20, names: { "stopped.example.com": `http://127.0.0.1:${stopped.port}` } },
+);
+
+afterEach(async () => expect((await site.platform.calls()).refused).toEqual([]));
+
+/** A page whose text a test changes. */
+function page(path: string, fields: Record<string, string> = {}) {
+  const state = { text: "first" };
+  const requests = site.serve(path, (_, response) =>
+    response.writeHead(200, { ...CACHEABLE, ...fields }).end(state.text),
+  );
+  return Object.assign(state, { requests });
+}
+
+const everywhere = (path: string) => Promise.all(THREE_REGIONS.map((from) => site.platform.fetch(path, { from })));
+const textsOf = async (path: string) => (await everywhere(path)).map(({ text }) => text);
+const inAll = (text: string) => THREE_REGIONS.map(() => text);
+
+test("a page is fetched once, and is then a hit in each client's own region", async () => {
+  const { requests } = page("/page");
+  await everywhere("/page");
+  const responses = await everywhere("/page");
+  expect(responses.map(({ headers }) => headers["meridian-region"])).toEqual(THREE_REGIONS);
+  for (const { headers } of responses) expect(headers["cache-status"]).toMatch(/;hit/);
+  expect(requests).toHaveLength(1);
 });
 
-test("a page is fetched once, is a hit in each client's own region, and is gone from all after a purge", async () => {
-  origin.pages.set("/page", { body: Buffer.from("first") });
-  for (const from of REGIONS) {
-    await platform.fetch("/page", { from });
-    const { headers, text } = await platform.fetch("/page", { from });
-    expect([text, headers["meridian-region"]]).toEqual(["first", from]);
-    expect(headers["cache-status"]).toMatch(/; ?hit/);
+test("a crowd in three regions costs the origin one request", async () => {
+  const { platform } = site;
+  const waiting: ServerResponse[] = [];
+  const requests = site.serve("/crowd", (_, response) => waiting.push(response));
+  await platform.calls();
+  const crowd = Promise.all(Array.from({ length: 30 }, () => textsOf("/crowd")));
+  let arrived = 0;
+  const countArrived = async (): Promise<number> => {
+    const { all } = await platform.calls();
+    arrived += all.filter(({ from, path }) => from.startsWith("edge") && path === "/request").length;
+    return Math.min(arrived, 90 * waiting.length);
+  };
+  await expect.poll(countArrived).toBe(90);
+  for (const response of waiting) response.writeHead(200, CACHEABLE).end("for all");
+  expect((await crowd).flat()).toEqual(Array(90).fill("for all"));
+  expect(requests).toHaveLength(1);
+});
+
+test("many cold pages at once all arrive, although each shard has only six connections", async () => {
+  site.serve("/cold", ({ url }, response) => response.writeHead(200, CACHEABLE).end(url));
+  const paths = Array.from({ length: 60 }, (_, index) => `/cold?page=${index}`);
+  expect(await Promise.all(paths.map(textsOf))).toEqual(paths.map(inAll));
+});
+
+test.each([
+  ["URL", "/one/a", { urls: [`${SITE}/one/a`] }],
+  ["prefix", "/many/a", { prefixes: [`${SITE}/many/`] }],
+])("once a purge by %s is complete, every region has the new page, and keeps others", async (_, path, scope) => {
+  const [purged, other] = [page(path), page(`/other${path}`)];
+  await Promise.all([everywhere(path), everywhere(`/other${path}`)]);
+  purged.text = other.text = "second";
+  expect(await site.platform.purge(scope, "apac")).toMatchObject({ state: "complete" });
+  expect(await textsOf(path)).toEqual(inAll("second"));
+  expect(await textsOf(`/other${path}`)).toEqual(inAll("first"));
+});
+
+test("a client that posts to a page then reads the new one", async () => {
+  const edited = page("/edited");
+  await everywhere("/edited");
+  edited.text = "second";
+  await site.platform.fetch("/edited", { from: "apac", method: "POST", body: "text=second" });
+  expect((await site.platform.fetch("/edited", { from: "apac" })).text).toBe("second");
+});
+
+test("if the origin breaks its connections, clients get the stale page instead of the platform's error", async () => {
+  page("/breaking/page", { "cache-control": "max-age=0, stale-if-error=3600", etag: '"1"' });
+  await everywhere("/breaking/page");
+  const requests = site.serve("/breaking/page", (_, response) => response.destroy());
+  expect(await textsOf("/breaking/page")).toEqual(inAll("first"));
+  expect(requests.length).toBeGreaterThan(0);
+});
+
+test.each([
+  ["stopped", "connection_refused"],
+  ["unknown", "dns_error"],
+])("the platform's status for the %s origin becomes a 502 that names %s", async (origin, error) => {
+  for (const method of ["GET", "POST"]) {
+    const { status, headers } = await site.platform.fetch(`/${origin}/page`, { method, from: "enam" });
+    expect([status, headers["proxy-status"]]).toEqual([502, expect.stringContaining(error)]);
   }
-  expect(origin.requests("/page")).toBe(1);
+});
 
-  origin.pages.set("/page", { body: Buffer.from("second") });
-  expect(await platform.purge({ urls: [`${SITE}/page`] })).toMatchObject({ state: "complete" });
-  for (const from of REGIONS) expect((await platform.fetch("/page", { from })).text).toBe("second");
-  expect((await platform.calls()).refused).toEqual([]);
+test("text is fetched once, and each client gets it in its own coding", async () => {
+  const text = "A line of text.\n".repeat(10_000);
+  const { requests } = Object.assign(page("/text"), { text });
+  const packed = await site.platform.fetch("/text", { from: "enam", headers: { "accept-encoding": "gzip, br, zstd" } });
+  expect(packed.headers["content-encoding"]).toBe("br");
+  expect(brotliDecompressSync(packed.body).toString()).toBe(text);
+  expect(await textsOf("/text")).toEqual(inAll(text));
+  expect(requests).toHaveLength(1);
+});
+
+test("a WebSocket reaches the origin, and the origin's message the client", async () => {
+  site.serve("/socket", ({ headers, socket }) => {
+    const key = `${headers["sec-websocket-key"]}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`;
+    const accept = `Sec-WebSocket-Accept: ${hash("sha1", key, "base64")}`;
+    socket.write(`HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n${accept}\r\n\r\n`);
+    // One text frame of five bytes (RFC 6455 section 5.2).
+    socket.write(Buffer.from("\x81\x05hello", "latin1"));
+  });
+  const socket = new WebSocket(`${site.platform.url.replace("http", "ws")}/socket`);
+  expect(await once(socket, "message")).toMatchObject([{ data: "hello" }]);
+  socket.close();
+});
+
+test("a bound route is handled only within its jurisdiction, even if that cannot be reached", async () => {
+  const { platform } = site;
+  page("/bound/page");
+  await platform.calls();
+  expect(await textsOf("/bound/page")).toEqual(inAll("first"));
+  await platform.set({ unreachable: ["weur"] });
+  const { status } = await platform.fetch("/bound/page", { from: "apac" });
+  await platform.set({ unreachable: [] });
+  expect(status).toBe(503);
+  const requests = (await platform.calls()).all.filter(({ path }) => path === "/request");
+  expect(new Set(requests.map(({ to, jurisdiction }) => `${regionOf(to)} ${jurisdiction}`))).toEqual(
+    new Set(["weur eu"]),
+  );
+});
+
+test("after a restart, stored pages come from disk, and purged ones do not come back", async () => {
+  const { platform } = site;
+  const [kept, purged] = [page("/kept"), page("/purged")];
+  const written = async (): Promise<number> =>
+    Object.entries(await platform.written()).reduce(
+      (sum, [name, rows]) => sum + (/^shard:weur/.test(name) ? rows : 0),
+      0,
+    );
+  const before = await written();
+  // The shield writes what it fetches for other regions.
+  for (const path of ["/kept", "/purged"]) await platform.fetch(path, { from: "enam" });
+  await expect.poll(written).toBeGreaterThanOrEqual(before + 2);
+  kept.text = purged.text = "second";
+  expect(await platform.purge({ urls: [`${SITE}/purged`] })).toMatchObject({ state: "complete" });
+  await platform.restart();
+  expect(await textsOf("/kept")).toEqual(inAll("first"));
+  expect(await textsOf("/purged")).toEqual(inAll("second"));
 });
