@@ -5,7 +5,7 @@
 import { epochMillis, type Millis, millis } from "../units.ts";
 import type { Environment } from "./environment.worker.ts";
 import type { NodeFacts, NodeTime } from "./node-facts.ts";
-import { ownRegion } from "./nodes.worker.ts";
+import { configOf, ownRegion } from "./nodes.worker.ts";
 
 let isolate: string | undefined;
 
@@ -21,7 +21,10 @@ export async function answerFacts(path: string, env: Environment): Promise<Respo
 /** The facts of this isolate. */
 export async function nodeFacts(env: Environment): Promise<NodeFacts> {
   const computation = await compute();
-  const [cacheApi, colo] = await Promise.all([tryCache(), ownRegion(env) === undefined ? findColo() : undefined]);
+  const { controlHost } = configOf(env);
+  // Only `wrangler dev` has a control API without a control host.
+  const isDeployed = ownRegion(env) === undefined && controlHost !== undefined;
+  const [cacheApi, colo] = await Promise.all([tryCache(controlHost), isDeployed ? findColo() : undefined]);
   const version = env.VERSION?.id;
   return {
     isolate: isolateName(),
@@ -46,13 +49,15 @@ async function compute(): Promise<{ readonly clock: NodeFacts["clock"]; readonly
   return { clock, computationMillis: millis((clock === "advances" ? after : Date.now()) - before) };
 }
 
-async function tryCache(): Promise<NodeFacts["cacheApi"]> {
-  const key = `https://meridian.invalid/${crypto.randomUUID()}`;
+/** The key is on a host of the zone, as the platform advises. It avoids the default cache, which `fetch` shares. */
+async function tryCache(host = "localhost"): Promise<NodeFacts["cacheApi"]> {
+  const key = `https://${host}/${crypto.randomUUID()}`;
   try {
-    await caches.default.put(key, new Response("kept", { headers: { "cache-control": "max-age=60" } }));
-    const found = await caches.default.match(key);
+    const cache = await caches.open("meridian-diagnosis");
+    await cache.put(key, new Response("kept", { headers: { "cache-control": "max-age=60" } }));
+    const found = await cache.match(key);
     const isKept = (await found?.text()) === "kept";
-    await caches.default.delete(key);
+    await cache.delete(key);
     return isKept ? "works" : "fails";
   } catch {
     // The error is the result.
