@@ -136,6 +136,10 @@ export const LIMITS = {
   stopMillis: 4_000,
 
   // --- prefetching
+  /** URLs that one run of the doctor's probes requests: a page and a file of two origins. */
+  probedUrls: 4,
+  /** Requests that a probe sends at once: an even number above the platform's six connections. */
+  probeBurst: 8,
   /** URLs of one prefetch, including those of its sitemaps; more are counted and omitted. */
   prefetchUrls: 5_000,
   /** The same after the client has disconnected: the platform lets an invocation continue for 30 s. */

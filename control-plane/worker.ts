@@ -9,13 +9,18 @@ import type { EdgePorts } from "./api/serve.worker.ts";
 
 interface ObjectImplementation {
   fetch(request: Request): Promise<Response>;
-  alarm(): Promise<void>;
+  alarm?(): Promise<void>;
 }
-type ObjectClass = new (ctx: DurableObjectState, env: Environment) => ObjectImplementation & DurableObject<Environment>;
-type LoadImplementation = () => Promise<new (ctx: DurableObjectState, env: Environment) => ObjectImplementation>;
+type ObjectClass = new (
+  ctx: DurableObjectState,
+  env: Environment,
+) => Required<ObjectImplementation> & DurableObject<Environment>;
+type LoadImplementation = (
+  name: string | undefined,
+) => Promise<new (ctx: DurableObjectState, env: Environment) => ObjectImplementation>;
 
 /** A Durable Object class whose implementation is loaded when the platform creates an object of it. */
-const loadedWhenCreated = (load: LoadImplementation): ObjectClass =>
+export const loadedWhenCreated = (load: LoadImplementation): ObjectClass =>
   class extends DurableObject<Environment> {
     #object!: ObjectImplementation;
 
@@ -24,7 +29,7 @@ const loadedWhenCreated = (load: LoadImplementation): ObjectClass =>
       // Requests and alarms are delivered afterwards. If it fails, they get the error, and the next one creates the
       // object again.
       ctx.blockConcurrencyWhile(async () => {
-        const Class = await load();
+        const Class = await load(ctx.id.name);
         this.#object = new Class(ctx, env);
       });
     }
@@ -33,13 +38,14 @@ const loadedWhenCreated = (load: LoadImplementation): ObjectClass =>
       return this.#object.fetch(request);
     }
 
-    override alarm(): Promise<void> {
-      return this.#object.alarm();
+    override async alarm(): Promise<void> {
+      await this.#object.alarm?.();
     }
   };
 
 export const Hub = loadedWhenCreated(async () => (await import("./hub/hub.worker.ts")).Hub);
-export const Meter = loadedWhenCreated(async () => (await import("./meter/meter.worker.ts")).Meter);
+/** The implementation of meters. The entry makes their class, which also has the doctor's probes. */
+export const loadMeter: LoadImplementation = async () => (await import("./meter/meter.worker.ts")).Meter;
 
 /**
  * Answers a request to the control API. `edge` is kept for later requests of the same environment, so it must not refer

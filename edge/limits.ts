@@ -59,6 +59,14 @@ export const EDGE_LIMITS = {
   requestFieldBytes: 64 * KiB,
   /** How often a request may have passed through CDNs, Meridian included; more is a loop (RFC 8586). */
   cdnLoop: 2,
+  /** The longest chain of calls that the doctor's probes try, and its objects. None has more than five calls open. */
+  probeDepth: 40,
+  probeObjects: 8,
+  /** The time for one probe, of which three follow each other, and for one of its requests to an origin. */
+  probeMillis: 15_000,
+  probeOriginMillis: 5_000,
+  /** A call of a probe that has not arrived this long after the one before is waiting for a connection. */
+  probeQuietMillis: 2_000,
 
   // --- requests that go straight to the origin
   /**

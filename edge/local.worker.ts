@@ -40,6 +40,7 @@ export class Control extends WorkerEntrypoint<Environment> {
     return controlFetch(request, this.env, this.ctx, {
       explain: (query) => explain(this.env, query, countryOf),
       warm: (query) => warm(this.env, query, countryOf),
+      probe: async (region, urls) => (await import("./probe.worker.ts")).probe(this.env, region, urls),
     });
   }
 }

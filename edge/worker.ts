@@ -5,8 +5,8 @@
 import { WorkerEntrypoint } from "cloudflare:workers";
 import configuration from "meridian:configuration";
 import type { Environment } from "../config/node/environment.worker.ts";
-import { useBundled } from "../config/node/nodes.worker.ts";
-import { controlFetch } from "../control-plane/worker.ts";
+import { isProbeName, useBundled } from "../config/node/nodes.worker.ts";
+import { controlFetch, loadedWhenCreated, loadMeter } from "../control-plane/worker.ts";
 import { isForControlHost } from "./control-host.worker.ts";
 import { explain } from "./explain/explain.worker.ts";
 import { serve } from "./serve.worker.ts";
@@ -14,8 +14,13 @@ import { answerPeer } from "./tier/internal.worker.ts";
 import { warm } from "./warm.worker.ts";
 
 export type { Environment } from "../config/node/environment.worker.ts";
-export { Hub, Meter } from "../control-plane/worker.ts";
+export { Hub } from "../control-plane/worker.ts";
 export { Shard } from "./shard/shard.worker.ts";
+
+/** Meters, and the doctor's probes. */
+export const Meter = loadedWhenCreated(async (name) =>
+  isProbeName(name) ? (await import("./probe.worker.ts")).ProbeObject : loadMeter(name),
+);
 
 if (configuration !== undefined) useBundled(configuration);
 
@@ -34,6 +39,7 @@ export default {
       return controlFetch(request, env, ctx, {
         explain: (query) => explain(env, query, countryOf),
         warm: (query) => warm(env, query, countryOf),
+        probe: async (region, urls) => (await import("./probe.worker.ts")).probe(env, region, urls),
       });
     }
     return serve(request, env, (work) => ctx.waitUntil(work), countryOf);

@@ -70,16 +70,35 @@ const CALLS = Symbol("the calls of an object");
 export const withCalls = (env: Environment, calls: CallDepth): Environment =>
   Object.create(env, { [CALLS]: { value: calls } });
 
-function ownObject(env: Environment, kind: Kind, region: RegionId, index?: number): Node {
+const PROBE = "probe:";
+
+/** Whether an object of the meters' class is a probe (edge/probe.worker.ts). */
+export const isProbeName = (name: string | undefined): boolean => name?.startsWith(PROBE) === true;
+
+/** An object of one run of the probes, placed like the region's nodes. Calls to it are not bounded or repeated. */
+export const probeObject = (env: Environment, region: RegionId, index: number, run: string): Node => ({
+  fetch: callerOf(env, "meter", region, () => `${PROBE}${region}:${index}:${run}`),
+});
+
+function callerOf(
+  env: Environment,
+  kind: Kind,
+  region: RegionId,
+  named: (generation: number) => string,
+): Node["fetch"] {
   const namespace = env[NAMESPACES[kind]];
   // The local run has no places to choose from.
   const placement = ownRegion(env) === undefined ? configOf(env).regions[region] : undefined;
   const { jurisdiction, generation } = placement ?? { generation: 1 };
   const placed = jurisdiction === undefined ? namespace : within(namespace, jurisdiction as DurableObjectJurisdiction);
-  const name = objectName(kind, region, index, generation);
+  const name = named(generation);
   const locationHint = region as DurableObjectLocationHint;
   // A stub is unusable after an error, so each message has its own.
-  const call = (url: string, init?: RequestInit) => placed.getByName(name, { locationHint }).fetch(url, init);
+  return (url, init) => placed.getByName(name, { locationHint }).fetch(url, init);
+}
+
+function ownObject(env: Environment, kind: Kind, region: RegionId, index?: number): Node {
+  const call = callerOf(env, kind, region, (generation) => objectName(kind, region, index, generation));
   // An edge has no bound: its depth is constant.
   const calls: CallDepth | undefined = Reflect.get(env, CALLS);
   const send = (url: string, init?: RequestInit): Promise<Response> =>

@@ -221,6 +221,15 @@ export const EXAMPLES = {
       { kind: "shard", region: "weur", index: 0, reason: "did not answer in time" },
     ],
   },
+  probesRequest: { urls: [{ origin: "shop", path: "/style.css", clientHost: "shop.example", fields: {} }] },
+  probes: {
+    acceptEncoding: { field: "br, gzip", client: "identity" },
+    chain: { reached: 16, error: "Subrequest depth limit exceeded." },
+    roundTrips: { reached: 7, error: "Subrequest depth limit exceeded." },
+    callsAtOnce: 8,
+    fetchMillis: [41, 42, 42, 43, 44, 44, 45, 47],
+    urls: [{ replies: [{ status: 200, fields: { etag: '"7"' } }, { fault: "no response in time" }] }],
+  },
   newVersion: {
     origins: { shop: { url: "https://origin.shop.example", shield: "enam" } },
     routes: [{ name: "pages", origin: "shop", ttl: { edgeSeconds: 300 } }],

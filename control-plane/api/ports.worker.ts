@@ -6,6 +6,7 @@ import type { LogDetails } from "../../config/log-line.ts";
 import type { Tally } from "../../config/metrics/tally.ts";
 import type { NodeFacts } from "../../config/node/node-facts.ts";
 import type { Node } from "../../config/node/ports.worker.ts";
+import type { ProbedUrl, ProbeFacts } from "../../config/node/probe-facts.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import type { EpochMillis, Millis } from "../../config/units.ts";
 import type { Warmed, WarmQuery } from "../../config/warming.ts";
@@ -43,6 +44,8 @@ export interface ControlPorts {
   explain(query: ExplainQuery): Promise<Explained>;
   /** Requests a URL in a region, along the path of clients' requests. Never rejects for a network fault. */
   warm(query: WarmQuery): Promise<Warmed>;
+  /** Probes the platform with objects of their own in a region. Never rejects. */
+  probe(region: RegionId, urls: readonly ProbedUrl[]): Promise<ProbeFacts>;
   now(): EpochMillis;
   /** Logs details that clients must not see: addresses, stacks. `message` is constant. */
   log(message: string, details: LogDetails): void;

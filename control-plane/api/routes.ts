@@ -9,7 +9,7 @@ import { prefetchBodySchema } from "../prefetch/body.ts";
 import { prefetchLineSchema } from "../prefetch/lines.ts";
 import { ACCESS_ROUTES } from "./access/access-routes.ts";
 import { API_LIMITS } from "./limits.ts";
-import { diagnosisSchema } from "./observe/diagnosis.ts";
+import { diagnosisSchema, probesRequestSchema, probesSchema } from "./observe/diagnosis.ts";
 import { explanationSchema } from "./observe/explanation.ts";
 import { shardsBodySchema } from "./observe/ring-schemas.ts";
 import { topsSchema } from "./observe/top.ts";
@@ -248,6 +248,15 @@ export const ROUTES = {
     access: ["admin"],
     responses: { 200: json(diagnosisSchema, "The facts, which `meridian doctor` judges") },
     problems: [],
+  },
+  probes: {
+    method: "post",
+    path: "/v1/diagnosis/probes",
+    summary: "Probe the platform's limits, and what it does to requests for these URLs at their origins",
+    access: ["admin"],
+    body: probesRequestSchema,
+    responses: { 200: json(probesSchema, "The observations, which `meridian doctor` judges") },
+    problems: ["malformed-body", "body-too-large", "unsupported-media-type", "invalid-body"],
   },
   metrics: {
     method: "get",

@@ -23,7 +23,7 @@ const checker = new TokenChecker();
 const apps = new WeakMap<Environment, ControlApp>();
 
 /** The edge's functions that the control API uses. */
-export type EdgePorts = Pick<ControlPorts, "explain" | "warm">;
+export type EdgePorts = Pick<ControlPorts, "explain" | "warm" | "probe">;
 
 /**
  * Answers a request to the control API. `edge` is kept for later requests of the same environment, so it must not refer

@@ -128,6 +128,8 @@ export class ApiClient {
       method: method === "get" ? "GET" : "POST",
       headers: {
         accept: "application/json, application/jsonl, application/problem+json",
+        // Nothing is decoded here. The doctor's probes also compare this value with what the Worker sees.
+        "accept-encoding": "identity",
         ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
         ...serviceTokenFields(this.#access),
         ...(body === undefined ? {} : { "content-type": "application/json" }),

@@ -1,7 +1,8 @@
-// The answer of `GET /v1/diagnosis`: each node's report about itself and its platform. `meridian doctor` judges these
-// facts.
+// The answer of `GET /v1/diagnosis`: each node's report about itself and its platform; and the request and the answer
+// of `POST /v1/diagnosis/probes` (config/node/probe-facts.ts). `meridian doctor` judges these facts.
 
 import * as z from "zod";
+import { LIMITS } from "../../../config/limits.ts";
 import { REGION_IDS } from "../../../config/world/regions.ts";
 import { EXAMPLES } from "../examples.ts";
 
@@ -37,5 +38,46 @@ export const diagnosisSchema = z
   })
   .meta({ id: "Diagnosis", example: EXAMPLES.diagnosis });
 
+const probedUrlSchema = z.strictObject({
+  origin: z.string().max(256).meta({ description: "The name of a configured origin" }),
+  path: z
+    .string()
+    .max(LIMITS.urlCharacters)
+    .regex(/^\/[!-~]*$/, "must begin with /, and have only visible ASCII"),
+  clientHost: z.string().max(260).meta({ description: 'The site\'s host, for an origin with host: "client"' }),
+  fields: z
+    .record(z.string().regex(/^[a-z0-9_-]{1,64}$/, "must be a field's name in lower case"), z.string().max(8_192))
+    .refine((fields) => !("upgrade" in fields), "must not have upgrade")
+    .meta({ description: "Request fields that the route adds" }),
+});
+
+export const probesRequestSchema = z
+  .strictObject({ urls: z.array(probedUrlSchema).max(LIMITS.probedUrls) })
+  .meta({ id: "ProbesRequest", example: EXAMPLES.probesRequest });
+
+const orFault = <Schema extends z.ZodType>(schema: Schema) => z.union([schema, z.object({ fault: z.string() })]);
+const replySchema = orFault(z.object({ status: z.int(), fields: z.record(z.string(), z.string()) }));
+const callsSchema = orFault(z.object({ reached: z.int(), error: z.string().optional() }));
+const overrideSchema = z.object({ with: z.array(replySchema), without: replySchema });
+
+export const probesSchema = z
+  .strictObject({
+    acceptEncoding: z
+      .object({ field: z.string().optional(), client: z.string().optional() })
+      .meta({ description: "This request's Accept-Encoding as the Worker sees it, and cf.clientAcceptEncoding" }),
+    chain: callsSchema.meta({
+      description: "How many invocations nested calls reached, and the error that ended them",
+    }),
+    roundTrips: callsSchema.meta({ description: "The same for consecutive round trips between two objects" }),
+    callsAtOnce: orFault(z.int()).meta({ description: "How many of one object's calls were open at once" }),
+    fetchMillis: orFault(z.array(z.number())).meta({ description: "The times of concurrent HEADs for the last URL" }),
+    urls: z.array(orFault(z.object({ replies: z.array(replySchema), override: overrideSchema.optional() }))).meta({
+      description:
+        "For each URL, the replies to two GETs, a HEAD and a range; for an origin with a host, also to GETs with and without resolveOverride",
+    }),
+  })
+  .meta({ id: "Probes", example: EXAMPLES.probes });
+
+export type Probes = z.output<typeof probesSchema>;
 export type Diagnosis = z.output<typeof diagnosisSchema>;
 export type DiagnosedNode = z.output<typeof diagnosedNodeSchema>;

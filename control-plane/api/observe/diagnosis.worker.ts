@@ -1,5 +1,6 @@
 // GET /v1/diagnosis: requests the facts and the time of every node. All regions are queried at once, but the nodes of a
 // region one after another, because nodes in the same isolate would delay each other's computation.
+// POST /v1/diagnosis/probes: has the edge probe the platform in the API's own region.
 
 import type { NodeFacts, NodeTime } from "../../../config/node/node-facts.ts";
 import type { Node } from "../../../config/node/ports.worker.ts";
@@ -9,12 +10,13 @@ import type { RegionId } from "../../../config/world/regions.ts";
 import { API_LIMITS } from "../limits.ts";
 import { ask, type NodeFailure, type RegionNode } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
-import { jsonResponse, type Mount, mount } from "../route.worker.ts";
+import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
-import { type DiagnosedNode, diagnosisSchema } from "./diagnosis.ts";
+import { readAs } from "../shaped-body.worker.ts";
+import { type DiagnosedNode, diagnosisSchema, probesRequestSchema, probesSchema } from "./diagnosis.ts";
 import { shardsInForce } from "./shards-in-force.worker.ts";
 
-/** Mounts /v1/diagnosis. */
+/** Mounts /v1/diagnosis and its probes. */
 export function mountDiagnosis(on: Mount): void {
   const { ports } = on;
   mount(on, ROUTES.diagnosis, async () => {
@@ -24,6 +26,13 @@ export function mountDiagnosis(on: Mount): void {
     ]);
     const { ownRegion: region, missingSecrets } = ports;
     return jsonResponse(diagnosisSchema, { region, edge, missingSecrets: [...missingSecrets], nodes: nodes.flat() });
+  });
+  mount(on, ROUTES.probes, async ({ context: { req } }) => {
+    const body = await readAs(probesRequestSchema, req.raw);
+    if (body.kind === "problem") return problemResponse(body.problem);
+    const { clientAcceptEncoding: client } = (req.raw.cf ?? {}) as { readonly clientAcceptEncoding?: string };
+    const acceptEncoding = { field: req.header("accept-encoding"), client };
+    return jsonResponse(probesSchema, { acceptEncoding, ...(await ports.probe(ports.ownRegion, body.value.urls)) });
   });
 }
 

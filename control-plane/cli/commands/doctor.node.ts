@@ -1,9 +1,10 @@
 // `meridian doctor`: checks this machine, the configuration, its origins, and the CDN that runs here or at `--api`, and
-// compares the site with and without that CDN. Each finding has advice. Exit codes: 0 no problem (warnings are none),
-// 1 a problem, 2 bad usage.
+// compares the site with and without that CDN. A deployment also probes its platform. Each finding has advice. Exit
+// codes: 0 no problem (warnings are none), 1 a problem, 2 bad usage.
 
 import type { Command } from "commander";
 import { regionsOf } from "../../../config/world/places.ts";
+import type { Diagnosis } from "../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../api/routes.ts";
 import type { RunRecord } from "../../local/state/run-record.ts";
 import { isAlive } from "../../local/supervision/processes.node.ts";
@@ -13,6 +14,7 @@ import { checkCdn, checkReach } from "../doctor/cdn-checks.ts";
 import { checkConfiguration } from "../doctor/configuration-checks.ts";
 import { checkMachine } from "../doctor/machine-checks.ts";
 import { checkOrigins } from "../doctor/origin-checks.ts";
+import { checkProbes } from "../doctor/probe-checks.ts";
 import { checkSite, type SiteFacts } from "../doctor/site/site-checks.ts";
 import { EXIT } from "../exit-codes.ts";
 import { CLI_LIMITS } from "../limits.ts";
@@ -68,12 +70,14 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     if (terminal.watched) terminal.err(`Checking ${what} ...`);
   };
   // Imported here, so that the other commands do not load wrangler and a browser's driver.
-  const [{ configurationFacts }, { machineFacts }, { originFacts }, { siteFacts }] = await Promise.all([
-    import("../doctor/configuration-facts.node.ts"),
-    import("../doctor/machine-facts.node.ts"),
-    import("../doctor/origin-facts.node.ts"),
-    import("../doctor/site/site-facts.node.ts"),
-  ]);
+  const [{ configurationFacts }, { machineFacts }, { originFacts }, { platformFacts }, { siteFacts }] =
+    await Promise.all([
+      import("../doctor/configuration-facts.node.ts"),
+      import("../doctor/machine-facts.node.ts"),
+      import("../doctor/origin-facts.node.ts"),
+      import("../doctor/probe-facts.node.ts"),
+      import("../doctor/site/site-facts.node.ts"),
+    ]);
 
   begin("this machine and the configuration");
   const run = liveRun(terminal.folder);
@@ -88,7 +92,11 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   begin("the site with and without Meridian");
   const ownRun = run?.control === client.api ? run : undefined;
   const sources = { client, configuration, run: ownRun, page, environment: terminal.environment };
-  const site = checkSite(answer.kind === "answer" ? await siteFacts(sources) : NO_CDN);
+  const visited = answer.kind === "answer" ? await siteFacts(sources) : NO_CDN;
+  const site = checkSite(visited);
+  const isProbed = answer.kind === "answer" && isDeployment(client.api, answer.value);
+  if (isProbed) begin("the platform");
+  const platform = isProbed ? checkProbes(await platformFacts(client, visited)) : [];
   await client.close();
 
   const isNamed = options.api !== undefined || terminal.environment.MERIDIAN_API !== undefined || run !== undefined;
@@ -98,12 +106,21 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     ...checkConfiguration(configuration),
     ...checkOrigins(origins),
     ...(answer.kind === "answer"
-      ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...site]
+      ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...platform, ...site]
       : [...site, checkReach(answer.failure, isNamed)]),
   ];
   const diagnosis = answer.kind === "answer" ? { diagnosis: answer.value } : {};
   terminal.out(options.json ? JSON.stringify({ results, ...diagnosis }) : doctorText(results, terminal));
   terminal.exit(results.some(({ severity }) => severity === "problem") ? EXIT.failed : EXIT.done);
+}
+
+/**
+ * Neither a local run, which has no version, nor `wrangler dev` says anything about the platform. A deployment may be
+ * reached through a tunnel on this machine.
+ */
+function isDeployment(api: string, { edge }: Diagnosis): boolean {
+  const { hostname } = new URL(api);
+  return !isLoopback(hostname) || (edge.version !== undefined && hostname !== "control.localhost");
 }
 
 /** The local run's record, unless its launcher was killed. */

@@ -41,6 +41,8 @@ export function checkOrigin({ name, url, answers }: OriginFacts): CheckResult {
   if ("fault" in answers) {
     return problem(check, `${url} cannot be reached: ${answers.fault}`, adviceForFault(answers));
   }
+  if (answers.fields.some((fields) => "meridian-request-id" in fields))
+    return ok(check, `${url} leads to Meridian from this machine, so only the deployment can ask the server`);
   const sign = answers.fields
     .map((fields) => signOfCache({ get: (field) => fields[field] }))
     .find((found) => found !== undefined);

@@ -122,7 +122,7 @@ function discardAnswer(answer: UpstreamResult): void {
 }
 
 /** The fields of a check: as on a shared fill, nothing in it comes from a client. */
-const CHECK_FIELDS = [
+export const CHECK_FIELDS = [
   ["user-agent", "Meridian"],
   ["cdn-loop", PSEUDONYM],
   ["via", via(undefined)],

@@ -256,6 +256,11 @@ export class Deployment {
         this.warmed.push(query);
         return Promise.resolve(this.warming(query));
       },
+      probe: (_region, urls) => {
+        const fault = { fault: "there is no platform here" };
+        const calls = { chain: fault, roundTrips: fault, callsAtOnce: fault };
+        return Promise.resolve({ ...calls, fetchMillis: fault, urls: urls.map(() => fault) });
+      },
       now: () => this.time,
       pause: (time) => this.#pause(time),
       log: (message, { fault, requestId: _any, ...details }) =>

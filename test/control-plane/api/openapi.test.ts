@@ -46,6 +46,7 @@ interface Case {
 
 const purge = { method: "post", path: "/v1/purges", ask: "/v1/purges", as: "purge" } as const;
 const prefetch = { method: "post", path: "/v1/prefetch", ask: "/v1/prefetch", as: "prefetch" } as const;
+const probes = { method: "post", path: "/v1/diagnosis/probes", ask: "/v1/diagnosis/probes" } as const;
 const shards = {
   method: "post",
   path: "/v1/regions/{id}/shards",
@@ -200,6 +201,8 @@ const CASES: readonly Case[] = [
     before: (world) => (world.hub("apac").mood = "down"),
   },
   { method: "get", path: "/v1/diagnosis", ask: "/v1/diagnosis", as: "read", status: 403 },
+  { ...probes, as: "admin", body: { urls: [] }, status: 200 },
+  { ...probes, as: "read", body: { urls: [] }, status: 403 },
   {
     method: "get",
     path: "/v1/top",
@@ -313,6 +316,7 @@ describe("the document", () => {
       "POST /v1/config/preview",
       "POST /v1/config/rollback",
       "POST /v1/config/versions",
+      "POST /v1/diagnosis/probes",
       "POST /v1/prefetch",
       "POST /v1/purges",
       "POST /v1/regions/{id}/drain",
@@ -355,6 +359,8 @@ describe("the document", () => {
       "PrefetchRequest",
       "Preview",
       "PreviewRequest",
+      "Probes",
+      "ProbesRequest",
       "Problem",
       "PurgeRequest",
       "Receipt",

@@ -5,9 +5,10 @@ import { DurableObject } from "cloudflare:workers";
 import type { Explanation } from "../../../config/explanation.ts";
 import type { Environment } from "../../../config/node/environment.worker.ts";
 import { API_LIMITS } from "../../../control-plane/api/limits.ts";
-import { controlFetch } from "../../../control-plane/worker.ts";
+import { controlFetch, loadedWhenCreated, loadMeter } from "../../../control-plane/worker.ts";
 
-export { Hub, Meter } from "../../../control-plane/worker.ts";
+export { Hub } from "../../../control-plane/worker.ts";
+export const Meter = loadedWhenCreated(loadMeter);
 
 // A token regains no request during a test, however slow the machine is.
 Object.assign(API_LIMITS, { apiRequestsPerSecond: 1 / 3_600 });
@@ -31,6 +32,7 @@ export default {
     return controlFetch(request, env, ctx, {
       explain: async ({ url }) => ({ kind: "explained", explanation: { url } as Explanation }),
       warm: async () => ({ kind: "failed", detail: "there is no edge here" }),
+      probe: () => Promise.reject(new Error("there is no edge here")),
     });
   },
 } satisfies ExportedHandler<Environment>;

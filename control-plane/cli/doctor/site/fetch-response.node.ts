@@ -1,4 +1,4 @@
-// Sends one GET of the comparison, and reads its response as a browser would: without the content coding. Time and size
+// Sends one request of the doctor, and reads its response as a browser would: without the content coding. Time and size
 // are limited, the latter after decoding. A failure is returned, never thrown.
 
 import { createHash } from "node:crypto";
@@ -21,6 +21,7 @@ const DECODERS: ReadonlyMap<string, () => Transform> = new Map<string, () => Tra
 
 /** The response to a request, or why there is none within `cliTimeoutMillis`. */
 export async function fetchResponse({
+  method = "GET",
   server,
   path,
   fields: sent,
@@ -33,7 +34,7 @@ export async function fetchResponse({
       statusCode: status,
       headers,
       body,
-    } = await dispatcher.request({ origin, path, method: "GET", headers: sent, signal });
+    } = await dispatcher.request({ origin, path, method, headers: sent, signal });
     const fields = Object.fromEntries(
       Object.entries(headers).map(([name, value]) => [name, [value].flat().join(", ")]),
     );

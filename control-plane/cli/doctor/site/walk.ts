@@ -23,8 +23,9 @@ import {
 } from "./observation.ts";
 import { linksOfPage, looksLikeAction, type PageLink } from "./page-links.ts";
 
-/** A GET. `server` is the scheme, host and port to connect to. */
+/** A GET by default. `server` is the scheme, host and port to connect to. */
 export interface SiteRequest {
+  readonly method?: "GET" | "HEAD";
   readonly server: string;
   readonly path: string;
   readonly fields: Readonly<Record<string, string>>;
@@ -147,6 +148,11 @@ async function observe(
     }
   };
   await play(ROUNDS);
+  // Meridian would be compared with itself.
+  if (visits.direct.flat().some(({ fields }) => "meridian-request-id" in fields)) {
+    const notDirect = { reason: "the origin's name leads to Meridian from this machine" };
+    return { ...observed, plan: { ...plan, notDirect }, direct: [[], []] };
+  }
   if (differencesOf(observed).length === 0) return observed;
   await play(CONFIRMATION);
   for (const trait of ["language", "device"] as const) {

@@ -93,6 +93,10 @@ describe("the check of an origin", () => {
     expect(faultsOf([check(own, own), check({}, {})])).toEqual([]);
   });
 
+  test("does not take Meridian for a cache, if the origin has the site's own name", () => {
+    expect(faultsOf([check({}, { age: "7", "meridian-request-id": "1" })])).toEqual([]);
+  });
+
   test("warns of a cache that gave the second answer", () => {
     expect(faultsOf([check({}, { age: "7" })])).toEqual([
       expect.stringMatching(/^warning origin shop: .*behind a cache \(age: 7\), which purges do not reach$/),

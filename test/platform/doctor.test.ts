@@ -1,0 +1,171 @@
+// `meridian doctor` against the deployed script. Each probe is run with its rule of the platform on and off, and must
+// tell the two apart. Every name that the command line contacts is 127.0.0.1.
+
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { ConfigInput } from "../../config/schema/schema.ts";
+import { register } from "../../control-plane/cli/commands/doctor.node.ts";
+import type { CheckResult } from "../../control-plane/cli/doctor/check-result.ts";
+import { runCommand } from "../control-plane/cli/run-command.ts";
+import { PATIENT, type Platform, startPlatform } from "./fixture/platform.node.ts";
+import { type Listener, listen } from "./fixture/relay.node.ts";
+import { RULES, type Rules } from "./fixture/rules.ts";
+
+const SECRET = "only-for-the-origin";
+/** The origin's time for a HEAD of a burst. It is long, so that a busy machine adds little to it. */
+const HEAD_MILLIS = 2_000;
+
+function serveSite({ url, method, headers }: IncomingMessage, answer: ServerResponse): void {
+  const isPage = url === "/";
+  const body = isPage ? '<link rel="stylesheet" href="/style.css">' : "p {}";
+  const type = isPage ? "text/html" : "text/css";
+  const fields = { "content-type": type, "cache-control": "max-age=60", etag: '"1"', "cache-tag": "home" };
+  const isBurst = method === "HEAD" && headers["accept-encoding"] === undefined;
+  setTimeout(() => answer.writeHead(200, fields).end(body), isBurst ? HEAD_MILLIS : 0);
+}
+
+let site: Listener;
+/** The server in the DNS record of the origin's `host`. */
+let other: Listener;
+let platform: Platform;
+let folder: string;
+let file: string;
+
+beforeAll(async () => {
+  [site, other] = await Promise.all([listen(serveSite), listen((_, answer) => answer.writeHead(404).end())]);
+  const url = `http://127.0.0.1:${site.port}`;
+  const config: ConfigInput = {
+    origins: { site: { url, host: "www.example.com", secretHeader: { name: "x-key", secret: "ORIGIN_KEY" } } },
+    regions: { weur: { shards: 1 } },
+    routes: [{ name: "all", origin: "site" }],
+  };
+  folder = await mkdtemp(join(tmpdir(), "meridian-doctor-"));
+  file = join(folder, "meridian.config.ts");
+  await writeFile(file, `export default ${JSON.stringify(config)};`);
+  platform = await startPlatform({
+    entry: PATIENT,
+    config,
+    names: { "127.0.0.1": url, "www.example.com": `http://127.0.0.1:${other.port}` },
+    bindings: { VERSION: { id: "one" }, ORIGIN_KEY: SECRET },
+  });
+});
+afterAll(async () => {
+  await Promise.all([platform?.stop(), site?.stop(), other?.stop()]);
+  await rm(folder, { recursive: true, force: true });
+});
+
+/** The command's results by check, under rules that differ from the usual ones. */
+async function doctor(rules: Partial<Rules>): Promise<Readonly<Record<string, string>>> {
+  await platform.set({ rules: { ...RULES, ...rules } });
+  const environment = { ...platform.env, ORIGIN_KEY: SECRET };
+  const words = ["doctor", "--json", "--config", file, "--url", `${platform.url}/`];
+  const { results } = JSON.parse((await runCommand(register, words, { folder, environment })).out);
+  return Object.fromEntries(
+    results.map(({ check, severity, detail }: CheckResult) => [check, `${severity}: ${detail}`]),
+  );
+}
+
+describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
+  [
+    "under all rules",
+    {},
+    {
+      "call depth": /^ok: a chain ends after 16 invocations, and depth adds up between objects: 7 round trips/,
+      "connections to objects": /^warning: calls to objects count, and a whole object has 6/,
+      "connections to origins": /^warning: a whole object has 6/,
+      "Accept-Encoding": /^ok: is rewritten to "br, gzip", and cf.clientAcceptEncoding has the client's value/,
+      "host of site": /^ok: takes effect/,
+      "cache before site": /^ok: Cloudflare's cache takes no part .* \/style.css/,
+      "Cache-Tag of site": /^problem: is removed on the way: a purge of "home" removes nothing/,
+      "ETag of site": /^ok: arrives unchanged for \/ and \/style.css/,
+    },
+  ],
+  [
+    "without limits, and with another zone before the origin",
+    {
+      callDepth: false,
+      connections: false,
+      acceptEncoding: false,
+      removedFields: false,
+      cacheBypass: false,
+      emailObfuscation: true,
+    },
+    {
+      "call depth": /^ok: no limit up to 40/,
+      "connections to objects": /^ok: calls to objects do not count/,
+      "connections to origins": /^ok: a whole object has more than 6/,
+      "Accept-Encoding": /^ok: arrives as the client sent it/,
+      "cache before site": /^problem: Cloudflare's cache takes part in fetches of \/style.css/,
+      "Cache-Tag of site": /^ok: reaches Durable Objects/,
+      "ETag of site": /^warning: "1" of \/ is removed/,
+    },
+  ],
+  [
+    "with limits for each request of an object",
+    { newestRequest: false },
+    {
+      "call depth": /^ok: a chain ends after 16 invocations, and depth does not add up/,
+      "connections to objects": /^ok/,
+      "connections to origins": /^ok/,
+    },
+  ],
+  [
+    "if calls are no connections, and the override is ignored",
+    { callsAreConnections: false, resolveOverride: false },
+    {
+      "connections to objects": /^ok: calls to objects do not count/,
+      "host of site": /^problem: has no effect: requests, and any secret, go to the address of www.example.com/,
+      "fetches from site": /^warning: could not be settled, because an object gets status 404 for \//,
+    },
+  ],
+])("%s", (_, rules, expected) => {
+  let found: Readonly<Record<string, string>>;
+  beforeAll(async () => {
+    found = await doctor(rules);
+  });
+
+  test.each(Object.entries(expected))("doctor finds that %s is %s", (check, result) => {
+    expect(found[check]).toMatch(result);
+  });
+});
+
+describe("the probes", () => {
+  const probe = async (...urls: readonly object[]) => {
+    const full = urls.map((url) => ({ origin: "site", path: "/", clientHost: "www.example.com", fields: {}, ...url }));
+    const { status, text } = await platform.api("/v1/diagnosis/probes", { urls: full });
+    return { status, ...JSON.parse(text) };
+  };
+
+  beforeAll(async () => {
+    await platform.set({ rules: { ...RULES, connections: false } });
+  });
+
+  test("call only objects of their own, and send the secret only with the override", async () => {
+    await platform.calls();
+    platform.fetched.length = 0;
+    await probe({});
+    const { all, refused } = await platform.calls();
+    const ofProbes = all.filter(({ from }) => from.startsWith("probe:"));
+    expect(refused.length).toBeGreaterThan(0);
+    expect([...ofProbes, ...refused].filter(({ to }) => !to.startsWith("probe:"))).toEqual([]);
+    const fetched = platform.fetched.filter(({ from }) => from.startsWith("probe:"));
+    expect(fetched).toHaveLength(4 + 3 + 16);
+    const elsewhere = fetched.filter(({ cf }) => cf?.resolveOverride === undefined);
+    expect(elsewhere.map(({ headers }) => headers["x-key"])).toEqual([undefined]);
+  });
+
+  test("ask no origin that is not configured", async () => {
+    platform.fetched.length = 0;
+    const { urls } = await probe({ origin: "constructor" }, { origin: "elsewhere" });
+    expect(urls).toEqual([{ fault: "no such origin is configured" }, { fault: "no such origin is configured" }]);
+    expect(platform.fetched.filter(({ from }) => from.startsWith("probe:"))).toEqual([]);
+  });
+
+  test("refuse a path that is none, and too many URLs", async () => {
+    expect(await probe({ path: "style.css" })).toMatchObject({ status: 422, code: "invalid-body" });
+    expect(await probe({}, {}, {}, {}, {})).toMatchObject({ status: 422, code: "invalid-body" });
+  });
+});
