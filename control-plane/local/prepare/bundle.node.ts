@@ -89,8 +89,9 @@ export async function bundleWorker(
       external: ["node:*", "cloudflare:*", ...NODE_MODULES.split(" ")],
       plugins: [...plugins, texts(configuration)],
       banner: { js: BANNER },
-      // Miniflare's start time grows with the square of the script's size, so white space is removed. Names are kept.
+      // Miniflare's start time grows with the square of the script's size, so it is minified. Names are kept.
       minifyWhitespace: true,
+      minifySyntax: true,
       logLevel: "silent",
     });
     return result.outputFiles[0]?.text ?? "";
