@@ -16,5 +16,5 @@ const DEV_CONTROL_HOST = "control.localhost";
  */
 export function isForControlHost(request: Request, env: Environment): boolean {
   const host = hostNameOf(request.url);
-  return host !== undefined && [configOf(env).controlHost, DEV_CONTROL_HOST].includes(host);
+  return host !== undefined && [configOf(env).controlHost, env.MERIDIAN_CONTROL_HOST, DEV_CONTROL_HOST].includes(host);
 }

@@ -9,6 +9,7 @@ import { explain } from "./explain/explain.worker.ts";
 import { countryReader } from "./geo/database.worker.ts";
 import { setClock } from "./local-clock.worker.ts";
 import { importToken } from "./local-tokens.worker.ts";
+import { answerOwnRequest, isOwnRequest } from "./own-requests.worker.ts";
 import { serve } from "./serve.worker.ts";
 import { warm } from "./warm.worker.ts";
 
@@ -46,5 +47,8 @@ export class Control extends WorkerEntrypoint<Environment> {
 }
 
 export default {
-  fetch: async (request, env, ctx) => serve(request, env, (work) => ctx.waitUntil(work), await addressReader(env)),
+  async fetch(request, env, ctx) {
+    if (isOwnRequest(request)) return answerOwnRequest(request, env);
+    return serve(request, env, (work) => ctx.waitUntil(work), await addressReader(env));
+  },
 } satisfies ExportedHandler<Environment>;

@@ -3,6 +3,7 @@
 
 import type { Environment } from "../config/node/environment.worker.ts";
 import { isForControlHost } from "./control-host.worker.ts";
+import { isOwnRequest } from "./own-requests.worker.ts";
 
 interface Handler {
   fetch(request: Request, env: Environment, ctx: ExecutionContext): Response | Promise<Response>;
@@ -15,6 +16,7 @@ export function inFrontOf(meridian: Handler, own: Handler | undefined): Handler 
   }
   return {
     ...own,
-    fetch: (request, env, ctx) => (isForControlHost(request, env) ? meridian : own).fetch(request, env, ctx),
+    fetch: (request, env, ctx) =>
+      (isOwnRequest(request) || isForControlHost(request, env) ? meridian : own).fetch(request, env, ctx),
   };
 }

@@ -9,6 +9,7 @@ import { isProbeName, useBundled } from "../config/node/nodes.worker.ts";
 import { controlFetch, loadedWhenCreated, loadMeter } from "../control-plane/worker.ts";
 import { isForControlHost } from "./control-host.worker.ts";
 import { explain } from "./explain/explain.worker.ts";
+import { answerOwnRequest, isOwnRequest } from "./own-requests.worker.ts";
 import { serve } from "./serve.worker.ts";
 import { answerPeer } from "./tier/internal.worker.ts";
 import { warm } from "./warm.worker.ts";
@@ -35,6 +36,7 @@ export class Internal extends WorkerEntrypoint<Environment> {
 
 export default {
   fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response> {
+    if (isOwnRequest(request)) return answerOwnRequest(request, env);
     if (isForControlHost(request, env)) {
       return controlFetch(request, env, ctx, {
         explain: (query) => explain(env, query, countryOf),

@@ -23,8 +23,9 @@ import { gatherUpload } from "./gather.worker.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import { s3Path } from "./object-path.ts";
 import { contentTypeOf, OriginClient } from "./origin.ts";
+import { OWN_FETCH_FIELD, ownFetchMark, withKnownHost } from "./own-host.worker.ts";
 import type { OriginPorts, OriginReply, OriginRequest, Sending } from "./ports.ts";
-import { platformOptions, resolveOrigin, UNDEMANDING_FIELDS } from "./resolve-origin.ts";
+import { platformOptions, resolveOrigin, type Target, UNDEMANDING_FIELDS } from "./resolve-origin.ts";
 import { signS3 } from "./sign-s3.worker.ts";
 import { watchUpload } from "./upload.worker.ts";
 
@@ -65,7 +66,10 @@ export function originSender(
     const cancel = () => controller.abort();
     const headers = headersFor(environment, origin, request);
     const path = origin.s3 ? s3Path(request.path) : request.path;
-    const target = resolveOrigin(origin, path, binding ? "binding" : "global-fetch", request.clientHost);
+    const { clientHost } = request;
+    const target = binding
+      ? resolveOrigin(origin, path, "binding", clientHost)
+      : resolveOrigin(withKnownHost(environment, origin, clientHost), path, "global-fetch");
     if (headers === undefined || target.kind === "refused") return notSent("not-configured");
     // The local runtime ignores the override, and would send the request and its secret to the server named by `host`.
     if (target.resolveOverride !== undefined && ownRegion(environment) !== undefined) return notSent("not-configured");
@@ -86,12 +90,25 @@ export function originSender(
     const ask = async () => {
       for (const [field, value] of (await signatureFor(environment, origin, method, target.url)) ?? [])
         headers.set(field, value);
-      return binding ? binding.fetch(target.url, init) : fetch(target.url, init);
+      if (binding) return binding.fetch(target.url, init);
+      const mark = await ownFetchMark(environment, method, target, clientHost);
+      if (mark !== undefined) headers.set(OWN_FETCH_FIELD, mark);
+      return fetch(target.url, init);
     };
     const takesWhole = request.takesWhole === true;
     const reply = exchange(ask, { origin, controller, after, takesWhole, isBound: binding !== undefined });
     return { reply, cancel, upload: () => upload?.state() ?? { kind: "none" } };
   };
+}
+
+/** Sends a request on that was meant for `target` and has returned to an edge (own-host.worker.ts). */
+export async function sendOnward(request: Request, target: Target): Promise<Response> {
+  const headers = new Headers(request.headers);
+  headers.delete(OWN_FETCH_FIELD);
+  const init = { ...platformOptions(target), headers, redirect: "manual", encodeResponseBody: "manual" } as const;
+  const response = await fetch(request, init);
+  if (response.webSocket) return response;
+  return new Response(response.body, { status: response.status, headers: response.headers, encodeBody: "manual" });
 }
 
 /** The fields by which a private bucket recognises its owner. Without the keys it answers 403, as to any stranger. */

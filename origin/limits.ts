@@ -3,6 +3,8 @@
 import { KiB } from "../config/units.ts";
 
 export const ORIGIN_LIMITS = {
+  /** How long the mark of a request to the site's own name is valid. If it returns to an edge, it does so at once. */
+  ownFetchMillis: 60_000,
   /**
    * Parts of a site that a run of failures must cover to count as the whole origin's, and the pause that ends a run.
    */

@@ -12,6 +12,10 @@ export interface Environment {
   readonly API_TOKENS?: string;
   /** The version of the deployed script; absent locally. */
   readonly VERSION?: WorkerVersionMetadata;
+  /** The control API's host in this environment of wrangler.toml, if that is not `controlHost`. */
+  readonly MERIDIAN_CONTROL_HOST?: string;
+  /** Set by `meridian deploy`: this environment's routes (config/deployment/public-routes.ts). */
+  readonly MERIDIAN_ROUTES?: string;
   /** Local: the configuration (`compiledText` of config/version/compiled.ts), instead of the bundled one. */
   readonly MERIDIAN_CONFIG?: string;
   /** Local: the name of its routes and origins, which does not depend on the release's defaults. */

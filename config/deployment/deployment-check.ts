@@ -1,0 +1,8 @@
+// How `meridian deploy` asks a host whether the new version answers there. The request names the version, and the
+// answer only confirms or denies it: it reveals nothing, and involves neither a cache nor an origin.
+
+/** In a request, the id of a version of the script. In the response, a `DeploymentMatch`. */
+export const DEPLOYMENT_FIELD = "meridian-deployment";
+
+/** `unknown`: the script has no binding `VERSION`. */
+export type DeploymentMatch = "same" | "other" | "unknown";

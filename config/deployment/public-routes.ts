@@ -1,0 +1,55 @@
+// Where clients reach a deployment: the routes and custom domains of wrangler.toml, in one form. A Worker cannot ask
+// the platform for them, so `meridian deploy` passes them on in a variable. Patterns follow Cloudflare's documents
+// ("Routes", "Matching behavior"): an optional scheme, a host that may begin with `*`, a path that may end with `*`.
+
+import { parseJson } from "../parse-json.ts";
+
+/** A route or a custom domain of the platform. */
+export interface PublicRoute {
+  /** As it is written. */
+  readonly pattern: string;
+  /** A custom domain is its host's DNS record. A route is in front of the record's server. */
+  readonly kind: "route" | "domain";
+  /** The zone's name, if it is written. */
+  readonly zone?: string | undefined;
+}
+
+/** The variable with the JSON of a deployment's `PublicRoute[]`. */
+export const ROUTES_VARIABLE = "MERIDIAN_ROUTES";
+
+/** The variable by which an environment of wrangler.toml replaces `controlHost`. */
+export const CONTROL_HOST_VARIABLE = "MERIDIAN_CONTROL_HOST";
+
+/** The routes in that variable; none if the script was deployed by wrangler alone. */
+export function routesIn(variable: string | undefined): readonly PublicRoute[] {
+  const routes = variable === undefined ? undefined : parseJson(variable);
+  return Array.isArray(routes) ? routes : [];
+}
+
+type Patterned = Pick<PublicRoute, "pattern">;
+
+const withoutScheme = ({ pattern }: Patterned): string => pattern.replace(/^https?:\/\//i, "");
+
+/** The pattern's host in lower case, with its `*`. */
+export const hostPattern = (route: Patterned): string => withoutScheme(route).replace(/\/.*/, "").toLowerCase();
+
+/** The pattern's path, with its `*`. A custom domain has every path. */
+export const pathPattern = (route: PublicRoute): string =>
+  route.kind === "domain" ? "/*" : withoutScheme(route).replace(/^[^/]*/, "") || "/";
+
+/** Whether a route gets requests for this host, or for all hosts of this pattern. */
+export function coversHost(route: Patterned, host: string): boolean {
+  const own = hostPattern(route);
+  return own.startsWith("*") ? host.endsWith(own.slice(1)) : host === own;
+}
+
+/** Whether a host is the zone's own name, or a name below it. */
+export const isWithin = (host: string, zone: string): boolean => `.${host}`.endsWith(`.${zone}`);
+
+/** Whether a host may be in the route's zone. Without the zone's name, only the last two labels are certain. */
+export const mayShareZone = (route: PublicRoute, host: string): boolean =>
+  isWithin(host, route.zone ?? hostPattern(route).replace(/^\*/, "").split(".").slice(-2).join("."));
+
+/** The routes that serve a site: all but the control API's. */
+export const siteRoutes = (routes: readonly PublicRoute[], controlHost: string | undefined): PublicRoute[] =>
+  routes.filter((route) => hostPattern(route) !== controlHost);

@@ -1,0 +1,53 @@
+// An origin that is fetched by a name of the site itself. Cloudflare's documents ("Routes") say that such a fetch
+// passes the route and reaches the server in DNS, if it comes from the same zone. They do not say that a Durable Object
+// counts as that zone, and workerd issue 4129 reports that objects ignore `resolveOverride`. So these requests carry a
+// signed field. If one returns to an edge, which is in the zone, the edge sends it on unchanged and without the field.
+// It can therefore return only once, and no client can use the field to get past a route's rules.
+
+import { coversHost, hostPattern, routesIn } from "../config/deployment/public-routes.ts";
+import type { Environment } from "../config/node/environment.worker.ts";
+import { makeMac, verifyMac } from "../config/node/peer-signature.worker.ts";
+import { INTERNAL_PREFIX } from "../config/schema/reserved-fields.ts";
+import type { Origin } from "../config/schema/schema.ts";
+import { ORIGIN_LIMITS } from "./limits.ts";
+import type { Target } from "./resolve-origin.ts";
+
+/** Marks a request that Meridian has sent to its origin: the time, the name to resolve, and the signature. */
+export const OWN_FETCH_FIELD = `${INTERNAL_PREFIX}fetch`;
+
+/**
+ * The origin with the client's `Host` as a fixed one, if it wants that and the name is known: its own, or one that a
+ * route has in full. Any other name is never resolved, because the client could choose the server.
+ */
+export function withKnownHost(env: Environment, origin: Origin, clientHost: string | undefined): Origin {
+  if (origin.host !== "client" || clientHost === undefined) return origin;
+  const known = [new URL(origin.url).host, ...routesIn(env.MERIDIAN_ROUTES).map(hostPattern)];
+  return known.includes(clientHost) ? { ...origin, host: clientHost } : origin;
+}
+
+/** The zone may normalize a URL on the way, so the signature covers the decoded form. */
+function signedText(method: string, url: string, seal: string): string {
+  const decoded = url.replaceAll(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+  return [OWN_FETCH_FIELD, method, decoded.replaceAll(/\/+/g, "/"), seal].join("\n");
+}
+
+/** The field's value for a request that could return to this deployment; undefined for any other. */
+export async function ownFetchMark(
+  env: Environment,
+  method: string,
+  { url, resolveOverride = "" }: Target,
+  clientHost: string | undefined,
+): Promise<string | undefined> {
+  const { host, href } = new URL(url);
+  if (host !== clientHost && !routesIn(env.MERIDIAN_ROUTES).some((route) => coversHost(route, host))) return undefined;
+  const seal = `${Date.now()};${resolveOverride}`;
+  return `${seal};${await makeMac(env.CLUSTER_KEY, signedText(method, href, seal))}`;
+}
+
+/** Where a request with the field was meant to go; undefined if the field is forged or too old. */
+export async function markedTarget(env: Environment, { method, url, headers }: Request): Promise<Target | undefined> {
+  const [at = "", name = "", mac = ""] = (headers.get(OWN_FETCH_FIELD) ?? "").split(";");
+  if (!(Math.abs(Date.now() - Number(at)) <= ORIGIN_LIMITS.ownFetchMillis)) return undefined;
+  if (!(await verifyMac(env.CLUSTER_KEY, signedText(method, url, `${at};${name}`), mac))) return undefined;
+  return { kind: "target", url, ...(name !== "" && { resolveOverride: name }) };
+}
