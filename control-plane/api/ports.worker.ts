@@ -8,6 +8,7 @@ import type { NodeFacts } from "../../config/node/node-facts.ts";
 import type { Node } from "../../config/node/ports.worker.ts";
 import type { ProbedUrl, ProbeFacts } from "../../config/node/probe-facts.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
+import type { ConfigError } from "../../config/schema/schema-errors.ts";
 import type { EpochMillis, Millis } from "../../config/units.ts";
 import type { Warmed, WarmQuery } from "../../config/warming.ts";
 import type { RegionId } from "../../config/world/regions.ts";
@@ -21,6 +22,8 @@ export interface ControlPorts {
   readonly writtenConfig: ConfigInput;
   /** Whether a secret is set in the environment. */
   hasSecret(name: string): boolean;
+  /** What would not work on the platform in a version of the configuration. Absent where that does not run on it. */
+  readonly platformFaults?: ((config: Config) => readonly ConfigError[]) | undefined;
   /** The region whose hub is tried first. */
   readonly ownRegion: RegionId;
   /** Without tokens only public routes answer. */

@@ -1,6 +1,8 @@
 // The control API over this isolate's bindings. It is built once for each isolate and environment. With an unreadable
 // token list every token is refused, and the log has the cause.
 
+import { deployedFaults } from "../../config/deployment/origin-reach.ts";
+import { routesIn } from "../../config/deployment/public-routes.ts";
 import { TokenChecker } from "../../config/json-web-token.worker.ts";
 import { log } from "../../config/log.worker.ts";
 import { Tally } from "../../config/metrics/tally.ts";
@@ -53,6 +55,7 @@ function build(request: Request, env: Environment, edge: EdgePorts): ControlApp 
     config,
     writtenConfig: writtenConfigOf(env),
     hasSecret: (name) => Object.hasOwn(env, name),
+    platformFaults: platformFaultsOf(request, env),
     ownRegion: region,
     tokens: readTokens(env.API_TOKENS),
     checkToken: (token, issuer) => checker.check(token, issuer),
@@ -72,6 +75,15 @@ function build(request: Request, env: Environment, edge: EdgePorts): ControlApp 
     pause: (time) => new Promise((resolve) => setTimeout(resolve, time)),
     deadline: (after) => AbortSignal.timeout(after),
   });
+}
+
+/** The local run and `wrangler dev`, whose control API is under `localhost`, reach any origin. */
+function platformFaultsOf(request: Request, env: Environment): ControlPorts["platformFaults"] {
+  const { hostname: controlHost } = new URL(request.url);
+  if (ownRegion(env) !== undefined || controlHost.endsWith(".localhost")) return undefined;
+  const routes = routesIn(env.MERIDIAN_ROUTES);
+  const entrances = { routes, controlHost, workersDev: routes.length === 0 };
+  return (config) => deployedFaults(config, entrances, (name) => Object.hasOwn(env, name));
 }
 
 /** The deployment's own tokens. If the list is unreadable there are none, and the log has the cause. */

@@ -2,14 +2,15 @@
 // send, and secrets that are set. Pure: deploy.node.ts gathers the facts and acts. Only what can never work is an
 // error; what may be intended is a warning.
 
+import { type Entrances, serverFaults } from "../../config/deployment/origin-reach.ts";
+import { hostPattern, siteRoutes } from "../../config/deployment/public-routes.ts";
 import { noMajorityWarning } from "../../config/schema/majority.ts";
 import type { Config, Origin } from "../../config/schema/schema.ts";
 import { REQUIRED_SECRETS } from "../../config/schema/secrets.ts";
-import { parseIpAddress } from "../../config/world/ip-address.ts";
 import { regionsOf } from "../../config/world/places.ts";
 import { REGIONS, type RegionId } from "../../config/world/regions.ts";
 import { isExampleOrigin } from "../local/prepare/effective-config.ts";
-import { originKind, type PlatformSettings } from "./platform-settings.ts";
+import { entrancesOf, originKind, type PlatformSettings } from "./platform-settings.ts";
 
 export interface Finding {
   /**
@@ -22,8 +23,10 @@ export interface Finding {
   readonly detail: string;
 }
 
-const error = (path: string, detail: string): Finding => ({ severity: "error", path, detail });
-const warning = (path: string, detail: string): Finding => ({ severity: "warning", path, detail });
+/** A finding that stops a deployment. */
+export const error = (path: string, detail: string): Finding => ({ severity: "error", path, detail });
+/** A finding that is only printed. */
+export const warning = (path: string, detail: string): Finding => ({ severity: "warning", path, detail });
 
 /** Published times to a new object with a hint that is not followed (where.durableobjects.live, 2026-07-05). */
 const PUBLISHED: Readonly<Partial<Record<RegionId, string>>> = {
@@ -44,38 +47,28 @@ const checkPlaces = (config: Config): Finding[] =>
   });
 
 /** Errors and warnings about an origin that is a server. */
-function checkServer(name: string, origin: Origin, kind: "server" | "certificate"): Finding[] {
-  const findings: Finding[] = [];
+function checkServer(name: string, origin: Origin, kind: "server" | "certificate", entrances: Entrances): Finding[] {
   const path = `origins.${name}`;
   const url = new URL(origin.url);
-  const unreachable = whyUnreachable(url.hostname);
-  if (unreachable !== undefined) {
-    findings.push({
-      severity: isExampleOrigin(origin) ? "example" : "error",
-      path: `${path}.url`,
-      detail: `${origin.url} is ${unreachable}: Cloudflare cannot reach it; give the origin a public name`,
-    });
-  } else if (url.protocol === "http:") {
+  const severity = isExampleOrigin(origin) ? "example" : "error";
+  const findings: Finding[] = serverFaults(name, origin, entrances).map((fault) => ({ severity, ...fault }));
+  const isRefused = (field: string): boolean => findings.some((finding) => finding.path === `${path}.${field}`);
+  if (url.protocol === "http:" && !isRefused("url")) {
     findings.push(
       warning(`${path}.url`, "is not encrypted: anyone between Cloudflare and the origin can read and change it"),
     );
   }
-  if (origin.host === "client") {
-    findings.push(
-      error(
-        `${path}.host`,
-        '"client" works only locally and with another Worker as the origin: ' +
-          "a Worker cannot send a Host that is not in the URL it fetches",
-      ),
-    );
-  } else if (origin.host !== undefined && origin.host !== url.host) {
+  const sent = origin.host === "client" ? "the site's name" : origin.host;
+  const sites = siteRoutes(entrances.routes, entrances.controlHost).map(hostPattern);
+  const isOwn = (origin.host === "client" ? sites : [origin.host ?? url.host]).every((host) => host === url.host);
+  if (!isOwn && !isRefused("host")) {
     findings.push(
       kind === "certificate"
-        ? error(`${path}.host`, `must not be set with a client certificate: requests would go to ${origin.host} itself`)
+        ? error(`${path}.host`, `must not be set with a client certificate: requests would go to ${sent} itself`)
         : warning(
             `${path}.host`,
-            `is sent only if ${origin.host} and ${url.hostname} are both in this Worker's zone (Cloudflare's resolveOverride); ` +
-              `otherwise the request would go to ${origin.host} itself`,
+            `is sent to ${url.hostname} only if that name is proxied, and both are in this Worker's zone (Cloudflare's resolveOverride); ` +
+              `otherwise requests go to the DNS record of ${sent}, so let that lead to the same server`,
           ),
     );
   }
@@ -93,14 +86,15 @@ function checkServer(name: string, origin: Origin, kind: "server" | "certificate
 
 /** Errors and warnings about deploying this configuration with these settings. */
 export function checkDeployment(config: Config, settings: PlatformSettings = {}): Finding[] {
+  const entrances = entrancesOf(settings, config);
   const findings = Object.entries(config.origins).flatMap(([name, origin]) => {
     const kind = originKind(name, settings);
-    return kind === "worker" || kind === "bucket" ? [] : checkServer(name, origin, kind);
+    return kind === "worker" || kind === "bucket" ? [] : checkServer(name, origin, kind, entrances);
   });
   findings.push(...checkPlaces(config));
   const lonely = noMajorityWarning(regionsOf(config).length);
   if (lonely !== undefined) findings.push(warning("regions", lonely));
-  if (config.controlHost === undefined) {
+  if (entrances.controlHost === undefined) {
     findings.push(
       warning(
         "controlHost",
@@ -120,24 +114,10 @@ export function describeMissingSecrets(missing: readonly string[], environment: 
   const lines = [
     `These secrets are not set${environment === undefined ? "" : ` in ${environment}`}: ${missing.join(", ")}.`,
   ];
-  if (own.length === REQUIRED_SECRETS.length) {
-    lines.push(`Create and set the deployment's own:  npx meridian deploy --new-secrets${suffix}`);
-  } else for (const name of own) lines.push(`Set it again:  npx meridian wrangler secret put ${name}${suffix}`);
+  if (own.length > 0) lines.push(`Create the deployment's own:  npx meridian deploy --new-secrets${suffix}`);
   for (const name of missing) {
     if (own.some((other) => other === name)) continue;
     lines.push(`Set the one that the configuration refers to:  npx meridian wrangler secret put ${name}${suffix}`);
   }
   return lines;
-}
-
-/** Why Cloudflare can never reach a host by this name, if it cannot. */
-function whyUnreachable(hostname: string): string | undefined {
-  const host = hostname.replace(/^\[|\]$/g, "").toLowerCase();
-  const address = parseIpAddress(host);
-  // Cloudflare answers a Worker's request to any bare address with error 1003.
-  if (address !== undefined) return address.lookup === undefined ? "a private or loopback address" : "a bare address";
-  if (host === "localhost" || host.endsWith(".localhost")) return "this machine";
-  if (/\.(local|internal|lan|home\.arpa|test|invalid|example)$/.test(host))
-    return "a name that resolves only in a local network";
-  return host.includes(".") ? undefined : "a name without a domain";
 }

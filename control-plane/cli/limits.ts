@@ -36,6 +36,14 @@ export const CLI_LIMITS = {
   /** How often in a row a lost stream is requested again, and by how much longer each pause is than the one before. */
   tailRetries: 10,
   tailRetryMillis: 500,
+  /**
+   * How long `deploy` waits for the hosts to reach the new version, and the pause between two tries. Routes take
+   * seconds, and the certificate of a new custom domain may take longer than anybody should wait.
+   */
+  propagationMillis: 120_000,
+  propagationPauseMillis: 3_000,
+  /** The size of a variable of a Worker, which the platform limits to 5 KB. */
+  variableBytes: 5_000,
   /** A file of scopes to purge: 5,000 URLs of ordinary length fit. */
   scopeFileBytes: 4 * MiB,
   /** Linked pages that `doctor` and `deploy` request from each origin, to see in which fields it sends tags. */

@@ -3,9 +3,9 @@
 
 import { originBinding } from "../../config/schema/origin-binding.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { secretNames } from "../../config/schema/secrets.ts";
-import type { Finding } from "./deploy-checks.ts";
-import { originBindings, originKind, type PlatformSettings } from "./platform-settings.ts";
+import { checkHosts } from "./deploy/host-checks.ts";
+import { type Finding, warning } from "./deploy-checks.ts";
+import { originBindings, type PlatformSettings } from "./platform-settings.ts";
 
 /** The platform's bindings that the configuration names, each with its place. */
 function bindingsOf({ telemetry: { requestLog }, routes }: Config): (readonly [path: string, binding: string])[] {
@@ -40,14 +40,6 @@ export function checkPlatform(settings: PlatformSettings, config: Config): Findi
       '"global_fetch_strictly_public" sends origin fetches through the zone\'s own Workers and cache: remove it',
     );
   }
-  const unlisted = secretNames(config).filter((name) => settings.secrets?.required?.includes(name) === false);
-  if (unlisted.length > 0) {
-    findings.push({
-      severity: "warning",
-      path: "wrangler.toml: secrets.required",
-      detail: `lacks ${unlisted.join(", ")}, which the configuration names: add it, because wrangler dev ignores secrets that are not listed`,
-    });
-  }
   const bound = new Set([
     ...(settings.r2_buckets ?? []).map(({ binding }) => binding),
     ...(settings.ratelimits ?? []).map(({ name }) => name),
@@ -67,19 +59,18 @@ export function checkPlatform(settings: PlatformSettings, config: Config): Findi
       detail: "is not used: its name is that of no origin in the configuration",
     });
   }
-  const own = new Set(
-    (settings.routes ?? []).flatMap((route) =>
-      typeof route === "object" && route.custom_domain === true ? [route.pattern.toLowerCase()] : [],
-    ),
-  );
-  for (const [name, origin] of Object.entries(config.origins)) {
-    const isServer = ["server", "certificate"].includes(originKind(name, settings));
-    if (isServer && own.has(new URL(origin.url).hostname)) {
-      refuse(
-        `origins.${name}.url`,
-        `${origin.url} is a custom domain of this Worker, which would call itself: name the origin's own host`,
-      );
-    }
-  }
-  return findings;
+  return [...findings, ...checkRates(settings, config), ...checkHosts(settings, config)];
 }
+
+/** A binding has numbers of its own, and `RateLimit` in responses names only the route's. */
+const checkRates = ({ ratelimits = [] }: PlatformSettings, { routes }: Config): Finding[] =>
+  routes.flatMap(({ name, actions: { rateLimit } = {} }) => {
+    const bound = ratelimits.find((binding) => binding.name === rateLimit?.binding)?.simple;
+    if (rateLimit === undefined || bound === undefined) return [];
+    const { requests, perSeconds, binding } = rateLimit;
+    if (bound.limit === requests && bound.period === perSeconds) return [];
+    const detail =
+      `allows ${requests} requests in ${perSeconds} s, and its binding ${binding} allows ${bound.limit} in ${bound.period} s: ` +
+      "both apply, but responses name only the first; give both the same numbers, with 10 or 60 seconds";
+    return [warning(`route ${name}: actions.rateLimit`, detail)];
+  });

@@ -16,21 +16,26 @@ export interface Ran {
   readonly err: string;
 }
 
+/** wrangler's caches. By default, they are in node_modules. */
+export const WRANGLER_CACHE: string = join(PROJECT.state, "wrangler");
+
 /** Runs wrangler in the project's folder; `show` lets it use the terminal, `keep` collects its output. */
-export async function runWrangler(words: readonly string[], output: "show" | "keep", input?: string): Promise<Ran> {
+export async function runWrangler(
+  words: readonly string[],
+  output: "show" | "keep",
+  variables: Readonly<Record<string, string>> = {},
+): Promise<Ran> {
   // Not its `bin`, which passes no signal on, and exits with 0 if this script is killed.
   const script = fileURLToPath(import.meta.resolve("wrangler"));
   const file = wranglerFile();
   const stream = output === "show" ? "inherit" : "pipe";
   makeStateFolder();
-  // By default, the caches are in node_modules.
-  const cache = join(PROJECT.state, "wrangler");
+  const caches = { WRANGLER_CACHE_DIR: WRANGLER_CACHE, MINIFLARE_CACHE_DIR: WRANGLER_CACHE };
   const child = spawn(process.execPath, ["--no-warnings", script, "--config", file, ...words], {
     cwd: PROJECT.folder,
-    stdio: [input === undefined ? "inherit" : "pipe", stream, stream],
-    env: { WRANGLER_SEND_METRICS: "false", WRANGLER_CACHE_DIR: cache, MINIFLARE_CACHE_DIR: cache, ...process.env },
+    stdio: ["inherit", stream, stream],
+    env: { WRANGLER_SEND_METRICS: "false", ...caches, ...process.env, ...variables },
   });
-  if (input !== undefined) child.stdin?.end(input);
   const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
   process.on("SIGINT", forward).on("SIGTERM", forward);
   const [out, err, code] = await Promise.all([

@@ -61,7 +61,7 @@ durable_objects.bindings = [
 const wranglerText = (
   name: string,
   up: string,
-): string => `# How \`npx meridian deploy\` deploys Meridian: see config/guides/README.md
+): string => `# How \`npx meridian deploy\` deploys Meridian: see docs/deploying.md
 
 name = "${name}"
 # routes = [
@@ -75,13 +75,14 @@ build = { command = "npx --no-install meridian build", watch_dir = ["${up}meridi
 compatibility_date = "${COMPATIBILITY.date}"
 compatibility_flags = ["${COMPATIBILITY.flags.join('", "')}"]
 preview_urls = false
-limits.cpu_ms = 30_000
+limits = { cpu_ms = 30_000, subrequests = 100_000 }
 observability = { enabled = true, head_sampling_rate = 1, logs = { enabled = true, head_sampling_rate = 1, invocation_logs = false } }
 migrations = [{ tag = "v1", new_sqlite_classes = ["Shard", "Hub", "Meter"] }]
 ${BINDINGS}
 
 [env.staging]
 workers_dev = true
+# Never the hosts above: without this line, staging would inherit them.
 routes = []
 ${BINDINGS}
 `;

@@ -24,4 +24,8 @@ describe.each(["", "staging"])("the environment %j", (env) => {
     expect(settings.limits?.cpu_ms).toBeGreaterThanOrEqual(10_000);
     expect(settings.limits?.cpu_ms).toBeLessThanOrEqual(30_000);
   });
+
+  test("allows more calls than a download can make in that time", () => {
+    expect(settings.limits?.subrequests).toBeGreaterThanOrEqual(50_000);
+  });
 });

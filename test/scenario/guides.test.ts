@@ -22,7 +22,9 @@ interface Guide {
   readonly config: ConfigInput;
 }
 
-const pages = readTree(".md").filter(({ path }) => path.startsWith("config/guides/"));
+const pages = ["docs/deploying.md", "config/guides/"].flatMap((start) =>
+  readTree(".md").filter(({ path }) => path.startsWith(start)),
+);
 const sections = pages.flatMap(({ text }) => text.split(/^## /m).slice(1));
 const guides: readonly Guide[] = sections.flatMap((section) => {
   const code = /^```ts\n([\s\S]*?)^```/m.exec(section)?.[1];
@@ -34,7 +36,7 @@ const guides: readonly Guide[] = sections.flatMap((section) => {
 
 test("every guide has a configuration that can be deployed", () => {
   expect(guides.map(({ name }) => name)).toEqual([
-    ...["from-your-laptop-to-production", "cloudflare-s-rules", "fastly", "varnish", "nginx"],
+    ...["closing-the-origin", "cloudflare-s-rules", "fastly", "varnish", "nginx"],
     ...["wordpress", "a-static-site", "images", "an-api", "graphql", "a-search-api"],
   ]);
   for (const { config } of guides) {
@@ -107,8 +109,8 @@ async function isShared(
 
 describe("a configuration stores and shares what its page says", () => {
   test.each<[guide: string, first: string, second: string, fields: Record<string, string>, shared: boolean]>([
-    ["from-your-laptop-to-production", "/a", "/a?utm_source=x", {}, true],
-    ["from-your-laptop-to-production", "/account/a", "/account/a", {}, false],
+    ["closing-the-origin", "/a", "/a?utm_source=x", {}, true],
+    ["closing-the-origin", "/account/a", "/account/a", {}, false],
     ["cloudflare-s-rules", "/silent", "/silent?utm_source=x", {}, true],
     ["cloudflare-s-rules", "/b", "/b", { cookie: "session=1" }, false],
     [

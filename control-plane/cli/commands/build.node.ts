@@ -4,6 +4,8 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Command } from "commander";
+import type { Config } from "../../../config/schema/schema.ts";
+import { secretNames } from "../../../config/schema/secrets.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { makeStateFolder, moduleFile, PROJECT } from "../../package/locations.node.ts";
 import { ownConfiguration } from "../own-configuration.node.ts";
@@ -27,5 +29,16 @@ async function build(command: Command): Promise<void> {
   const folder = join(PROJECT.output, "script");
   await mkdir(folder, { recursive: true });
   await writeFile(join(folder, "worker.js"), script);
-  if (process.env.WRANGLER_COMMAND === "dev") await prepareWranglerDev(config);
+  if (process.env.WRANGLER_COMMAND !== "dev") return;
+  await prepareWranglerDev(config);
+  await noteIgnoredSecrets(config);
+}
+
+/** `wrangler dev` reads only the secrets in `secrets.required`. A deployment needs no such list. */
+async function noteIgnoredSecrets(config: Config): Promise<void> {
+  if (secretNames(config).length === 0) return;
+  const { readSettings } = await import("../deploy/read-settings.node.ts");
+  const required = readSettings(undefined).secrets?.required;
+  const ignored = secretNames(config).filter((name) => required?.includes(name) === false);
+  if (ignored.length > 0) console.log(`wrangler dev ignores ${ignored.join(", ")}: add that to secrets.required`);
 }

@@ -13,9 +13,9 @@ import { processTerminal, type Terminal } from "../terminal.node.ts";
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   program
     .command("deploy")
-    .description("check the configuration and the secrets, then deploy to Cloudflare Workers")
+    .description("check the configuration and the secrets, deploy to Cloudflare Workers, and check each host")
     .option("--dry-run", "check and build only; needs no account")
-    .option("--new-secrets", "first create and set the deployment's own secrets; prints the admin token once")
+    .option("--new-secrets", "create the deployment's own secrets unless they are set; prints the admin token once")
     .option("--env <name>", "deploy to this environment of wrangler.toml, such as staging")
     .addHelpText(
       "after",
@@ -25,7 +25,7 @@ Examples:
   npx meridian deploy --env staging --new-secrets
   npx meridian deploy
 
-It deploys ${CONFIG_NAME}. ${shown(installedFile("config/guides/README.md"))} leads to the first deployment.`,
+It deploys ${CONFIG_NAME}. ${shown(installedFile("docs/deploying.md"))} leads to the first deployment.`,
     )
     .action(async (options: DeployOptions, command: Command) => {
       if (options.dryRun && options.newSecrets)

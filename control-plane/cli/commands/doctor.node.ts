@@ -19,7 +19,7 @@ import { checkSite, type SiteFacts } from "../doctor/site/site-checks.ts";
 import { EXIT } from "../exit-codes.ts";
 import { CLI_LIMITS } from "../limits.ts";
 import { readRun } from "../local-run.node.ts";
-import { openOrigins } from "../platform-settings.ts";
+import { allRoutes, openOrigins } from "../platform-settings.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { doctorText } from "../text/doctor-text.node.ts";
 
@@ -104,7 +104,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const results = [
     ...checkMachine(machine),
     ...checkConfiguration(configuration),
-    ...checkOrigins(origins),
+    ...checkOrigins(origins, configuration.kind === "loaded" ? allRoutes(configuration.settings) : []),
     ...(answer.kind === "answer"
       ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...platform, ...site]
       : [...site, checkReach(answer.failure, isNamed)]),

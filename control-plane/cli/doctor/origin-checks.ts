@@ -3,6 +3,7 @@
 // on fields that a deployment does not receive.
 
 import type { ConnectionFault } from "../../../config/connection-faults.ts";
+import { coversHost, type PublicRoute } from "../../../config/deployment/public-routes.ts";
 import { lossText, lostFields } from "../../../config/lost-fields.ts";
 import { signOfCache } from "../../../config/sign-of-cache.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
@@ -24,9 +25,24 @@ export function adviceForFault({
   return "Set NODE_EXTRA_CA_CERTS to the PEM file of its certificate or CA, for npx meridian up and for this command. A deployment needs a certificate that the platform trusts";
 }
 
-/** The results for origins that are servers: one for each, and a warning for each field that it must replace. */
-export const checkOrigins = (origins: readonly OriginFacts[]): CheckResult[] =>
-  origins.flatMap((origin) => [checkOrigin(origin), ...checkFields(origin)]);
+/**
+ * The results for origins that are servers: one for each, and a warning for each field that it must replace. `routes`
+ * are those of wrangler.toml.
+ */
+export const checkOrigins = (origins: readonly OriginFacts[], routes: readonly PublicRoute[] = []): CheckResult[] =>
+  origins.flatMap((origin) => [checkOwnHost(origin, routes) ?? checkOrigin(origin), ...checkFields(origin)]);
+
+/** From here, the site's own name leads to Meridian or to the zone's cache. A deployment's requests pass both. */
+function checkOwnHost({ name, url, answers }: OriginFacts, routes: readonly PublicRoute[]): CheckResult | undefined {
+  if ("fault" in answers || !routes.some((route) => coversHost(route, new URL(url).hostname))) return undefined;
+  // Another cache shows only in responses that come from neither.
+  const signs = answers.fields
+    .filter((fields) => fields["meridian-request-id"] === undefined && fields["cf-cache-status"] !== "HIT")
+    .flatMap((fields) => signOfCache({ get: (field) => fields[field] }) ?? []);
+  return signs.every((sign) => sign.startsWith("cf-"))
+    ? ok(`origin ${name}`, `${url} answers, and is the site's own name`)
+    : undefined;
+}
 
 function checkFields({ name, url, answers }: OriginFacts): CheckResult[] {
   if ("fault" in answers) return [];

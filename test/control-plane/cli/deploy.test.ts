@@ -1,4 +1,5 @@
-// Deploying with a fake wrangler that only records its calls: what stops a deployment, and the messages.
+// What stops a deployment before it needs an account, and the messages. test/package/guide.test.ts has the rest, with
+// the real wrangler.
 
 import { describe, expect, test } from "vitest";
 import projectConfig from "../../../config/example.config.ts";
@@ -10,7 +11,6 @@ import { register } from "../../../control-plane/cli/commands/deploy.node.ts";
 import { deploy, type Machine } from "../../../control-plane/cli/deploy.node.ts";
 import { checkDeployment, describeMissingSecrets } from "../../../control-plane/cli/deploy-checks.ts";
 import type { OriginFacts } from "../../../control-plane/cli/doctor/origin-checks.ts";
-import type { Ran } from "../../../control-plane/cli/wrangler.node.ts";
 import { ROOT } from "../../tidy/source-tree.ts";
 import { runCommand } from "./run-command.ts";
 
@@ -31,14 +31,17 @@ function valid(...changes: Parameters<typeof configOf>): Config {
   return validation.config;
 }
 
-function fakeMachine(answers: Readonly<Record<string, Partial<Ran>>> = {}, origins: readonly OriginFacts[] = []) {
+function fakeMachine(origins: readonly OriginFacts[] = [], buildCode = 0) {
   const lines: string[] = [];
-  const asked: { readonly words: string; readonly input: string | undefined }[] = [];
+  const asked: string[] = [];
   const machine: Machine = {
-    async wrangler(words, _output, input) {
-      asked.push({ words: words.join(" "), input });
-      const key = Object.keys(answers).find((prefix) => words.join(" ").startsWith(prefix));
-      return { code: 0, out: "", err: "", ...(key === undefined ? {} : answers[key]) };
+    async build(words) {
+      asked.push(words.join(" "));
+      return buildCode;
+    },
+    async publish() {
+      asked.push("publish");
+      return 0;
     },
     settings: () => ({}),
     askOrigins: async () => origins,
@@ -47,27 +50,10 @@ function fakeMachine(answers: Readonly<Record<string, Partial<Ran>>> = {}, origi
   };
   return { machine, asked, said: () => lines.join("\n") };
 }
-const listed = (...names: string[]) => ({ "secret list": { out: JSON.stringify(names.map((name) => ({ name }))) } });
-const ALL = listed("CLUSTER_KEY", "API_TOKENS", "SHOP_KEY");
 
 describe("a deployment", () => {
-  test("runs wrangler if everything is set", async () => {
-    const { machine, asked } = fakeMachine(ALL);
-    expect(await deploy({}, valid(), machine)).toBe(0);
-    expect(asked.map(({ words }) => words)).toEqual(["secret list --env  --format json", "deploy --env "]);
-  });
-
-  test("to staging checks and deploys there", async () => {
-    const { machine, asked } = fakeMachine(ALL);
-    await deploy({ env: "staging" }, valid(), machine);
-    expect(asked.map(({ words }) => words)).toEqual([
-      "secret list --env staging --format json",
-      "deploy --env staging",
-    ]);
-  });
-
   test("stops if an origin is on this machine", async () => {
-    const { machine, asked, said } = fakeMachine(ALL);
+    const { machine, asked, said } = fakeMachine();
     expect(await deploy({}, valid({ url: "http://127.0.0.1:3000" }), machine)).toBe(2);
     expect(said()).toContain("Cloudflare cannot reach it");
     expect(asked).toEqual([]);
@@ -83,70 +69,34 @@ describe("a deployment", () => {
 
   test.each([{}, { dryRun: true }])("warns of an origin behind another cache %o", async (options) => {
     const shop = { name: "shop", url: "https://shop.example.com" };
-    const cached = fakeMachine(ALL, [{ ...shop, answers: { fields: [{}, { "x-cache": "HIT" }] } }]);
+    const cached = fakeMachine([{ ...shop, answers: { fields: [{}, { "x-cache": "HIT" }] } }]);
     expect(await deploy(options, valid(), cached.machine)).toBe(0);
     expect(cached.said()).toContain("warning: origin shop: https://shop.example.com is behind a cache (x-cache: HIT)");
-    const closed = fakeMachine(ALL, [{ ...shop, answers: { fault: "nothing listens there" } }]);
+    const closed = fakeMachine([{ ...shop, answers: { fault: "nothing listens there" } }]);
     expect(await deploy(options, valid(), closed.machine)).toBe(0);
     expect(closed.said()).not.toContain("warning");
   });
 
-  test("stops if secrets are missing, and explains how to set each", async () => {
-    const { machine, asked, said } = fakeMachine(listed("API_TOKENS"));
-    expect(await deploy({ env: "staging" }, valid(), machine)).toBe(1);
-    expect(said()).toContain("npx meridian wrangler secret put CLUSTER_KEY --env staging");
-    expect(said()).toContain("npx meridian wrangler secret put SHOP_KEY --env staging");
-    expect(asked).toHaveLength(1);
-  });
-
-  test("of a new Worker lacks all secrets, and explains how to create them", async () => {
-    const { machine, said } = fakeMachine({ "secret list": { code: 1, err: "Worker does not exist [code: 10007]" } });
-    expect(await deploy({}, valid({ secretHeader: undefined }), machine)).toBe(1);
-    expect(said()).toContain("npx meridian deploy --new-secrets");
-  });
-
-  test("explains how to log in if wrangler cannot list the secrets", async () => {
-    const { machine, said } = fakeMachine({ "secret list": { code: 1, err: "You are not logged in" } });
-    expect(await deploy({}, valid(), machine)).toBe(1);
-    expect(said()).toMatch(/^You are not logged in to Cloudflare\.\nLog in: {2}npx meridian wrangler login/);
-  });
-
-  test("shows why wrangler cannot list the secrets if there is another reason", async () => {
-    const { machine, said } = fakeMachine({ "secret list": { code: 1, err: "A request to the API failed" } });
-    expect(await deploy({}, valid(), machine)).toBe(1);
-    expect(said()).toContain("A request to the API failed");
-  });
-
-  test("with new secrets sets a strong key and a hashed token, and shows the token once", async () => {
-    const { machine, asked, said } = fakeMachine(listed("SHOP_KEY"));
-    expect(await deploy({ newSecrets: true }, valid(), machine)).toBe(0);
-    const set = asked.find(({ words }) => words.startsWith("secret bulk"));
-    const secrets = JSON.parse(set?.input ?? "{}") as { CLUSTER_KEY: string; API_TOKENS: string };
-    expect(Buffer.from(secrets.CLUSTER_KEY, "base64url")).toHaveLength(32);
-    expect(said()).not.toContain(secrets.CLUSTER_KEY);
-    const token = /shown only once: (\S+)/.exec(said())?.[1] ?? "";
-    expect(token.length).toBeGreaterThan(20);
-    expect(secrets.API_TOKENS).not.toContain(token);
-    expect(asked.at(-1)?.words).toBe("deploy --env ");
-  });
-
-  test("never replaces secrets that are set", async () => {
-    const { machine, asked, said } = fakeMachine(ALL);
-    expect(await deploy({ newSecrets: true }, valid(), machine)).toBe(1);
-    expect(said()).toContain("already set");
-    expect(asked).toHaveLength(1);
+  test("to the site's own name takes neither Meridian nor the zone for a cache before the origin", async () => {
+    const warnings = async (...fields: Record<string, string>[]) => {
+      const { machine, said } = fakeMachine([{ name: "shop", url: "https://shop.example.com", answers: { fields } }]);
+      await deploy({}, valid(), { ...machine, settings: () => ({ routes: ["*.example.com/*"] }) });
+      return said();
+    };
+    expect(await warnings({ "cf-cache-status": "HIT", age: "9" }, { "meridian-request-id": "1", age: "9" })).toBe("");
+    expect(await warnings({ "cf-cache-status": "DYNAMIC", "x-cache": "HIT" })).toContain("is behind a cache");
   });
 
   test("needs no account as a dry run, which accepts even the example configuration", async () => {
     const { machine, asked, said } = fakeMachine();
     expect(await deploy({ dryRun: true }, valid({ url: "http://127.0.0.1:8799" }), machine)).toBe(0);
-    expect(asked.map(({ words }) => words)).toEqual([`deploy --env  --dry-run --outdir ${ROOT}dist/deploy`]);
+    expect(asked).toEqual([`--env  --dry-run --outdir ${ROOT}dist/deploy`]);
     expect(said()).toContain("Describe your site:  npx meridian init");
     expect(said()).not.toContain("error:");
   });
 
   test("refuses to deploy the example configuration, and says what to do first", async () => {
-    const { machine, asked, said } = fakeMachine(ALL);
+    const { machine, asked, said } = fakeMachine();
     expect(await deploy({}, valid({ url: "http://127.0.0.1:8799" }), machine)).toBe(2);
     expect(said()).toBe(
       "Nothing was deployed. The configuration is still the example's. Describe your site:  npx meridian init https://my.site",
@@ -162,9 +112,8 @@ describe("a deployment", () => {
     expect(asked).toEqual([]);
   });
 
-  test("fails when wrangler fails", async () => {
-    const { machine } = fakeMachine({ ...ALL, deploy: { code: 1 } });
-    expect(await deploy({}, valid(), machine)).toBe(1);
+  test("fails as a dry run if the build fails", async () => {
+    expect(await deploy({ dryRun: true }, valid(), fakeMachine([], 1).machine)).toBe(1);
   });
 
   test.each([["--no-such"], ["--dry-run", "--new-secrets"]])("refuses the arguments %s %s", async (...args) => {

@@ -21,7 +21,6 @@ describe("a deployment is refused", () => {
     [{ placement: { mode: "smart" } }, "wrangler.toml: placement"],
     [{ cache: { enabled: true } }, "wrangler.toml: cache.enabled"],
     [{ compatibility_flags: ["nodejs_compat", "global_fetch_strictly_public"] }, "wrangler.toml: compatibility_flags"],
-    [{ routes: [{ pattern: "Shop.example.com", custom_domain: true }] }, "origins.shop.url"],
   ] as const)("for %o", (settings, path) => {
     expect(pathsOf(settings)).toEqual([path]);
   });
@@ -31,7 +30,7 @@ test("any maxConcurrent can be deployed, because shards keep to the connections 
   expect(pathsOf({}, { maxConcurrent: 256 })).toEqual([]);
 });
 
-test("bindings that the configuration names must exist", () => {
+test("bindings that the configuration names must exist, and have the route's rate", () => {
   const config = configOf();
   const [all] = config.routes;
   if (all === undefined) expect.unreachable();
@@ -40,6 +39,13 @@ test("bindings that the configuration names must exist", () => {
   const using = { ...config, telemetry: { requestLog }, routes: [{ ...all, actions: { rateLimit } }] };
   const bound = { r2_buckets: [{ binding: "LOGS" }], ratelimits: [{ name: "LOGIN_RATE" }] };
   expect(checkPlatform(bound, using)).toEqual([]);
+  const rated = (limit: number, period: number) =>
+    checkPlatform({ ...bound, ratelimits: [{ name: "LOGIN_RATE", simple: { limit, period } }] }, using);
+  expect(rated(9, 60)).toEqual([]);
+  expect(rated(9, 10)).toHaveLength(1);
+  expect(rated(100, 60)).toMatchObject([
+    { severity: "warning", detail: expect.stringContaining("allows 100 in 60 s") },
+  ]);
   expect(checkPlatform({}, using).map(({ path }) => path)).toEqual([
     "telemetry.requestLog.to.bucket",
     "route all: actions.rateLimit.binding",
@@ -56,19 +62,9 @@ test("a binding for an origin that does not exist is a warning", () => {
   ]);
 });
 
-test("another Worker may be named by a custom domain of this one", () => {
-  const routes = [{ pattern: "shop.example.com", custom_domain: true }];
-  expect(pathsOf({ routes, services: [{ binding: "ORIGIN_SHOP" }] })).toEqual([]);
-});
-
-test("a secret that wrangler dev would ignore is a warning", () => {
+test("a secret that the configuration names need not be listed again", () => {
   const origin = { secretHeader: { name: "X-Key", secret: "SHOP_KEY" } };
-  const settings = { secrets: { required: ["CLUSTER_KEY"] } };
-  expect(checkPlatform(settings, configOf(origin))).toEqual([
-    { severity: "warning", path: "wrangler.toml: secrets.required", detail: expect.stringContaining("lacks SHOP_KEY") },
-  ]);
-  expect(pathsOf({ secrets: { required: ["SHOP_KEY"] } }, origin)).toEqual([]);
-  expect(pathsOf({}, origin)).toEqual([]);
+  expect(pathsOf({ secrets: { required: ["CLUSTER_KEY"] } }, origin)).toEqual([]);
 });
 
 test("the project's own settings, other routes, and an origin with its own host name are accepted", () => {
