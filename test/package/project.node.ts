@@ -56,6 +56,8 @@ export async function gitUrlIn(scratch: string): Promise<string> {
 /** A user's folder. */
 export class Project {
   readonly folder: string;
+  /** Variables for its commands, in addition to the terminal's. */
+  variables: Readonly<Record<string, string | undefined>> = {};
 
   constructor(folder: string) {
     this.folder = folder;
@@ -65,7 +67,7 @@ export class Project {
   /** Starts a command line. It is split at spaces, and `more` is not. */
   start(line: string, ...more: readonly string[]): Program {
     const [command = "", ...words] = line.split(" ");
-    return start(command, [...words, ...more], { cwd: this.folder, env });
+    return start(command, [...words, ...more], { cwd: this.folder, env: { ...env, ...this.variables } });
   }
 
   /** Runs a command line, and returns all that it printed. Throws unless the exit code is 0. */

@@ -1,0 +1,215 @@
+// A stand-in for Cloudflare's API: one account with the zone example.com. The calls and their shapes are those in
+// wrangler's source and in the package `cloudflare`. Each refusal names its source. An unknown call fails the test.
+
+import { randomUUID } from "node:crypto";
+
+/** An uploaded script with its bindings. */
+export interface ScriptVersion {
+  readonly id: string;
+  readonly script: string;
+  readonly metadata: UploadMetadata;
+  readonly secrets: Readonly<Record<string, string>>;
+  readonly migration: string | undefined;
+}
+
+interface UploadMetadata {
+  readonly main_module: string;
+  readonly compatibility_date?: string;
+  readonly compatibility_flags?: string[];
+  readonly bindings: readonly { type: string; name: string; text?: string; class_name?: string }[];
+  readonly keep_bindings?: readonly string[];
+  readonly migrations?: { readonly new_tag: string };
+  readonly limits?: { readonly cpu_ms?: number };
+}
+
+interface StoredWorker {
+  readonly versions: ScriptVersion[];
+  /** The latest first. */
+  readonly deployments: ScriptVersion[];
+  workersDev: boolean;
+}
+
+class ApiRefusal extends Error {
+  readonly code: number;
+
+  constructor(code: number, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+const ACCOUNT_ID = "0123456789abcdef0123456789abcdef";
+/** The API token that it accepts. */
+export const API_TOKEN = "stand-in-token";
+const forbidden = (): ApiRefusal => new ApiRefusal(10000, "Authentication error");
+const idOf = (text: string): string => Buffer.from(text).toString("hex");
+
+/** The account. Tests read and change its fields. */
+export class StandInAccount {
+  readonly workers = new Map<string, StoredWorker>();
+  /** Patterns and hosts, each with its Worker. */
+  readonly routes = new Map<string, string>();
+  readonly domains = new Map<string, string>();
+  /** Hosts with a DNS record, and whether it is proxied. */
+  readonly records = new Map([["www.example.com", true]]);
+  plan: "free" | "paid" = "paid";
+  /** Calls, as method and path, for which the token has no permission. */
+  forbidden: RegExp | undefined;
+  readonly unknownCalls: string[] = [];
+
+  /** The version that gets a Worker's requests. */
+  live = (name: string): ScriptVersion | undefined => this.workers.get(name)?.deployments[0];
+
+  /** Answers a call. */
+  async answer(request: Request): Promise<Response> {
+    const { pathname, searchParams } = new URL(request.url);
+    const call = `${request.method} ${pathname.replace("/client/v4", "").replace(`/accounts/${ACCOUNT_ID}/workers`, "")}`;
+    try {
+      if (request.headers.get("authorization") !== `Bearer ${API_TOKEN}` || this.forbidden?.test(call))
+        throw forbidden();
+      const result = (await this.#ofWorker(call, request)) ?? this.#ofAccount(call, searchParams);
+      if (result !== undefined) return Response.json({ success: true, result, errors: [], messages: [] });
+      this.unknownCalls.push(call);
+      throw new ApiRefusal(7003, "No route for that URI");
+    } catch (error) {
+      if (!(error instanceof ApiRefusal)) throw error;
+      const { code, message } = error;
+      const status = { 10000: 403, 10007: 404 }[code] ?? 400;
+      return Response.json({ success: false, result: null, errors: [{ code, message }], messages: [] }, { status });
+    }
+  }
+
+  #ofAccount(call: string, query: URLSearchParams): unknown {
+    const name = query.get("name") ?? "";
+    const [, list, id] = /^DELETE \/(?:zones\/zone\/workers\/)?(routes|domains)\/(\w+)$/.exec(call) ?? [];
+    if (id !== undefined) return this[list as "routes"].delete(Buffer.from(id, "hex").toString()) ? { id } : undefined;
+    const account = { id: ACCOUNT_ID, name: "Team" };
+    const isProxied = this.records.get(name);
+    const answers: Record<string, unknown> = {
+      "GET /accounts": [account],
+      "GET /memberships": [{ account, status: "accepted" }],
+      "GET /subdomain": { subdomain: "team" },
+      "GET /zones": name === "example.com" ? [{ id: "zone", name, status: "active", paused: false }] : [],
+      "GET /zones/zone/dns_records": isProxied === undefined ? [] : [{ name, type: "A", proxied: isProxied }],
+      "GET /zones/zone/workers/routes": [...this.routes].map(([pattern, script]) => ({
+        id: idOf(pattern),
+        pattern,
+        script,
+      })),
+      "GET /domains": [...this.domains].map(([hostname, service]) => ({ id: idOf(hostname), hostname, service })),
+    };
+    return answers[call];
+  }
+
+  async #ofWorker(call: string, request: Request): Promise<unknown> {
+    const [, method, kind, name, rest] = /^(\w+) \/(scripts|services|workers)\/([^/]+)(.*)$/.exec(call) ?? [];
+    if (name === undefined) return undefined;
+    if (method === "PUT" && rest === "")
+      return { deployment_id: this.#deploy(name, await this.#upload(name, request)).id };
+    const [worker, live] = [this.workers.get(name), this.live(name)];
+    // wrangler's `isWorkerNotFoundError`.
+    if (worker === undefined || live === undefined)
+      throw new ApiRefusal(10007, "This Worker does not exist on your account.");
+    const subdomain = () => ({ enabled: worker.workersDev, previews_enabled: false });
+    const json = <Body>() => request.json() as Promise<Body>;
+    switch (`${method} ${kind}${rest?.replace(/[0-9a-f-]{36}$/, "ID")}`) {
+      case "GET services": {
+        const script = { tag: idOf(name), tags: [], last_deployed_from: "wrangler", migration_tag: live.migration };
+        return { default_environment: { environment: "production", script } };
+      }
+      case "GET services/environments/production/routes":
+        return [...this.routes]
+          .filter(([, script]) => script === name)
+          .map(([pattern, script]) => ({ id: idOf(pattern), pattern, script, zone_name: "example.com" }));
+      case "GET workers":
+        return { subdomain: { ...subdomain(), url: `https://${name}.team.workers.dev` } };
+      case "POST scripts/subdomain":
+        worker.workersDev = (await json<{ enabled: boolean }>()).enabled;
+        return subdomain();
+      case "GET scripts/secrets":
+        return Object.keys(live.secrets).map((secret) => ({ name: secret, type: "secret_text" }));
+      case "PUT scripts/secrets": {
+        // Cloudflare's documents, "Secrets": this creates a version and deploys it.
+        const secret = await json<{ name: string; text: string }>();
+        const version = { ...live, id: randomUUID(), secrets: { ...live.secrets, [secret.name]: secret.text } };
+        worker.versions.push(this.#deploy(name, version));
+        return { name: secret.name, type: "secret_text" };
+      }
+      case "POST scripts/versions":
+        return { id: (await this.#upload(name, request)).id, resources: { script: { etag: "" } } };
+      case "GET scripts/versions/ID":
+        return { id: rest?.slice(-36), metadata: { created_on: new Date(0).toISOString() } };
+      case "GET scripts/deployments": {
+        const deployments = worker.deployments.map(({ id }, index) => ({
+          created_on: new Date(worker.deployments.length - index).toISOString(),
+          versions: [{ version_id: id, percentage: 100 }],
+        }));
+        return { deployments };
+      }
+      case "POST scripts/deployments": {
+        const { versions } = await json<{ versions: { version_id: string }[] }>();
+        const version = worker.versions.find(({ id }) => id === versions[0]?.version_id);
+        // Cloudflare's documents, "Rollbacks", give the rule and no code.
+        if (version === undefined || version.migration !== live.migration)
+          throw new ApiRefusal(0, "a migration lies between");
+        return { id: this.#deploy(name, version).id };
+      }
+      case "GET scripts/settings":
+        return { bindings: live.metadata.bindings.filter(({ type }) => type !== "secret_text") };
+      case "PATCH scripts/script-settings":
+        return {};
+      case "PUT scripts/routes": {
+        const patterns = (await json<{ pattern: string }[]>()).map(({ pattern }) => pattern);
+        replace(this.routes, name, patterns);
+        return [];
+      }
+      case "POST scripts/domains/changeset":
+        return { added: [], removed: [], updated: [], conflicting: [] };
+      case "PUT scripts/domains/records": {
+        const hosts = (await json<{ origins: { hostname: string }[] }>()).origins.map(({ hostname }) => hostname);
+        replace(this.domains, name, hosts);
+        return [];
+      }
+      default:
+        return undefined;
+    }
+  }
+
+  async #upload(name: string, request: Request): Promise<ScriptVersion> {
+    const form = await request.formData();
+    const metadata = JSON.parse(form.get("metadata") as string) as UploadMetadata;
+    // As quoted in cloudflare/workers-sdk, issue 8756.
+    if (this.plan === "free" && metadata.limits?.cpu_ms !== undefined)
+      throw new ApiRefusal(100328, "CPU limits are not supported for the Free plan.");
+    const before = this.live(name);
+    const secrets = metadata.keep_bindings?.includes("secret_text") ? { ...before?.secrets } : {};
+    for (const { type, name: secret, text = "" } of metadata.bindings) {
+      if (type === "secret_text") secrets[secret] = text;
+      // wrangler's `handleMissingSecretsError`.
+      if (type === "inherit" && !(secret in secrets))
+        throw new ApiRefusal(10057, `inherit binding '${secret}' is invalid`);
+    }
+    const script = await (form.get(metadata.main_module) as File).text();
+    const version = {
+      id: randomUUID(),
+      script,
+      metadata,
+      secrets,
+      migration: metadata.migrations?.new_tag ?? before?.migration,
+    };
+    if (!this.workers.has(name)) this.workers.set(name, { versions: [], deployments: [], workersDev: false });
+    this.workers.get(name)?.versions.push(version);
+    return version;
+  }
+
+  #deploy(name: string, version: ScriptVersion): ScriptVersion {
+    this.workers.get(name)?.deployments.unshift(version);
+    return version;
+  }
+}
+
+/** wrangler's `publishRoutes` and `publishCustomDomains`: a list replaces all that the Worker had. */
+function replace(owners: Map<string, string>, worker: string, names: readonly string[]): void {
+  for (const [name, owner] of owners) if (owner === worker) owners.delete(name);
+  for (const name of names) owners.set(name, worker);
+}

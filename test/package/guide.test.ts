@@ -1,0 +1,197 @@
+// Follows docs/deploying.md with the installed package and the real wrangler, against a stand-in for Cloudflare that
+// runs what is uploaded. Commands and files are the page's own. The tests run in order, as a user's commands do.
+
+import { readdirSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { ROOT } from "../tidy/source-tree.ts";
+import { PAGE, StandInNetwork } from "./cloudflare/network.node.ts";
+import { makeScratch, Project, tarballIn } from "./project.node.ts";
+
+const sections = readFileSync(`${ROOT}docs/deploying.md`, "utf8").split(/^## /m);
+const section = (title: string): string => sections.find((text) => text.startsWith(title)) ?? expect.unreachable(title);
+const blocks = (title: string, language: string): string[] =>
+  [...section(title).matchAll(/^```(\w+)\n([\s\S]*?)^```/gm)].flatMap(([, kind, text = ""]) =>
+    kind === language ? [text] : [],
+  );
+const commands = (title: string): string[] => blocks(title, "sh").flatMap((block) => block.trim().split("\n"));
+
+const [INIT = "", FIRST = "", PURGE = ""] = commands("The first deployment");
+const [PUT_SECRET = "", DEPLOY = ""] = commands("Closing the origin");
+const [ROLLBACK = "", TAKE_OFF = ""] = commands("Going back");
+const [WORKER, STAGING] = ["meridian-shop", "meridian-shop-staging"];
+const [SITE, CONTROL] = ["www.example.com", "cdn-control.example.com"];
+const KEY = "the-origin-key";
+
+const scratch = makeScratch();
+const project = new Project(join(scratch, "shop"));
+const network = new StandInNetwork();
+const { account } = network;
+
+beforeAll(async () => {
+  await project.run("npm install --prefix . --ignore-scripts", await tarballIn(scratch));
+  project.variables = await network.start(scratch);
+  // No command may run unless connections are redirected. This name exists nowhere else.
+  await project.run("node -e", "fetch(process.env.CLOUDFLARE_API_BASE_URL)");
+});
+afterEach(() => {
+  account.forbidden = undefined;
+  expect(account.unknownCalls.splice(0)).toEqual([]);
+});
+afterAll(async () => {
+  await network.stop();
+  rmSync(scratch, { recursive: true, force: true });
+});
+
+/** Runs a command of the page, with the origin's key as its input. */
+const run = (line: string): Promise<string> => project.run("sh -c", `echo ${KEY} | ${line}`);
+
+/** Runs a command that must exit with `code`. */
+async function failing(line: string, code = 1): Promise<string> {
+  const said = await run(`${line}; echo "exit $?"`);
+  expect(said).toContain(`exit ${code}\n`);
+  return said;
+}
+
+function edit(file: string, old: RegExp, text: string): void {
+  expect(project.read(file)).toMatch(old);
+  project.write(
+    file,
+    project.read(file).replace(old, () => text),
+  );
+}
+
+const tokenIn = (said: string): string | undefined => /shown only once: (\S+)/.exec(said)?.[1];
+const visit = (host: string): Promise<Response> => network.visit(new Request(`https://${host}/`));
+const isHit = async (host: string): Promise<boolean> =>
+  /;hit/.test((await visit(host)).headers.get("cache-status") ?? "");
+const liveVersion = (): string | undefined => account.live(WORKER)?.id;
+const hostsOf = (worker: string): string[] =>
+  [...account.routes, ...account.domains].filter(([, owner]) => owner === worker).map(([host]) => host);
+
+async function expectHitUntilPurge(host: string, control: string, token = ""): Promise<void> {
+  await expect.poll(() => isHit(host)).toBe(true);
+  const purge = `MERIDIAN_API=https://${control} MERIDIAN_TOKEN=${token} ${PURGE.replace(SITE, host)}`;
+  expect(await run(purge)).toContain("complete");
+  expect(await isHit(host)).toBe(false);
+}
+
+let adminToken: string | undefined;
+
+test("init describes a site that is already proxied, and a deployment needs a login", async () => {
+  await run(INIT);
+  const [, controlHost] = /`(controlHost: .*?)`/.exec(section("The first deployment")) ?? [];
+  edit("meridian.config.ts", /^ {2}regions:/m, `${controlHost} regions:`);
+  edit("wrangler.toml", /^# routes = \[[\s\S]*?^# \]\n/m, blocks("The first deployment", "toml").join());
+  expect(await failing(`env -u CLOUDFLARE_API_TOKEN ${FIRST}`)).toMatch(/You are not logged in.*\nLog in: /);
+});
+
+test("a host of another Worker is left to it, before anything is uploaded", async () => {
+  account.domains.set(CONTROL, "blog");
+  expect(await failing(FIRST)).toContain(`${CONTROL} belongs to the Worker blog`);
+  expect([hostsOf("blog"), account.workers.size]).toEqual([[CONTROL], 0]);
+  account.domains.clear();
+});
+
+test("a Free plan is named, and leaves neither a Worker nor a token", async () => {
+  account.plan = "free";
+  const said = await failing(FIRST);
+  account.plan = "paid";
+  expect(said).toMatch(/needs the Workers Paid plan.*\nNothing was deployed\.\n/);
+  expect(said).toContain("The admin token above was not set");
+  expect(account.workers.size).toBe(0);
+});
+
+test("after a refused route the code is said to be live, and its token to be valid", async () => {
+  account.forbidden = /^(?:PUT|POST) .*\/routes$/;
+  const said = await failing(FIRST);
+  expect(said).toContain(`The new code is live (version ${liveVersion()})`);
+  expect(said).toContain("The admin token above is valid");
+  expect(said).not.toContain("rollback");
+  expect(said).not.toContain(account.live(WORKER)?.secrets.CLUSTER_KEY);
+  expect(hostsOf(WORKER)).toEqual([CONTROL]);
+  adminToken = tokenIn(said);
+});
+
+test("the same command then finishes, with a login that cannot read DNS, and the first token purges", async () => {
+  account.forbidden = /dns_records/;
+  const said = await run(FIRST);
+  for (const host of [SITE, CONTROL]) expect(said).toContain(`https://${host} reaches this deployment.`);
+  expect(tokenIn(said)).toBeUndefined();
+  expect(await (await visit(SITE)).text()).toBe(PAGE);
+  await expectHitUntilPurge(SITE, CONTROL, adminToken);
+});
+
+test("a second deployment asks for the origin's secret, sends it, and can be rolled back", async () => {
+  project.write("meridian.config.ts", blocks("Closing the origin", "ts").join());
+  expect(await failing(DEPLOY)).toContain(PUT_SECRET);
+  await run(PUT_SECRET);
+  const before = liveVersion() ?? "";
+  const said = await run(DEPLOY);
+  expect(said).toContain(`Deployed version ${liveVersion()}.\n`);
+  expect(said).not.toContain("warning:");
+  expect(network.lastKey).toBe(KEY);
+
+  const rollback = ROLLBACK.replace("VERSION", before);
+  expect(said).toContain(`To go back:  ${rollback}\n`);
+  await run(rollback);
+  expect(liveVersion()).toBe(before);
+  expect(await (await visit(SITE)).text()).toBe(PAGE);
+  expect(network.lastKey).toBeNull();
+});
+
+test("a change at run time is refused if a deployment would refuse it", async () => {
+  const apply = (origin: object): string => {
+    project.write(
+      "change.json",
+      JSON.stringify({ origins: { site: origin }, routes: [{ name: "all", origin: "site" }] }),
+    );
+    return `MERIDIAN_API=https://${CONTROL} MERIDIAN_TOKEN=${adminToken} npx meridian config apply change.json --canary none`;
+  };
+  expect(await failing(apply({ url: "https://203.0.113.7" }))).toContain("Cloudflare cannot reach it");
+  expect(await failing(apply({ url: "https://app.example.net", host: SITE }))).toContain("not both in the zone");
+});
+
+test("staging never takes production's hosts, and has a control API of its own", async () => {
+  const [putSecret = "", deploy = ""] = commands("Staging");
+  const production = [liveVersion(), hostsOf(WORKER)];
+  edit("wrangler.toml", /^workers_dev = true\n[\s\S]*?^routes = \[\]\n/m, "# inherited\n");
+  expect(await failing(deploy, 2)).toContain(`would take ${SITE} and ${CONTROL} from the main environment`);
+
+  edit("wrangler.toml", /^# inherited\n/m, blocks("Staging", "toml").join());
+  await run(putSecret);
+  const said = await run(deploy);
+  const [site = "", control = ""] = hostsOf(STAGING);
+  expect(said.match(/reaches this deployment/g)).toHaveLength(2);
+  // The version before is the empty Worker that holds the secret.
+  expect(said).toContain("There is no version to roll back to");
+  await expectHitUntilPurge(site, control, tokenIn(said));
+  expect([liveVersion(), hostsOf(WORKER)]).toEqual(production);
+});
+
+test("a record that is not proxied fails the deployment, which is said to be live", async () => {
+  account.records.set(SITE, false);
+  const said = await failing(DEPLOY);
+  account.records.set(SITE, true);
+  expect(said).toContain(`Version ${liveVersion()} is live, but:\n  https://${SITE}: its DNS record is not proxied`);
+});
+
+test("a route that is taken out of the file is removed, or the command fails", async () => {
+  edit("wrangler.toml", /^routes = \[[\s\S]*?^\]\n/m, blocks("Going back", "toml").join());
+  account.forbidden = /^DELETE/;
+  expect(await failing(TAKE_OFF)).toContain(
+    `${SITE}/* is not removed and still leads to Meridian (Authentication error`,
+  );
+  account.forbidden = undefined;
+  expect(await run(TAKE_OFF)).toContain(`Removed ${SITE}/*`);
+  expect([hostsOf(WORKER), hostsOf(STAGING).length]).toEqual([[CONTROL], 2]);
+  expect((await visit(SITE)).headers.has("meridian-request-id")).toBe(false);
+});
+
+test("wrangler's logs have no secret", () => {
+  const folder = join(scratch, ".wrangler/logs");
+  const logs = readdirSync(folder).map((name) => readFileSync(join(folder, name), "utf8"));
+  const secrets = [project.variables.CLOUDFLARE_API_TOKEN, account.live(WORKER)?.secrets.CLUSTER_KEY];
+  expect(logs.length).toBeGreaterThan(0);
+  expect(secrets.filter((secret = "") => logs.some((log) => log.includes(secret)))).toEqual([]);
+});
