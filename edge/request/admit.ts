@@ -125,7 +125,9 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     return refused(405, "method-not-here", `${arrival.method} is not passed on.`);
   }
   if (loopOf(fields.get("cdn-loop")) >= EDGE_LIMITS.cdnLoop) {
-    return refused(508, "loop", "This request has passed through Meridian before (CDN-Loop).", "proxy_loop_detected");
+    const detail =
+      "This request has passed through Meridian before (CDN-Loop): an origin's url or host leads back to it.";
+    return refused(508, "loop", detail, "proxy_loop_detected");
   }
   const url = withoutAlias(config.aliases, normal.url);
   const { host, path } = partsOfUrl(url);

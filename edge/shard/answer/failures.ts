@@ -18,7 +18,7 @@ export const FAILURES = {
     508,
     "loop",
     "proxy_loop_detected",
-    "This request has already passed through Meridian (CDN-Loop) and may be part of the fetch that it would wait for.",
+    "This request has already passed through Meridian (CDN-Loop) and may be part of the fetch that it would wait for: an origin's url or host may lead back to it.",
   ),
   /** During a deploy two versions of the code run side by side, and this one may have other routes. */
   unknownRoute: failure(
