@@ -171,6 +171,10 @@ function readScopes(body: z.output<typeof purgeBodySchema>, aliases: Config["ali
     }
   }
   if (errors.length > 0) return invalidBody(errors);
+  if (scopes.size > LIMITS.purgeScopes) {
+    const detail = `${scopes.size} scopes, counting each site and scheme that one stands for; a purge may have at most ${LIMITS.purgeScopes}, so send them in several`;
+    return refusedFor(problem("too-many-scopes", detail));
+  }
   if (body.everything === true) {
     // A client that also lists scopes may have meant less than everything.
     if (scopes.size > 0)

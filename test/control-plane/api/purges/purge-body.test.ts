@@ -123,6 +123,12 @@ test("5,000 scopes over all lists are a purge, 5,001 are too many", () => {
   expect(pointersOf({ tags, hosts: ["a.example", "b.example"] }).code).toBe("too-many-scopes");
 });
 
+test("a URL that stands for two scopes counts twice, as it does at the hub", () => {
+  const urls = Array.from({ length: LIMITS.purgeScopes / 2 }, (_, index) => `//shop.example:443/${index}`);
+  expect(purgeOf({ urls }).scopes).toHaveLength(LIMITS.purgeScopes);
+  expect(pointersOf({ urls, tags: ["a"] }).code).toBe("too-many-scopes");
+});
+
 test("a purge of an alias purges its site, once", () => {
   const { scopes } = purgeOf({
     urls: ["https://www.shop.example/a", "https://shop.example/a"],
