@@ -3,7 +3,8 @@
 // object ended while it handled the request, as at each deployment. The next request starts it again. An overloaded
 // object must not be asked again because of the error: neither for the same request nor by a probe, since both add to
 // its load (Cloudflare, "Error handling" of Durable Objects). Errors that cross a process boundary locally lose these
-// properties.
+// properties. The runtime itself repeats a call that did not reach its object, four times within ten seconds
+// (Cloudflare, "Automatic retries"). So such a failure may come late, and every caller needs a timeout of its own.
 
 /** Whether a node refused the request because it is overloaded. */
 export const isOverloaded = (cause: unknown): boolean => has(cause, "overloaded");
