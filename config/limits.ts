@@ -30,6 +30,10 @@ export const LIMITS = {
    */
   internalBodyBytes: 16 * MiB,
 
+  // --- an object's storage
+  /** The text or value in one row. The platform allows 2 MB, with the row's other columns. */
+  rowBytes: 1_900_000,
+
   // --- calls between objects (node/call-depth.ts)
   /** Invocations in one chain of calls; the platform refuses the next call (Cloudflare, "Errors and exceptions"). */
   platformCallDepth: 16,
@@ -82,7 +86,7 @@ export const LIMITS = {
   // --- versions of the configuration
   /** Characters of one as JSON: as much as all error pages together. */
   versionCharacters: 128 * KiB,
-  /** Versions that hubs keep besides those in use: in memory, and all in one row of their logs, which may have 2 MB. */
+  /** Versions that hubs keep besides those in use: a hub has all of them in memory. */
   versionsKept: 6,
   /**
    * How long an edge may use a version after a shard has confirmed it. Every request in which no shard takes part

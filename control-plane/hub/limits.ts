@@ -31,11 +31,15 @@ export const HUB_LIMITS = {
   fewScopes: 100,
   /**
    * The most events in a hub's log, and about the most bytes; beyond either, older events are dropped down to about
-   * half. A hub reads the whole log when it starts, and the first request waits for that: a tenth of a second. A region
-   * that returns after minutes finds what it missed at tens of purges a second.
+   * half. A region that returns after minutes finds what it missed at tens of purges a second.
    */
   logEvents: 20_000,
   logBytes: 16 * MiB,
+  /**
+   * A hub that reads more than this share of `logEvents` when it starts, 200 events, writes a checkpoint for its next
+   * starts. A row that is written costs as much as a thousand that are read.
+   */
+  checkpointShare: 0.01,
   /**
    * Tokens that were created at run time and are valid: isolates of the control API get all of them each second in
    * which they need them.

@@ -220,6 +220,8 @@ export const SHARD_LIMITS = {
   versionLateMillis: 10_000,
   /** Versions of the configuration that an isolate remembers as unusable. */
   unusableVersions: 16,
+  /** A version's rules of residency that a shard remembers as text, not as a hash: those of all regions fit a row. */
+  exclusionCharacters: 32 * KiB,
   /**
    * Hubs for whose purges a shard asks at once: clients may name any, and a region has one, with a few earlier ones.
    */

@@ -6,6 +6,7 @@
 // every version in use caches the URL: a change by an unsafe method is not reported by an edge whose version bypasses
 // the cache. For that, the version before counts as in use until no edge can use it any more.
 
+import { shortHash } from "../../config/hash.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { type EpochMillis, epochMillis } from "../../config/units.ts";
 import {
@@ -53,6 +54,11 @@ interface TakenOver {
 }
 
 const COMPILED_ONLY: TakenOver = { active: {}, since: epochMillis(0), before: [COMPILED], exclusions: [] };
+
+function exclusionsToStore(config: Config, region: RegionId): string {
+  const rules = exclusionsOf(config, region);
+  return rules.length > SHARD_LIMITS.exclusionCharacters ? shortHash(rules) : rules;
+}
 
 /** One version, and what handles requests under it. */
 interface VersionParts<Parts> {
@@ -115,11 +121,11 @@ export class ShardVersions<Parts> {
     const present = await this.#config(versionIn(active, region));
     if (present === undefined) return false;
     const configs = await Promise.all([...inUse].map((id) => this.#config(id)));
-    const own = exclusionsOf(present, region);
+    const own = exclusionsToStore(present, region);
     const stored = ((await storage.get(TAKEN_OVER)) as TakenOver | undefined) ?? COMPILED_ONLY;
     const isNew = JSON.stringify(active) !== JSON.stringify(stored.active);
     const { since, before } = isNew ? { since: now(), before: [...versionsInUse(stored.active, compiled)] } : stored;
-    const exclusions = [...new Set(configs.map((config) => config && exclusionsOf(config, region)))].sort();
+    const exclusions = [...new Set(configs.map((config) => config && exclusionsToStore(config, region)))].sort();
     this.#inUse = inUse;
     this.#late = {
       until: since + SHARD_LIMITS.versionLateMillis,

@@ -163,16 +163,64 @@ describe("hubs as objects", () => {
   });
 });
 
+interface Said {
+  readonly vector: Record<string, number>;
+  readonly dropped: Record<string, number>;
+  readonly events: number;
+  readonly bytes: number;
+  readonly alive: readonly string[];
+  readonly records: number;
+  readonly rowsRead: number;
+  readonly found: readonly Record<string, string>[];
+}
+
+/** Starts the ledger of this name, whose log has room for so many events. */
+const ledgerOf =
+  (name: string, events: number) =>
+  async (query: string): Promise<Said> =>
+    (await (await fetch(new URL(`/ledger/${name}?events=${events}&${query}`, door))).json()) as Said;
+
+describe("a hub's start", () => {
+  test("reads a long log once, and from then on a few rows and the newer events", async () => {
+    const ledger = ledgerOf("long", 20_000);
+    const { vector, events, bytes, records } = await ledger("purges=3000");
+    expect((await ledger("purges=0")).rowsRead).toBeGreaterThan(3_000);
+    const again = await ledger("purges=0");
+    expect(again).toMatchObject({ vector, events, bytes, records });
+    expect(again.rowsRead).toBeLessThan(50);
+    await ledger("purges=100");
+    const later = await ledger("purges=0");
+    expect(later).toMatchObject({ events: events + 100, records });
+    expect(later.rowsRead).toBeLessThan(250);
+  });
+
+  test("opens the log of an earlier release, which has neither parts nor a checkpoint", async () => {
+    const ledger = ledgerOf("earlier", 20_000);
+    const { vector, events, bytes, records } = await ledger("purges=300");
+    expect(await ledger("purges=0&sql=DROP TABLE parts")).toMatchObject({ vector, events, bytes, records });
+  });
+
+  test("ignores a checkpoint that an earlier release has left behind when it dropped events", async () => {
+    const ledger = ledgerOf("stale", 20_000);
+    const { vector } = await ledger("purges=300");
+    await ledger("purges=0");
+    const dropped = Object.fromEntries(Object.keys(vector).map((hub) => [hub, 400]));
+    const base = JSON.stringify({ v: 1, vector: dropped, at: 1, standing: { events: [], replaced: [] } });
+    const after = await ledger(`purges=0&sql=DELETE FROM events&sql=INSERT INTO base VALUES (0, '${base}')`);
+    expect(after).toMatchObject({ vector: dropped, dropped, events: 0 });
+  });
+});
+
+test("an earlier release finds a purge of everything in the row of a purge that is too long for it", async () => {
+  const ledger = ledgerOf("wide", 20_000);
+  await ledger("purges=1&padding=2000000");
+  const { found } = await ledger("purges=0&sql=SELECT body FROM events WHERE kind = 'purge'");
+  const purge = { v: 1, kind: "purge", dot: { counter: 2 }, severity: "hard", scopes: [{ kind: "everything" }] };
+  expect(found.map(({ body = "" }) => JSON.parse(body))).toMatchObject([purge]);
+});
+
 describe("a compacted log", () => {
-  interface Said {
-    readonly vector: Record<string, number>;
-    readonly dropped: Record<string, number>;
-    readonly events: number;
-    readonly alive: readonly string[];
-    readonly records: number;
-  }
-  const ledger = async (query: string): Promise<Said> =>
-    (await (await fetch(new URL(`/ledger/short?events=200&${query}`, door))).json()) as Said;
+  const ledger = ledgerOf("short", 200);
 
   test("gives the same answers after a restart of the process", async () => {
     const before = await ledger("purges=500");

@@ -4,6 +4,7 @@
 // again, replacing them. One dot never identifies two events: a log restored from an old copy is abandoned, and its
 // events are copied from the other hubs.
 
+import { storageFault } from "../../../config/storage-fault.ts";
 import { type EpochMillis, type Millis, millis } from "../../../config/units.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
 import { isSameEvent, sortEvents } from "../../gossip/exchange.ts";
@@ -28,8 +29,8 @@ import { HUB_LIMITS } from "../limits.ts";
 import type { HubPorts } from "../ports.ts";
 import { ALL_EXPIRE_AFTER } from "../receipts/lease-times.ts";
 import { dropUpTo, isStillLarge, isTooLong, LOG_LIMITS, type LogLimits, purgeOfUnknown } from "./compaction.ts";
-import type { EventLog } from "./log.ts";
-import { BaseCache, type KnownBase } from "./log-base.ts";
+import type { EventLog, KnownBase } from "./log.ts";
+import { BaseCache } from "./log-base.ts";
 import { SettledVector } from "./settled-vector.ts";
 
 /** An event to be logged. */
@@ -78,10 +79,7 @@ export class Ledger {
     if (identity === undefined) this.#hub = this.#begin();
     else {
       this.#hub = identity;
-      const { standing: membership, records } = this.#base.read();
-      this.#membership = membership;
-      this.#purges.merge({ v: 1, vector: this.#base.vector, records });
-      for (const [hub, last] of Object.entries(log.vector())) this.#readAll(hub, last);
+      this.#load();
       // A crash right after `begin` leaves the log without its join event.
       if ((this.vector[identity] ?? 0) === 0) this.#join([]);
     }
@@ -289,9 +287,34 @@ export class Ledger {
     }
   }
 
-  #readAll(hub: HubId, last: number): void {
-    for (let after = this.#base.vector[hub] ?? 0; after < last; after += READ_AT_ONCE) {
-      for (const event of this.#log.read(hub, after, READ_AT_ONCE)) this.#derive(event);
+  /**
+   * Derives the state from the log. If that took many events, it is saved as a checkpoint: an idle hub is evicted after
+   * seconds, and would read them at every start. A busy hub does not start, and so writes none.
+   */
+  #load(): void {
+    const { vector, standing, records } = this.#base.read();
+    this.#membership = standing;
+    this.#purges.merge({ v: 1, vector, records });
+    let [read, isUnderstood] = [0, true];
+    for (const [hub, last] of Object.entries(this.#log.vector())) {
+      for (let after = vector[hub] ?? 0; after < last; after += READ_AT_ONCE) {
+        const events = this.#log.read(hub, after, READ_AT_ONCE);
+        for (const event of events) this.#derive(event);
+        read += events.length;
+        isUnderstood &&= events.every(({ v }) => v === 1);
+      }
+    }
+    // A checkpoint would hide events of a later format from the release that can read them.
+    if (isUnderstood && read > this.#limits.events * HUB_LIMITS.checkpointShare) this.#saveCheckpoint();
+  }
+
+  #saveCheckpoint(): void {
+    const { vector, base, membership: standing, purges } = this;
+    try {
+      this.#log.saveCheckpoint({ vector, base, standing, records: purges.records });
+    } catch (cause) {
+      // A hub with a full disk can start without one. The next write that matters reports the fault.
+      if (storageFault(cause) === undefined) throw cause;
     }
   }
 

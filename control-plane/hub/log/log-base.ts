@@ -7,10 +7,7 @@ import { type MembershipState, NO_MEMBERSHIP_STATE } from "../../membership/memb
 import { joinSettles, type Settles } from "../../purge/settle.ts";
 import { covers, EMPTY_VECTOR, type Vector } from "../../purge/vector.ts";
 import type { Base, PurgeRecord } from "../../purge/wire.ts";
-import type { EventLog, LogBase } from "./log.ts";
-
-/** The parts of a log's base that a hub keeps in memory. */
-export type KnownBase = Omit<LogBase, "v" | "standing" | "records"> & Pick<Base, "settles">;
+import type { Checkpoint, EventLog, KnownBase } from "./log.ts";
 
 export class BaseCache {
   readonly #log: EventLog;
@@ -31,14 +28,18 @@ export class BaseCache {
     return this.#known?.vector ?? EMPTY_VECTOR;
   }
 
-  /** Reads from the log the membership and the purges that follow from dropped events. */
-  read(): Pick<LogBase, "standing" | "records"> {
+  /** Reads the state from which a hub starts: the checkpoint, or else what follows from dropped events. */
+  read(): Omit<Checkpoint, "base"> {
+    const checkpoint = this.#log.checkpoint();
+    this.#known = checkpoint?.base;
+    if (checkpoint !== undefined) return checkpoint;
     const base = this.#log.base();
-    if (base === undefined) return { standing: NO_MEMBERSHIP_STATE, records: [] };
+    if (base === undefined) return { vector: EMPTY_VECTOR, standing: NO_MEMBERSHIP_STATE, records: [] };
     const { v: _version, standing, records, ...head } = base;
     this.#cache(head, records);
     // Earlier releases wrote records without dates. Their purges were accepted before the base was written.
-    return { standing, records: records.map((record) => ({ ...record, at: record.at ?? head.at })) };
+    const dated = records.map((record) => ({ ...record, at: record.at ?? head.at }));
+    return { vector: head.vector, standing, records: dated };
   }
 
   /**

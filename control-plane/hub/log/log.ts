@@ -10,6 +10,7 @@ import type { HeldBy } from "../../gossip/peer-vectors.ts";
 import type { MembershipState } from "../../membership/membership-state.ts";
 import type { ControlEvent, PurgeEvent } from "../../purge/event.ts";
 import type { LogPlace } from "../../purge/log-order.ts";
+import type { Settles } from "../../purge/settle.ts";
 import type { Dot, HubId, Vector } from "../../purge/vector.ts";
 import type { PurgeRecord } from "../../purge/wire.ts";
 
@@ -29,6 +30,15 @@ export interface LogBase {
    * When this hub last learned that it lacks events which no queried hub has any longer, and from which region's hub.
    */
   readonly emptied?: { readonly at: EpochMillis; readonly by: RegionId };
+}
+
+/** The parts of a log's base that a hub keeps in memory. */
+export type KnownBase = Omit<LogBase, "v" | "standing" | "records"> & { readonly settles?: Settles | undefined };
+
+/** A hub's whole state at a vector, so that a start need not read the events up to it. The events stay in the log. */
+export interface Checkpoint extends Pick<LogBase, "standing" | "records"> {
+  readonly vector: Vector;
+  readonly base?: KnownBase | undefined;
 }
 
 /**
@@ -58,6 +68,10 @@ export interface EventLog {
   base(): LogBase | undefined;
   /** Replaces the events that `base` covers, and an earlier base, by `base`: all or nothing. */
   compact(base: LogBase): void;
+  /** The last checkpoint; undefined if there is none since `begin` and `compact`. Each call reads it from storage. */
+  checkpoint(): Checkpoint | undefined;
+  /** Replaces the checkpoint by one at the log's present vector: all or nothing. */
+  saveCheckpoint(checkpoint: Checkpoint): void;
   /**
    * Adds events, each the next of its hub: all or nothing. Throws on a gap or a repetition, which the caller must
    * exclude.

@@ -1,7 +1,8 @@
 // A hub's log in the SQLite of its Durable Object. Writes are synchronous; the platform's output gate holds back
 // everything that the object sends until they are durable, so no answer precedes the write. An append is one
 // transaction, and so is a compaction: after a crash the disk has either the old events or the base. Frequently read
-// values (vector, identity, size) are cached in memory, and updated only after the tables.
+// values (vector, identity, size) are cached in memory, and updated only after the tables. What is too long for a row
+// is stored in parts (parts.worker.ts).
 
 import { HUB_DATABASE } from "../../../config/stored/databases.ts";
 import { migrateDatabase } from "../../../config/stored/migrate-database.ts";
@@ -10,27 +11,43 @@ import { type AuditedEvent, isAudited } from "../../audit/entry.ts";
 import type { HeldBy } from "../../gossip/peer-vectors.ts";
 import type { ControlEvent, PurgeEvent } from "../../purge/event.ts";
 import type { LogPlace } from "../../purge/log-order.ts";
-import { covers, type Dot, EMPTY_VECTOR, type HubId, type Vector } from "../../purge/vector.ts";
+import { EVERYTHING } from "../../purge/scope.ts";
+import { covers, coversAll, type Dot, EMPTY_VECTOR, type HubId, type Vector } from "../../purge/vector.ts";
 import type { PurgeRecord } from "../../purge/wire.ts";
-import type { EventLog, LogBase, Remembered } from "./log.ts";
+import type { Checkpoint, EventLog, LogBase, Remembered } from "./log.ts";
+import { TextParts } from "./parts.worker.ts";
 import { Trail } from "./trail.worker.ts";
 
-/**
- * A row of a base's records is closed once it has this many characters: the platform allows 2 MB a row, and bills by
- * the row.
- */
-const PART_CHARACTERS = 256 * KiB;
-/** The row with all of the base except its records. */
+/** A group of records is closed once it has this many characters: it is parsed at once, and is billed as a row. */
+const GROUP_CHARACTERS = 256 * KiB;
+/** The number of the text with all of a base or a checkpoint except its records. */
 const HEAD = 0;
+/** Names of texts in parts. The second is also that of a fact, the `LogCounts` at the checkpoint. */
+const [BASE, CHECKPOINT] = ["base", "checkpoint"];
+/** The stand-in for a base's text. An earlier release does not start with it, and so cannot misread it. */
+const LATER_BASE = { v: 2 };
+
+interface LogCounts {
+  readonly dropped: Vector;
+  readonly vector: Vector;
+  readonly length: number;
+  readonly bytes: number;
+}
 
 interface BodyRow extends Record<string, SqlStorageValue> {
   body: string;
+}
+
+interface EventRow extends BodyRow {
+  hub: HubId;
+  counter: number;
 }
 
 export class SqlLog implements EventLog {
   readonly #storage: DurableObjectStorage;
   readonly #sql: SqlStorage;
   readonly #trail: Trail;
+  readonly #parts: TextParts;
   #vector: Record<HubId, number> = {};
   /** Of each hub, the last event that was dropped. */
   #dropped: Vector = EMPTY_VECTOR;
@@ -44,10 +61,11 @@ export class SqlLog implements EventLog {
     this.#sql = storage.sql;
     migrateDatabase(storage, HUB_DATABASE);
     this.#trail = new Trail(storage.sql);
-    this.#count();
+    this.#parts = new TextParts(storage.sql);
     for (const { name, value } of this.#sql.exec<{ name: string; value: string }>("SELECT name, value FROM facts")) {
       this.#facts.set(name, value);
     }
+    this.#count();
   }
 
   identity(): HubId | undefined {
@@ -61,6 +79,7 @@ export class SqlLog implements EventLog {
       this.#sql.exec("DELETE FROM peers");
       this.#sql.exec("DELETE FROM facts");
       this.#sql.exec("DELETE FROM base");
+      this.#parts.clear();
       this.#sql.exec("INSERT INTO facts (name, value) VALUES ('identity', ?)", hub);
     });
     this.#vector = {};
@@ -86,22 +105,54 @@ export class SqlLog implements EventLog {
   base(): LogBase | undefined {
     const head = this.#baseHead();
     if (head === undefined) return undefined;
-    const parts = this.#sql.exec<BodyRow>("SELECT body FROM base WHERE part > ? ORDER BY part", HEAD);
-    return { ...head, records: [...parts].flatMap(({ body }) => parse<PurgeRecord[]>(body)) };
+    const query = "SELECT part, body FROM base WHERE part > ? ORDER BY part";
+    const rows = this.#sql.exec<BodyRow & { part: number }>(query, HEAD).toArray();
+    const records = rows.flatMap(({ part, body }) => parse<PurgeRecord[]>(this.#parts.textOf([BASE, part], body)));
+    return { ...head, records };
+  }
+
+  checkpoint(): Checkpoint | undefined {
+    if (this.#checkpointCounts() === undefined) return undefined;
+    const { groups, ...head } = parse<Checkpoint & { groups: number }>(this.#parts.read([CHECKPOINT, HEAD]));
+    const group = (index: number): PurgeRecord[] => parse(this.#parts.read([CHECKPOINT, HEAD + 1 + index]));
+    return { ...head, records: Array.from({ length: groups }, (_, index) => group(index)).flat() };
+  }
+
+  saveCheckpoint({ records, ...head }: Checkpoint): void {
+    const counts: LogCounts = {
+      dropped: this.#dropped,
+      vector: this.#vector,
+      length: this.#length,
+      bytes: this.#bytes,
+    };
+    const fact = JSON.stringify(counts);
+    this.#storage.transactionSync(() => {
+      this.#parts.delete(CHECKPOINT);
+      let groups = 0;
+      for (const group of groupsOf(records)) this.#parts.write([CHECKPOINT, HEAD + ++groups], group);
+      this.#parts.write([CHECKPOINT, HEAD], JSON.stringify({ ...head, groups }));
+      this.#sql.exec("INSERT OR REPLACE INTO facts (name, value) VALUES (?, ?)", CHECKPOINT, fact);
+    });
+    this.#facts.set(CHECKPOINT, fact);
   }
 
   compact({ records, ...head }: LogBase): void {
-    const parts = [JSON.stringify(head), ...partsOf(records)];
+    const texts = [JSON.stringify(head), ...groupsOf(records)];
     this.#storage.transactionSync(() => {
       for (const [hub, counter] of Object.entries(head.vector)) {
         this.#sql.exec("DELETE FROM events WHERE hub = ? AND counter <= ?", hub, counter);
         this.#sql.exec("DELETE FROM completions WHERE hub = ? AND counter <= ?", hub, counter);
+        this.#parts.delete(hub, counter);
       }
       this.#sql.exec("DELETE FROM base");
-      for (const [part, body] of parts.entries()) {
+      this.#sql.exec("DELETE FROM facts WHERE name = ?", CHECKPOINT);
+      for (const name of [BASE, CHECKPOINT]) this.#parts.delete(name);
+      for (const [part, text] of texts.entries()) {
+        const body = this.#parts.rowFor([BASE, HEAD + part], text, LATER_BASE);
         this.#sql.exec("INSERT INTO base (part, body) VALUES (?, ?)", HEAD + part, body);
       }
     });
+    this.#facts.delete(CHECKPOINT);
     this.#count();
   }
 
@@ -114,8 +165,10 @@ export class SqlLog implements EventLog {
         if (counter !== (vector[hub] ?? 0) + 1) throw new RangeError(`${hub}.${counter} is not the next event`);
         vector[hub] = counter;
         const [by, key] = event.kind === "purge" ? [event.by, event.idempotencyKey ?? null] : [null, null];
-        const body = JSON.stringify(event);
-        bytes += body.length;
+        const text = JSON.stringify(event);
+        bytes += text.length;
+        // Only a purge can be too long. An earlier release then purges more than was requested, never less.
+        const body = this.#parts.rowFor([hub, counter], text, { ...event, scopes: [EVERYTHING] });
         this.#sql.exec(
           "INSERT INTO events (hub, counter, at, kind, body, by, key) VALUES (?, ?, ?, ?, ?, ?, ?)",
           hub,
@@ -135,20 +188,11 @@ export class SqlLog implements EventLog {
   }
 
   read(hub: HubId, after: number, limit: number): readonly ControlEvent[] {
-    const rows = this.#sql.exec<BodyRow>(
-      "SELECT body FROM events WHERE hub = ? AND counter > ? ORDER BY counter LIMIT ?",
-      hub,
-      after,
-      limit,
-    );
-    return [...rows].map(({ body }) => parse<ControlEvent>(body));
+    return this.#events("hub = ? AND counter > ? ORDER BY counter LIMIT ?", hub, after, limit);
   }
 
-  find(dot: Dot): ControlEvent | undefined {
-    const [row] = this.#sql
-      .exec<BodyRow>("SELECT body FROM events WHERE hub = ? AND counter = ?", dot.hub, dot.counter)
-      .toArray();
-    return row === undefined ? undefined : parse<ControlEvent>(row.body);
+  find({ hub, counter }: Dot): ControlEvent | undefined {
+    return this.#events("hub = ? AND counter = ?", hub, counter)[0];
   }
 
   has(dot: Dot): boolean {
@@ -156,25 +200,14 @@ export class SqlLog implements EventLog {
   }
 
   findByKey(by: string, key: string): PurgeEvent | undefined {
-    const [row] = this.#sql
-      .exec<BodyRow>("SELECT body FROM events WHERE by = ? AND key = ? ORDER BY at, hub, counter LIMIT 1", by, key)
-      .toArray();
-    return row === undefined ? undefined : parse<PurgeEvent>(row.body);
+    return this.#events<PurgeEvent>("by = ? AND key = ? ORDER BY at, hub, counter LIMIT 1", by, key)[0];
   }
 
   newestPurges(limit: number, place?: LogPlace): readonly PurgeEvent[] {
     const order = "ORDER BY at DESC, hub DESC, counter DESC LIMIT ?";
-    const rows =
-      place === undefined
-        ? this.#sql.exec<BodyRow>(`SELECT body FROM events WHERE kind = 'purge' ${order}`, limit)
-        : this.#sql.exec<BodyRow>(
-            `SELECT body FROM events WHERE kind = 'purge' AND (at, hub, counter) < (?, ?, ?) ${order}`,
-            place.at,
-            place.dot.hub,
-            place.dot.counter,
-            limit,
-          );
-    return [...rows].map(({ body }) => parse<PurgeEvent>(body));
+    if (place === undefined) return this.#events(`kind = 'purge' ${order}`, limit);
+    const { at, dot } = place;
+    return this.#events(`kind = 'purge' AND (at, hub, counter) < (?, ?, ?) ${order}`, at, dot.hub, dot.counter, limit);
   }
 
   trail(limit: number, place?: LogPlace): readonly AuditedEvent[] {
@@ -236,42 +269,69 @@ export class SqlLog implements EventLog {
     this.#facts.set(name, value);
   }
 
-  #baseHead(): Omit<LogBase, "records"> | undefined {
-    const [row] = this.#sql.exec<BodyRow>("SELECT body FROM base WHERE part = ?", HEAD).toArray();
-    return row === undefined ? undefined : parse<Omit<LogBase, "records">>(row.body);
+  /** The events that a query's `WHERE` selects. */
+  #events<Of extends ControlEvent>(where: string, ...bindings: readonly (string | number)[]): Of[] {
+    const rows = this.#sql
+      .exec<EventRow>(`SELECT hub, counter, body FROM events WHERE ${where}`, ...bindings)
+      .toArray();
+    return rows.map(({ hub, counter, body }) => parse<Of>(this.#parts.textOf([hub, counter], body)));
   }
 
-  /** Computes the cached values from the tables. */
+  #baseHead(): Omit<LogBase, "records"> | undefined {
+    const [row] = this.#sql.exec<BodyRow>("SELECT body FROM base WHERE part = ?", HEAD).toArray();
+    return row === undefined ? undefined : parse<Omit<LogBase, "records">>(this.#parts.textOf([BASE, HEAD], row.body));
+  }
+
+  /** The counts at the checkpoint, unless events were dropped since. An earlier release leaves it behind then. */
+  #checkpointCounts(): LogCounts | undefined {
+    const text = this.#facts.get(CHECKPOINT);
+    const counts = text === undefined ? undefined : parse<LogCounts>(text);
+    return counts !== undefined && coversAll(counts.dropped, this.#dropped) ? counts : undefined;
+  }
+
+  /** Computes the cached values from the tables. It reads only the events after the checkpoint. */
   #count(): void {
     this.#dropped = this.#baseHead()?.vector ?? EMPTY_VECTOR;
-    const vector: Record<HubId, number> = { ...this.#dropped };
-    let [length, bytes] = [0, 0];
-    const counts = this.#sql.exec<{ hub: string; last: number; count: number; bytes: number }>(
-      "SELECT hub, MAX(counter) AS last, COUNT(*) AS count, SUM(LENGTH(body)) AS bytes FROM events GROUP BY hub",
-    );
-    for (const row of counts) {
-      vector[row.hub] = row.last;
-      length += row.count;
-      bytes += row.bytes;
+    const counted = this.#checkpointCounts() ?? { vector: this.#dropped, length: 0, bytes: 0 };
+    const vector: Record<HubId, number> = { ...counted.vector };
+    let { length, bytes } = counted;
+    for (let hub = this.#hubAfter(""); hub !== undefined; hub = this.#hubAfter(hub)) {
+      const after = vector[hub] ?? 0;
+      const rest = this.#sql.exec<{ count: number; bytes: number }>(
+        "SELECT COUNT(*) AS count, TOTAL(LENGTH(body)) AS bytes FROM events WHERE hub = ? AND counter > ?",
+        hub,
+        after,
+      );
+      for (const row of rest) {
+        vector[hub] = after + row.count;
+        length += row.count;
+        bytes += row.bytes + this.#parts.bytesAfter([hub, after]);
+      }
     }
     [this.#vector, this.#length, this.#bytes] = [vector, length, bytes];
   }
+
+  /** The next hub that has events in the log. `GROUP BY` would read all of them. */
+  #hubAfter(hub: HubId): HubId | undefined {
+    const query = "SELECT hub FROM events WHERE hub > ? ORDER BY hub LIMIT 1";
+    return this.#sql.exec<{ hub: HubId }>(query, hub).toArray()[0]?.hub;
+  }
 }
 
-/** Records as JSON arrays of about `PART_CHARACTERS` each. */
-function* partsOf(records: readonly PurgeRecord[]): IterableIterator<string> {
-  let part: string[] = [];
+/** Records as JSON arrays of about `GROUP_CHARACTERS` each. */
+function* groupsOf(records: readonly PurgeRecord[]): IterableIterator<string> {
+  let group: string[] = [];
   let characters = 0;
   for (const record of records) {
     const text = JSON.stringify(record);
-    part.push(text);
+    group.push(text);
     characters += text.length;
-    if (characters < PART_CHARACTERS) continue;
-    yield `[${part.join()}]`;
-    part = [];
+    if (characters < GROUP_CHARACTERS) continue;
+    yield `[${group.join()}]`;
+    group = [];
     characters = 0;
   }
-  if (part.length > 0) yield `[${part.join()}]`;
+  if (group.length > 0) yield `[${group.join()}]`;
 }
 
 /** Parses rows that this class wrote. Only validated events are logged. */

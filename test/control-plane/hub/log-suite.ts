@@ -45,6 +45,9 @@ const baseOf = (vector: Vector, records: number): LogBase => ({
   })),
 });
 
+/** More than workerd allows in a row, with characters of two to four bytes wherever it is cut. */
+const LONG = "ж€😀".repeat(500_000);
+
 function equal(actual: unknown, expected: unknown, what: string): void {
   const [one, other] = [JSON.stringify(actual), JSON.stringify(expected)];
   if (one !== other) throw new Error(`${what}: ${one} instead of ${other}`);
@@ -243,6 +246,54 @@ export const LOG_SUITE: readonly LogCase[] = [
       log.begin("oc.cccc");
       for (const now of [log, reopen()]) equal([now.base(), now.vector(), now.bytes()], [undefined, {}, 0], "anew");
       log.append([joinEvent("oc.cccc")]);
+    },
+  },
+  {
+    name: "a purge and a base that are longer than a row are read whole",
+    run(log, reopen) {
+      const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other);
+      const long = purge("oc.aaaa", 2, 20, { scopes: [{ kind: "tag", tag: LONG }], idempotencyKey: "k" });
+      log.begin("oc.aaaa");
+      log.append([joinEvent("oc.aaaa"), long, purge("oc.aaaa", 3, 10)]);
+      const base: LogBase = {
+        ...baseOf({ "oc.aaaa": 1 }, 0),
+        standing: { events: [], replaced: [LONG] },
+        records: [{ scope: { kind: "tag", tag: LONG }, soft: {}, hard: { "oc.aaaa": 2 } }],
+      };
+      log.compact(base);
+      for (const now of [log, reopen()]) {
+        const found = [now.find(long.dot), now.findByKey("test", "k"), now.read("oc.aaaa", 1, 1)[0]];
+        equal(isSame([...found, now.newestPurges(1)[0]], [long, long, long, long]), true, "the purge");
+        equal([isSame(now.base(), base), now.bytes() > LONG.length], [true, true], "the base, and the size");
+      }
+      log.compact(baseOf({ "oc.aaaa": 2 }, 1));
+      equal([reopen().bytes() < 1_000, reopen().base()], [true, baseOf({ "oc.aaaa": 2 }, 1)], "after it is dropped");
+    },
+  },
+  {
+    name: "a checkpoint changes nothing else, and lasts until events are dropped or a new log begins",
+    run(log, reopen) {
+      const { standing, records } = baseOf({}, 5_000);
+      const save = () => {
+        const checkpoint = { vector: log.vector(), standing, records };
+        log.saveCheckpoint(checkpoint);
+        return checkpoint;
+      };
+      log.begin("oc.aaaa");
+      log.append([joinEvent("oc.aaaa"), purge("oc.aaaa", 2, 20)]);
+      save();
+      log.append([purge("oc.aaaa", 3, 30)]);
+      const checkpoint = save();
+      log.append([purge("oc.aaaa", 4, 40), purge("me.bbbb", 1, 10)]);
+      const again = reopen();
+      equal(again.checkpoint(), checkpoint, "the last checkpoint");
+      equal([again.vector(), again.length(), again.bytes()], [log.vector(), 5, log.bytes()], "the counts");
+      equal(again.read("oc.aaaa", 0, 9).length, 4, "the events");
+      log.compact(baseOf({ "oc.aaaa": 1 }, 0));
+      equal([log.checkpoint(), reopen().checkpoint(), reopen().length()], [undefined, undefined, 4], "after a base");
+      save();
+      log.begin("oc.cccc");
+      equal([log.checkpoint(), reopen().checkpoint(), reopen().length()], [undefined, undefined, 0], "in a new log");
     },
   },
   {

@@ -6,7 +6,7 @@ import type { EpochMillis } from "../../../config/units.ts";
 import { type AuditedEvent, ENTRY_KINDS, entryKind, isAudited } from "../../../control-plane/audit/entry.ts";
 import { AUDIT_LIMITS } from "../../../control-plane/audit/limits.ts";
 import type { HeldBy } from "../../../control-plane/gossip/peer-vectors.ts";
-import type { EventLog, LogBase, Remembered } from "../../../control-plane/hub/log/log.ts";
+import type { Checkpoint, EventLog, LogBase, Remembered } from "../../../control-plane/hub/log/log.ts";
 import type { ControlEvent, PurgeEvent } from "../../../control-plane/purge/event.ts";
 import { type LogPlace, newestFirst } from "../../../control-plane/purge/log-order.ts";
 import { covers, type Dot, formatDot, type HubId, type Vector } from "../../../control-plane/purge/vector.ts";
@@ -16,6 +16,7 @@ interface Content {
   events: ControlEvent[];
   bytes: number;
   base: LogBase | undefined;
+  checkpoint: Checkpoint | undefined;
   applied: Map<string, EpochMillis>;
   completions: Map<string, EpochMillis>;
   peers: Map<string, HeldBy>;
@@ -28,6 +29,7 @@ const empty = (identity: HubId | undefined): Content => ({
   events: [],
   bytes: 0,
   base: undefined,
+  checkpoint: undefined,
   applied: new Map(),
   completions: new Map(),
   peers: new Map(),
@@ -69,8 +71,19 @@ export class MemoryLog implements EventLog {
     return structuredClone(this.#content.base);
   }
 
+  checkpoint(): Checkpoint | undefined {
+    return structuredClone(this.#content.checkpoint);
+  }
+
+  saveCheckpoint(checkpoint: Checkpoint): void {
+    if (this.fault !== undefined) throw this.fault;
+    this.writes++;
+    this.#content.checkpoint = JSON.parse(JSON.stringify(checkpoint)) as Checkpoint;
+  }
+
   compact(base: LogBase): void {
     this.writes++;
+    this.#content.checkpoint = undefined;
     this.#content.base = JSON.parse(JSON.stringify(base)) as LogBase;
     this.#content.events = this.#content.events.filter(({ dot }) => !covers(base.vector, dot));
     this.#content.bytes = sizeOf(this.#content.events);

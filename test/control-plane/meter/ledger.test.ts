@@ -3,7 +3,14 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { TIME_BUCKETS } from "../../../config/metrics/metric-catalogue.ts";
+import {
+  LABEL_VALUES,
+  type Label,
+  METRICS,
+  type MetricName,
+  metricOf,
+  TIME_BUCKETS,
+} from "../../../config/metrics/metric-catalogue.ts";
 import { type Measurements, type MeterPush, Tally } from "../../../config/metrics/tally.ts";
 import { type EpochMillis, epochMillis } from "../../../config/units.ts";
 import { MeterLedger, type StoredLedger } from "../../../control-plane/meter/ledger.ts";
@@ -133,20 +140,49 @@ test("a gauge that is no longer set disappears", () => {
   expect(ledger.totals(at(1001 + METER_LIMITS.gaugeMillis)).totals.gauges).toEqual({});
 });
 
-test("a full meter still fits into one stored value", () => {
+/** A meter with as many sources and samples as it keeps. */
+function busyLedger(): StoredLedger {
+  const ledger = new MeterLedger(undefined, T0, "isolate");
+  for (let index = 0; index < METER_LIMITS.meterSources; index++)
+    ledger.add(requests(`${index}`.padEnd(64, "x"), 1, 1), at(index * LIMITS.meterSampleMillis));
+  return ledger.stored();
+}
+const BUSY = busyLedger();
+
+test.each(Object.keys(METRICS) as MetricName[])("a meter that is full of %s fits into one row", (name) => {
+  const { kind, labels } = metricOf(name);
+  const number = 123_456_789.123_456_78;
+  const longest = (label: Label, index: number): string =>
+    (LABEL_VALUES as Partial<Record<Label, readonly string[]>>)[label]?.toSorted((a, b) => b.length - a.length)[0] ??
+    (label === "shard" ? `${index % 256}` : `${index}`.padEnd(LIMITS.metricLabelCharacters, "x"));
+  const many = <Value>(count: number, key: (index: number) => string, value: Value): Record<string, Value> =>
+    Object.fromEntries(Array.from({ length: count }, (_, index) => [key(index), value]));
+  const series = <Value>(value: Value) =>
+    many(METER_LIMITS.meterSeries + 5, (index) => [name, ...labels.map((of) => longest(of, index))].join("|"), value);
+  const buckets = [...TIME_BUCKETS, 0].map(() => number);
+  const deltas = {
+    counter: () => ({ counters: series(number) }),
+    gauge: () => ({ gauges: series(number) }),
+    histogram: () => ({ distributions: series({ buckets, sum: number }) }),
+  }[kind]();
+  const causes = many(LIMITS.topCauses, (index) => `${index}`.padEnd(32, "c"), number);
+  const quotes = (index: number): string => `${index}`.padEnd(LIMITS.topNameCharacters, '"');
+  const names = many(LIMITS.topNames, quotes, { requests: number, before: number, causes });
+  const tops = { urls: names, missed: names, tags: names, routes: names, outdated: names };
+
+  const ledger = new MeterLedger(structuredClone(BUSY), T0, "isolate");
+  ledger.add({ ...push("a".repeat(64), 1, deltas), tops }, T0);
+  expect(JSON.stringify(ledger.stored()).length).toBeLessThan(LIMITS.rowBytes);
+});
+
+test("series beyond a meter's limit are dropped, and counted", () => {
   const ledger = new MeterLedger(undefined, T0, "isolate");
   const counters: Record<string, number> = {};
-  for (let index = 0; index < METER_LIMITS.meterSeries + 5; index++) {
-    counters[`meridian_requests_total|shield|revalidated|2xx|${"r".repeat(58)}${index}`] = 123_456.789;
-  }
-  ledger.add(push("a".repeat(64), 1, { counters }), T0);
-  for (let index = 0; index < METER_LIMITS.meterSources; index++)
-    ledger.add(requests(`${index}`.padEnd(64, "x"), 1, 1), T0);
-  for (let span = 0; span < 200; span++) ledger.add(requests("b", span + 1, 1), at(span * 10_000));
-  const stored: StoredLedger = ledger.stored();
-  expect(Object.keys(stored.totals.counters).length).toBe(METER_LIMITS.meterSeries + 1);
-  expect(stored.totals.counters.meridian_metric_updates_dropped_total).toBeGreaterThanOrEqual(5);
-  expect(JSON.stringify(stored).length).toBeLessThan(2_000_000);
+  for (let index = 0; index < METER_LIMITS.meterSeries + 5; index++) counters[`${REQUESTS}${index}`] = 1;
+  ledger.add(push("a", 1, { counters }), T0);
+  const stored = ledger.stored().totals.counters;
+  expect(Object.keys(stored).length).toBe(METER_LIMITS.meterSeries + 1);
+  expect(stored.meridian_metric_updates_dropped_total).toBe(5);
 });
 
 describe("totals", () => {

@@ -33,7 +33,7 @@ class ShardOfVersions {
   readonly known: KnownVersions;
   readonly purges: PurgeSet;
   readonly versions: ShardVersions<{ readonly routes: string; readonly mayStore: (url: string) => boolean }>;
-  readonly #stored = new Map<string, unknown>();
+  readonly stored = new Map<string, unknown>();
   #now = 0;
 
   constructor(versions: Readonly<Record<VersionId, Routes>>) {
@@ -50,8 +50,8 @@ class ShardOfVersions {
       compiled: compiled.config,
       region: "enam",
       storage: {
-        get: async (key: string) => this.#stored.get(key),
-        put: async (key: string, value: unknown) => void this.#stored.set(key, value),
+        get: async (key: string) => this.stored.get(key),
+        put: async (key: string, value: unknown) => void this.stored.set(key, value),
       },
       now: () => epochMillis(this.#now),
       fetch: async (id) => {
@@ -159,6 +159,22 @@ describe("what a shard has stored", () => {
     shard.change({ weur: "v5", enam: "v5" });
     await shard.handle("v5");
     expect(shard.cleared).toBe(2);
+  });
+
+  test("is deleted when long rules change, which the shard does not store whole", async () => {
+    const paths = Array.from({ length: 50 }, (_, index) => `/${"a".repeat(200)}/${index}`);
+    const long = (last: string): Routes => [
+      ...["a", "b", "c", last].map((name) => ({ ...EU, name, match: { paths: paths.map((path) => path + name) } })),
+      PAGES,
+    ];
+    const shard = new ShardOfVersions({ v9: long("d"), v10: long("e") });
+    shard.change({ weur: "v9", enam: "v9" });
+    await shard.handle("v9");
+    const before = shard.cleared;
+    shard.change({ weur: "v10", enam: "v10" });
+    await shard.handle("v10");
+    expect(shard.cleared).toBe(before + 1);
+    expect(JSON.stringify([...shard.stored]).length).toBeLessThan(1_000);
   });
 
   test("stays if those rules are the same, or if there are none", async () => {

@@ -51,26 +51,35 @@ export class LogCase extends DurableObject {
 
 /**
  * A hub's ledger on SQLite, with a log of the requested length. It logs purges, and returns what it knows after a
- * restart.
+ * restart, and how many rows its start has read. `sql` is run before the start.
  */
 export class LedgerCase extends DurableObject {
   override async fetch(request: Request): Promise<Response> {
     const { searchParams } = new URL(request.url);
     const limits = { events: Number(searchParams.get("events")), bytes: 32 * 2 ** 20 };
-    const openedAt = Date.now();
-    const log = new SqlLog(this.ctx.storage);
+    const { storage } = this.ctx;
+    const found = searchParams.getAll("sql").flatMap((query) => storage.sql.exec(query).toArray());
+    const cursors: { readonly rowsRead: number }[] = [];
+    const exec = (query: string, ...bindings: unknown[]) => {
+      const cursor = storage.sql.exec(query, ...bindings);
+      cursors.push(cursor);
+      return cursor;
+    };
+    const log = new SqlLog({ sql: { exec }, transactionSync: storage.transactionSync.bind(storage) } as never);
     const ledger = new Ledger({ log, now: () => epochMillis(Date.now()), random: Math.random }, "oc", limits);
-    const opened = Date.now() - openedAt;
+    const rowsRead = cursors.reduce((sum, cursor) => sum + cursor.rowsRead, 0);
     const count = Number(searchParams.get("purges"));
+    const padding = "x".repeat(Number(searchParams.get("padding")));
     for (let index = 0; index < count; index++) {
-      const scopes = [{ kind: "tag", tag: `product-${(index * 7919) % 50_000}` }] as const;
+      const scopes = [{ kind: "tag", tag: `product-${(index * 7919) % 50_000}${padding}` }] as const;
       ledger.append<PurgeEvent>({ kind: "purge", severity: "hard", scopes, by: "test", requestDigest: "0".repeat(64) });
     }
     const { purges, vector, base } = ledger;
     const tags = Array.from({ length: Math.min(count, 500) }, (_, index) => `product-${(index * 7919) % 50_000}`);
     const alive = tags.filter((tag) => purges.verdict(purgeTarget("https://site.test/", [tag]), {}) !== "hard");
     const size = { events: log.length(), bytes: log.bytes(), disk: this.ctx.storage.sql.databaseSize };
-    return Response.json({ vector, dropped: base?.vector, ...size, alive, records: purges.records.length, opened });
+    const records = purges.records.length;
+    return Response.json({ vector, dropped: base?.vector, ...size, alive, records, rowsRead, found });
   }
 }
 

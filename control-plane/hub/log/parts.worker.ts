@@ -1,0 +1,81 @@
+// Texts of a hub's log that may not fit into a row, which the platform limits to 2 MB (Cloudflare, "Limits" of Durable
+// Objects). Such a text is stored in parts, and its own row has a stand-in. **Decided: this is no new format**, so that
+// a deployment can go back. A text that fits stays in its row, and earlier releases ignore the table and read the
+// stand-in (docs/stored-data.md). Call all methods that write within the transaction of that row.
+
+import { LIMITS } from "../../../config/limits.ts";
+
+/** Whose text it is: an event's hub and counter, or a name without a dot and a number. */
+export type PartsOwner = readonly [name: string, number: number];
+
+/** How a stand-in begins, and no other row. */
+const STAND_IN = '{"inParts":true,';
+
+export class TextParts {
+  readonly #sql: SqlStorage;
+
+  constructor(sql: SqlStorage) {
+    this.#sql = sql;
+    sql.exec(`CREATE TABLE IF NOT EXISTS parts (
+      name TEXT NOT NULL, number INTEGER NOT NULL, part INTEGER NOT NULL, body BLOB NOT NULL, UNIQUE (name, number, part)
+    )`);
+  }
+
+  /**
+   * What to store in the row for a JSON text: the text, or else `standIn`, while the text is stored here. `standIn`
+   * must have a member.
+   */
+  rowFor(owner: PartsOwner, text: string, standIn: object): string {
+    // A code unit takes three bytes at most.
+    if (3 * text.length <= LIMITS.rowBytes) return text;
+    const encoded = new TextEncoder().encode(text);
+    if (encoded.length <= LIMITS.rowBytes) return text;
+    this.#write(owner, encoded);
+    return `${STAND_IN}${JSON.stringify(standIn).slice(1)}`;
+  }
+
+  /** Reverses `rowFor`. */
+  textOf(owner: PartsOwner, row: string): string {
+    return row.startsWith(STAND_IN) ? this.read(owner) : row;
+  }
+
+  /** Stores a text that has no row of its own. */
+  write(owner: PartsOwner, text: string): void {
+    this.#write(owner, new TextEncoder().encode(text));
+  }
+
+  /** The owner's text; empty if it has none. */
+  read(owner: PartsOwner): string {
+    const query = "SELECT body FROM parts WHERE name = ? AND number = ? ORDER BY part";
+    const decoder = new TextDecoder();
+    let text = "";
+    for (const { body } of this.#sql.exec<{ body: ArrayBuffer }>(query, ...owner)) {
+      text += decoder.decode(body, { stream: true });
+    }
+    return text;
+  }
+
+  /** The bytes of a name's texts with a greater number than this owner's. */
+  bytesAfter(owner: PartsOwner): number {
+    const query = "SELECT TOTAL(LENGTH(body)) AS bytes FROM parts WHERE name = ? AND number > ?";
+    return this.#sql.exec<{ bytes: number }>(query, ...owner).toArray()[0]?.bytes ?? 0;
+  }
+
+  /** Deletes a name's texts, up to this number. */
+  delete(name: string, upTo = Number.MAX_SAFE_INTEGER): void {
+    this.#sql.exec("DELETE FROM parts WHERE name = ? AND number <= ?", name, upTo);
+  }
+
+  clear(): void {
+    this.#sql.exec("DELETE FROM parts");
+  }
+
+  #write(owner: PartsOwner, encoded: Uint8Array): void {
+    // An earlier release may have deleted the row and left its parts.
+    this.#sql.exec("DELETE FROM parts WHERE name = ? AND number = ?", ...owner);
+    for (let part = 0; part * LIMITS.rowBytes < encoded.length; part++) {
+      const body = encoded.slice(part * LIMITS.rowBytes, (part + 1) * LIMITS.rowBytes);
+      this.#sql.exec("INSERT INTO parts (name, number, part, body) VALUES (?, ?, ?, ?)", ...owner, part, body);
+    }
+  }
+}
