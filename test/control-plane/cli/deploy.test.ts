@@ -77,6 +77,13 @@ describe("a deployment", () => {
     expect(closed.said()).not.toContain("warning");
   });
 
+  test("warns of an origin whose tags will be lost", async () => {
+    const answers = { fields: [{ "cache-tag": "a" }] };
+    const { machine, said } = fakeMachine([{ name: "shop", url: "https://shop.example.com", answers }]);
+    expect(await deploy({}, valid(), machine)).toBe(0);
+    expect(said()).toContain("warning: origin shop tags: https://shop.example.com sends tags only in Cache-Tag");
+  });
+
   test("to the site's own name takes neither Meridian nor the zone for a cache before the origin", async () => {
     const warnings = async (...fields: Record<string, string>[]) => {
       const { machine, said } = fakeMachine([{ name: "shop", url: "https://shop.example.com", answers: { fields } }]);
