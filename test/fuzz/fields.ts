@@ -22,7 +22,7 @@ import { normaliseSelecting, variantKey, varyOf } from "../../edge/http/vary.ts"
 import { EDGE_LIMITS } from "../../edge/limits.ts";
 import { deviceOf } from "../../edge/request/device.ts";
 import { forwardedFields } from "../../edge/request/forwarded.ts";
-import { alignedRange } from "../../edge/shard/segments/segments.ts";
+import { alignedRange } from "../../edge/segments/segments.ts";
 import { framingOf } from "../../origin/framing.ts";
 import { CONFIGURATIONS } from "./configurations.ts";
 import { INHERITED, textOf } from "./inputs.ts";

@@ -15,6 +15,9 @@ import { isOriginError } from "../../http/store.ts";
 import { selectDirectives } from "../../http/targeted.ts";
 import { targetsOf } from "../../http/terms.ts";
 import type { CacheKey } from "../../request/cache-key.ts";
+import { SegmentError } from "../../segments/assemble.ts";
+import { coveredBy, mismatchOf, rangeOf } from "../../segments/segments.ts";
+import type { ServedBytes } from "../../segments/stored-share.ts";
 import type { KeyedRequest, TierRequest, Upstream, UpstreamAnswer, UpstreamResult } from "../../tier/tier.ts";
 import type { Change, ResponseFacts, SegmentAsked } from "../../tier/wire.ts";
 import { SEGMENT_FAILURES, segmentOriginFailed } from "../answer/failures.ts";
@@ -24,10 +27,7 @@ import type { Knowledge } from "../purges/purge-knowledge.ts";
 import { changeTo } from "../request/invalidation.ts";
 import { impersonal, type ShardRequest, withoutOwnFields } from "../request/shard-request.ts";
 import type { Head } from "../store/entry.ts";
-import { SegmentError } from "./assemble.ts";
 import { PassingBody } from "./passing-body.ts";
-import { coveredBy, mismatchOf, rangeOf } from "./segments.ts";
-import type { ServedBytes } from "./stored-share.ts";
 import { setKey, type UnrangedObjects } from "./unranged.ts";
 
 export interface LargePorts {

@@ -11,9 +11,9 @@ import { roomIn } from "../../body/pump.ts";
 import type { ByteSource } from "../../body/source.ts";
 import { Spool } from "../../body/spool.ts";
 import type { ByteRange } from "../../http/range.ts";
+import { rangeOf, wholeSegmentsIn } from "../../segments/segments.ts";
 import type { SegmentSet } from "../../tier/wire.ts";
 import { SHARD_LIMITS } from "../limits.ts";
-import { rangeOf, wholeSegmentsIn } from "./segments.ts";
 
 export interface PassingPorts {
   readonly after: After;

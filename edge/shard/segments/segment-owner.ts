@@ -19,6 +19,7 @@ import { selectDirectives } from "../../http/targeted.ts";
 import { policyOf, targetsOf } from "../../http/terms.ts";
 import { type CacheKey, keyOf } from "../../request/cache-key.ts";
 import { routeNamed } from "../../route/match-route.ts";
+import { isSegment, mismatchOf, rangeOf, segmentKey } from "../../segments/segments.ts";
 import type { TierRequest, Upstream, UpstreamAnswer, UpstreamResult } from "../../tier/tier.ts";
 import type { Change, ResponseFacts, SegmentAsked } from "../../tier/wire.ts";
 import { FAILURES, segmentOriginFailed } from "../answer/failures.ts";
@@ -33,7 +34,6 @@ import type { Shelf } from "../shelf/shelf.ts";
 import type { EntryStore } from "../store/entries.ts";
 import type { Entry } from "../store/entry.ts";
 import type { SegmentAnswer } from "./segment-answer.ts";
-import { isSegment, mismatchOf, rangeOf, segmentKey } from "./segments.ts";
 import { setKey, type UnrangedObjects } from "./unranged.ts";
 
 export interface SegmentPorts {

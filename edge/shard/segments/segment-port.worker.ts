@@ -11,6 +11,7 @@ import type { After } from "../../../config/timers.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
 import { flightMemory, type Hold } from "../../body/flight-memory.ts";
 import type { OwnRing } from "../../ring/own-ring.ts";
+import { ownedKey } from "../../segments/segments.ts";
 import { shardTally } from "../../tally.worker.ts";
 import { askShard } from "../../tier/ask-shard.worker.ts";
 import { readTierRequest, toNodeInit } from "../../tier/message.worker.ts";
@@ -21,7 +22,6 @@ import { SEGMENT_FAILURES } from "../answer/failures.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import type { ShardCore } from "../shard.ts";
 import type { LargePorts } from "./passing-bodies.ts";
-import { ownedKey } from "./segments.ts";
 
 interface SegmentSender {
   readonly region: RegionId;

@@ -5,16 +5,16 @@
 
 import { once } from "../../body/body-parts.ts";
 import { type ByteSource, discard } from "../../body/source.ts";
+import { type OpenedSegment, SegmentError } from "../../segments/assemble.ts";
+import { isSegment } from "../../segments/segments.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import { SEGMENT_FAILURES } from "../answer/failures.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { changeTo } from "../request/invalidation.ts";
 import type { Head } from "../store/entry.ts";
-import { type OpenedSegment, SegmentError } from "./assemble.ts";
 import { type LargePorts, type ObjectRequest, type PassingBodies, segmentRequest } from "./passing-bodies.ts";
 import type { PassingReader } from "./passing-body.ts";
 import { SEGMENT_CHANGED, SEGMENT_UNRANGED } from "./segment-answer.ts";
-import { isSegment } from "./segments.ts";
 import { setKey } from "./unranged.ts";
 
 export class SegmentReader {

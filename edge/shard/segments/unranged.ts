@@ -5,9 +5,9 @@
 
 import { hash32 } from "../../../config/hash.ts";
 import { setLatest } from "../../../config/set-latest.ts";
+import { segmentKey } from "../../segments/segments.ts";
 import type { SegmentSet } from "../../tier/wire.ts";
 import { SHARD_LIMITS } from "../limits.ts";
-import { segmentKey } from "./segments.ts";
 
 /** The key that all segments of an object share; `key` is the object's cache key. */
 export const setKey = (key: string, set: SegmentSet): string => segmentKey(key, { ...set, index: -1 });

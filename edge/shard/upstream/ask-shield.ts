@@ -13,12 +13,12 @@ import { askInOrder, mustArriveOnce, type RegionReply } from "../../route/ask-in
 import { routeNamed } from "../../route/match-route.ts";
 import { RegionHealth } from "../../route/region-health.ts";
 import { shieldsByHealth, shieldsToTry } from "../../route/shields.ts";
+import { ownedKey } from "../../segments/segments.ts";
 import { type ShardReply, timeOnTheWay, type UpstreamRequest, type UpstreamResult } from "../../tier/tier.ts";
 import type { RequestContext } from "../../tier/wire.ts";
 import { SHIELD_FAILURES } from "../answer/failures.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { withBudget } from "../request/shard-request.ts";
-import { ownedKey } from "../segments/segments.ts";
 
 export interface ShieldPorts {
   readonly config: Config;

@@ -6,6 +6,7 @@
 import type { CancelSignal } from "../../../origin/ports.ts";
 import { discard } from "../../body/source.ts";
 import type { OwnRing } from "../../ring/own-ring.ts";
+import { ownedKey } from "../../segments/segments.ts";
 import type {
   ShardReply,
   TierRequest,
@@ -15,7 +16,6 @@ import type {
   UpstreamRequest,
 } from "../../tier/tier.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import { ownedKey } from "../segments/segments.ts";
 
 export interface OtherShards {
   readonly ring: OwnRing;

@@ -2,10 +2,10 @@
 // read, so it reports what the segments' owners had stored at the start: all (a hit) or some (a partial hit, RFC 9211
 // section 2.2). Segments may still be evicted meanwhile; metrics count the actual bytes at the end.
 
-import { type ByteRange, selectRange } from "../../http/range.ts";
-import type { TierRequest } from "../../tier/tier.ts";
-import type { SegmentSet } from "../../tier/wire.ts";
-import type { Entry } from "../store/entry.ts";
+import { type ByteRange, selectRange } from "../http/range.ts";
+import type { Entry } from "../shard/store/entry.ts";
+import type { TierRequest } from "../tier/tier.ts";
+import type { SegmentSet } from "../tier/wire.ts";
 import { rangeOf, segmentsOf } from "./segments.ts";
 
 /** Bytes of an answer's content. */

@@ -4,13 +4,13 @@
 // to another version, is unavailable or is too short, the body fails: it never mixes versions and never ends early
 // without an error.
 
-import { flightMemory } from "../../body/flight-memory.ts";
-import type { Body, ByteSource } from "../../body/source.ts";
-import type { ByteRange } from "../../http/range.ts";
-import type { UpstreamFailure } from "../../tier/tier.ts";
-import type { SegmentSet } from "../../tier/wire.ts";
-import { SEGMENT_FAILURES } from "../answer/failures.ts";
-import { SHARD_LIMITS } from "../limits.ts";
+import { flightMemory } from "../body/flight-memory.ts";
+import type { Body, ByteSource } from "../body/source.ts";
+import type { ByteRange } from "../http/range.ts";
+import { SEGMENT_FAILURES } from "../shard/answer/failures.ts";
+import { SHARD_LIMITS } from "../shard/limits.ts";
+import type { UpstreamFailure } from "../tier/tier.ts";
+import type { SegmentSet } from "../tier/wire.ts";
 import { rangeOf, segmentsOf } from "./segments.ts";
 import type { ServedBytes } from "./stored-share.ts";
 

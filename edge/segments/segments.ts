@@ -3,13 +3,13 @@
 // (RFC 9110 sections 8.8.1, 15.3.7.3); the tag is part of each segment's key. Freshness belongs to the head, an
 // ordinary entry without a body. Purges apply to each segment as to any entry.
 
-import type { Bytes } from "../../../config/units.ts";
-import type { Fields } from "../../http/fields.ts";
-import { membersOf } from "../../http/list.ts";
-import { type ByteRange, rangeSpecs, readContentRange } from "../../http/range.ts";
-import { EDGE_LIMITS } from "../../limits.ts";
-import type { SegmentAsked, SegmentSet } from "../../tier/wire.ts";
-import { SHARD_LIMITS } from "../limits.ts";
+import type { Bytes } from "../../config/units.ts";
+import type { Fields } from "../http/fields.ts";
+import { membersOf } from "../http/list.ts";
+import { type ByteRange, rangeSpecs, readContentRange } from "../http/range.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import { SHARD_LIMITS } from "../shard/limits.ts";
+import type { SegmentAsked, SegmentSet } from "../tier/wire.ts";
 
 /** A well-formed strong entity tag: If-Range requires one, and servers differ in how they read any other form. */
 const STRONG_TAG = /^"[\x21\x23-\x7e\x80-\xff]*"$/;

@@ -3,7 +3,6 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { SHARD_LIMITS } from "../../../../edge/shard/limits.ts";
 import {
   alignedRange,
   countOf,
@@ -12,8 +11,9 @@ import {
   segmentSetOf,
   segmentsOf,
   wholeSegmentsIn,
-} from "../../../../edge/shard/segments/segments.ts";
-import { fieldsOf } from "../../http/exchange.ts";
+} from "../../../edge/segments/segments.ts";
+import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
+import { fieldsOf } from "../http/exchange.ts";
 
 const set = (total: number, size: number) => ({ total, size, etag: '"1"', variant: "", tags: [] });
 const SIZE = SHARD_LIMITS.segmentBytes;

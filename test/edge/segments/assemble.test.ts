@@ -3,11 +3,11 @@
 // truncate a body.
 
 import { describe, expect, test } from "vitest";
-import { once } from "../../../../edge/body/body-parts.ts";
-import { flightMemory } from "../../../../edge/body/flight-memory.ts";
-import { SHARD_LIMITS } from "../../../../edge/shard/limits.ts";
-import { assemble, type OpenedSegment, SegmentError } from "../../../../edge/shard/segments/assemble.ts";
-import type { SegmentSet } from "../../../../edge/tier/wire.ts";
+import { once } from "../../../edge/body/body-parts.ts";
+import { flightMemory } from "../../../edge/body/flight-memory.ts";
+import { assemble, type OpenedSegment, SegmentError } from "../../../edge/segments/assemble.ts";
+import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
+import type { SegmentSet } from "../../../edge/tier/wire.ts";
 
 const SIZE = SHARD_LIMITS.segmentBytes;
 const MOST = SHARD_LIMITS.aheadBytes / SIZE;
