@@ -266,7 +266,7 @@ export class RegionAsker {
 
 /** What a tier is told about an admitted request. */
 export function contextOf(
-  { admitted, requestId, sharing }: AdmittedRequest,
+  { admitted, requestId, sharing, changed }: AdmittedRequest,
   ring: string,
   budgetMillis: Millis,
 ): RequestContext {
@@ -282,6 +282,8 @@ export function contextOf(
     unkeyed: admitted.unkeyed,
     privateBy: admitted.privateBy,
     ...sharing,
+    takesHead: "shard",
+    changed,
     ring,
     vector: admitted.demanded,
     client: { scheme, host: admitted.host, address, country },

@@ -5,6 +5,7 @@ import { askNode } from "../../config/node/ask-node.worker.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
 import { nodesOf } from "../../config/node/nodes.worker.ts";
 import { after, now } from "../../config/node/timers.worker.ts";
+import { millis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { isSafe } from "../http/invalidate.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
@@ -12,6 +13,8 @@ import type { ShardPlace } from "../ring/known-rings.ts";
 import { knownRings } from "../ring/known-rings.worker.ts";
 import type { RegionReply } from "../route/ask-in-order.ts";
 import type { RegionChoice } from "../route/choose-region.ts";
+import { isHeadAnswer } from "../segments/head.ts";
+import { LargeResponse } from "../segments/large-response.ts";
 import { SHARD_LIMITS } from "../shard/limits.ts";
 import { learnWatch } from "../tail/watched.worker.ts";
 import { edgeTally } from "../tally.worker.ts";
@@ -20,8 +23,9 @@ import { isAlive, type NodeRequest } from "../tier/reach.worker.ts";
 import type { TierRequest, UpstreamAnswer } from "../tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
 import { heardOfVersion } from "../version/edge-version.worker.ts";
-import { type EdgeLeasePort, RegionAsker, type RegionsReply } from "./ask-regions.ts";
+import { contextOf, type EdgeLeasePort, RegionAsker, type RegionPorts, type RegionsReply } from "./ask-regions.ts";
 import { lostRegions } from "./lost-regions.worker.ts";
+import { segmentPorts } from "./segments.worker.ts";
 
 const asker = new RegionAsker(now, { health: lostRegions, rings: knownRings });
 
@@ -46,21 +50,26 @@ export interface Asking {
   readonly waitUntil?: EdgeLeasePort["waitUntil"];
 }
 
-/** The first region's response, or why there is none. */
-export const askRegions = (
+/** The first region's response, or why there is none. A large object is joined from that region's segments. */
+export async function askRegions(
   env: Environment,
   serving: AdmittedRequest,
-  { only, signal, waitUntil }: Asking = {},
-): Promise<RegionsReply> =>
-  asker.ask(
-    serving,
-    {
-      request: (to, request, patience) => ask(env, to, request, { patience, signal: signal?.(), waitUntil }),
-      isAlive: ({ region, shard }, patience) => isAlive(nodesOf(env).shard(region, shard), after, patience),
-      leases: waitUntil && { request: (to, request) => leaseEdge(env, to, request, waitUntil), waitUntil },
-    },
-    only,
-  );
+  asking: Asking = {},
+): Promise<RegionsReply> {
+  const { only, signal, waitUntil } = asking;
+  const ports: RegionPorts = {
+    request: (to, request, patience) => ask(env, to, request, { patience, signal: signal?.(), waitUntil }),
+    isAlive: ({ region, shard }, patience) => isAlive(nodesOf(env).shard(region, shard), after, patience),
+    leases: waitUntil && { request: (to, request) => leaseEdge(env, to, request, waitUntil), waitUntil },
+  };
+  const reply = await asker.ask(serving, ports, only);
+  if (reply.kind !== "answer" || !isHeadAnswer(reply.answer)) return reply;
+  const { admitted, method, fields, changed = 0 } = serving;
+  const context = contextOf(serving, knownRings.of(admitted.config, reply.region).version, millis(0));
+  const owners = segmentPorts(env, serving, reply.region, waitUntil);
+  const answer = await new LargeResponse(owners, { method, fields, context }, reply.answer).begin();
+  return answer === "changed" ? askRegions(env, { ...serving, changed: changed + 1 }, asking) : { ...reply, answer };
+}
 
 /** Sends a request, and learns from the answer's facts. */
 async function ask(

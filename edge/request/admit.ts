@@ -60,6 +60,8 @@ export interface AdmittedRequest {
   readonly content?: Uint8Array;
   /** See `RequestContext`. */
   readonly sharing?: Pick<RequestContext, "fill" | "referable" | "cacheable">;
+  /** See `RequestContext`. */
+  readonly changed?: number;
   readonly requestId: string;
   readonly arrivedAt: EpochMillis;
 }

@@ -1,13 +1,11 @@
 // Joins the segments of a large object, or of a range of it, into one body. Segments are requested ahead of the reader:
 // one at first, and twice as many each time the reader had to wait. So a fast client gets the full bandwidth, and a
 // slow one costs no more than it reads. At the origin's gate, read-ahead requests yield to others. If a segment belongs
-// to another version, is unavailable or is too short, the body fails: it never mixes versions and never ends early
-// without an error.
+// to another version, or fails twice, the body fails: it never mixes versions and never ends early without an error.
 
 import { flightMemory } from "../body/flight-memory.ts";
-import type { Body, ByteSource } from "../body/source.ts";
+import type { ByteSource } from "../body/source.ts";
 import type { ByteRange } from "../http/range.ts";
-import { SEGMENT_FAILURES } from "../shard/answer/failures.ts";
 import { SHARD_LIMITS } from "../shard/limits.ts";
 import type { UpstreamFailure } from "../tier/tier.ts";
 import type { SegmentSet } from "../tier/wire.ts";
@@ -23,61 +21,39 @@ export class SegmentError extends Error {
   }
 }
 
-/**
- * A segment, open at its first byte. A passing body also provides the segments after it, so reading ahead is pointless
- * there.
- */
+/** A segment, open at its first byte. */
 export interface OpenedSegment {
   readonly source: ByteSource;
-  readonly from: "owner" | "passing";
   /** Whether its owner had it stored. */
   readonly isStored: boolean;
 }
 
-/** Opens a segment; rejects with a `SegmentError`. `ahead` means that no reader is waiting for it yet. */
-export type OpenSegment = (index: number, need: "now" | "ahead") => Promise<OpenedSegment>;
+/** `ahead`: no reader is waiting for the segment yet. */
+export type Need = "now" | "ahead";
 
-/** A requested segment and its state. */
+/** Opens a segment; rejects with a `SegmentError`. */
+export type OpenSegment = (index: number, need: Need) => Promise<OpenedSegment>;
+
+/** A requested segment. */
 interface OpeningSegment {
   readonly opened: Promise<OpenedSegment>;
-  state: "requested" | "open" | "failed";
+  readonly need: Need;
+  isPending: boolean;
+}
+
+/** The segment that is being read. */
+interface CurrentSegment extends OpenedSegment {
+  readonly index: number;
+  /** The next byte of the object that its source provides. */
+  position: number;
+  readonly isSecondAttempt: boolean;
 }
 
 /**
- * Bytes that all bodies of the isolate read ahead, at most the flights' share: flights hold them. Not counting the one
- * segment that each body may always request.
+ * Bytes that all bodies of the isolate read ahead, at most the flights' share. Not counting the one segment that each
+ * body may always request, whose bytes stay with its owner until they are read.
  */
 let readAheadBytes = 0;
-
-/** How many segments a body requests ahead. The number doubles whenever the reader has to wait for the next one. */
-class ReadAhead {
-  readonly #size: number;
-  #width: number = SHARD_LIMITS.segmentsAhead;
-
-  constructor(size: number) {
-    this.#size = size;
-  }
-
-  get width(): number {
-    return this.#width;
-  }
-
-  widen(): void {
-    const together = flightMemory.share - readAheadBytes;
-    const more = Math.min(this.#width, Math.floor(SHARD_LIMITS.aheadBytes / this.#size) - this.#width);
-    this.#set(this.#width + Math.max(0, Math.min(more, Math.floor(together / this.#size))));
-  }
-
-  /** Resets the width: reading ahead overloaded the shard or the origin, or the body has ended. */
-  narrow(): void {
-    this.#set(SHARD_LIMITS.segmentsAhead);
-  }
-
-  #set(width: number): void {
-    readAheadBytes += (width - this.#width) * this.#size;
-    this.#width = width;
-  }
-}
 
 /**
  * The bytes of `range`, in order. Calls `onClose` once, when no more segments will be opened, with the number of bytes
@@ -91,84 +67,104 @@ export function assemble(
 ): ByteSource {
   const sent = { stored: 0, fetched: 0 };
   const wanted = segmentsOf(set, range);
-  const window = new ReadAhead(set.size);
+  /** The segments from `toRead` on that have been requested. */
   const ahead: OpeningSegment[] = [];
-  let toOpen = wanted.first;
-  let current: (OpenedSegment & { position: number; readonly last: number }) | undefined;
+  let width = 1;
   let toRead = wanted.first;
+  /** The next byte for the reader. */
+  let toSend = range.first;
+  let current: CurrentSegment | undefined;
   let isClosed = false;
 
-  const request = (index: number, need: "now" | "ahead"): OpeningSegment => {
-    const segment: OpeningSegment = { opened: open(index, need), state: "requested" };
-    // A reader that continues gets this error from `opened`; a reader that has left does not need it.
-    segment.opened.then(
-      () => {
-        segment.state = "open";
-      },
-      () => {
-        segment.state = "failed";
-      },
-    );
-    return segment;
+  const request = (need: Need): void => {
+    const opening = open(toRead + ahead.length, need);
+    const opened = need === "ahead" ? opening.then((one) => buffered(one, set.size)) : opening;
+    const segment: OpeningSegment = { opened, need, isPending: true };
+    const arrived = (): void => {
+      segment.isPending = false;
+    };
+    // A reader that continues gets the error from `opened`; a reader that has left does not need it.
+    opened.then(arrived, arrived);
+    if (need === "ahead") readAheadBytes += set.size;
+    ahead.push(segment);
   };
-  const openUpTo = (index: number): void => {
-    while (toOpen <= Math.min(wanted.last, index)) {
-      ahead.push(request(toOpen, toOpen <= toRead + 1 ? "now" : "ahead"));
-      toOpen += 1;
+  const readAhead = (): void => {
+    while (ahead.length < width && toRead + ahead.length <= wanted.last) {
+      if (ahead.length > 0 && readAheadBytes + set.size > flightMemory.share) return;
+      request(ahead.length === 0 ? "now" : "ahead");
     }
+  };
+  const take = (): OpeningSegment => {
+    const segment = ahead.shift() as OpeningSegment;
+    if (segment.need === "ahead") readAheadBytes -= set.size;
+    return segment;
   };
   const close = (): void => {
     if (isClosed) return;
     isClosed = true;
     current?.source.cancel();
-    for (const { opened } of ahead.splice(0)) void opened.then(({ source }) => source.cancel()).catch(() => undefined);
-    window.narrow();
+    while (ahead.length > 0) void take().opened.then(({ source }) => source.cancel(), noLongerNeeded);
     onClose(sent);
   };
+  const begin = async (index: number, opening: Promise<OpenedSegment>, isSecondAttempt: boolean): Promise<void> => {
+    const opened = await opening;
+    if (isClosed) opened.source.cancel();
+    else current = { ...opened, index, position: rangeOf(set, index).first, isSecondAttempt };
+  };
   /**
-   * The next segment. If its read-ahead request failed, it is requested once more: the shard or the origin may have
-   * been busy, and giving up would waste everything already sent.
+   * Requests a segment once more: a shard may have restarted, or an origin may have been busy or have closed an idle
+   * connection. Giving up would waste everything already sent.
    */
-  const next = async (index: number): Promise<OpenedSegment> => {
-    openUpTo(index);
-    const segment = ahead.shift() as OpeningSegment;
-    const hadToWait = segment.state === "requested" && index > wanted.first;
-    try {
-      const opened = await segment.opened;
-      if (hadToWait && opened.from === "owner") window.widen();
-      return opened;
-    } catch (cause) {
-      if (index === wanted.first || !(cause instanceof SegmentError) || cause.reason === "changed") throw cause;
-      window.narrow();
-      return request(index, "now").opened;
+  const retry = (index: number, cause: unknown): Promise<void> => {
+    if (isClosed || (cause instanceof SegmentError && cause.reason === "changed")) throw cause;
+    width = 1;
+    return begin(index, open(index, "now"), true);
+  };
+  const beginNext = async (): Promise<void> => {
+    const index = toRead;
+    toRead += 1;
+    // Nothing has been sent yet, so the reader can still get an error of its own.
+    if (index === wanted.first) return begin(index, open(index, "now"), false);
+    const segment = take();
+    if (segment.isPending) width = Math.min(2 * width, SHARD_LIMITS.segmentsAhead);
+    else if (!ahead.some(({ isPending }) => isPending)) width = Math.max(1, width - 1);
+    return begin(index, segment.opened, false).catch((cause) => retry(index, cause));
+  };
+  /** Reads a chunk of a segment, and returns its bytes that are due: none if they lie before `toSend`. */
+  const readFrom = async (segment: CurrentSegment): Promise<Uint8Array> => {
+    const chunk = await segment.source.read();
+    if (chunk === undefined) throw new Error("a segment ended before its last byte");
+    const start = segment.position;
+    const { last } = rangeOf(set, segment.index);
+    segment.position += chunk.byteLength;
+    if (segment.position > last + 1) throw new Error("a segment is longer than announced");
+    if (segment.position > last) {
+      segment.source.cancel();
+      current = undefined;
     }
+    const due = chunk.subarray(Math.max(0, toSend - start), range.last + 1 - start);
+    toSend += due.byteLength;
+    sent[segment.isStored ? "stored" : "fetched"] += due.byteLength;
+    if (toSend > range.last) close();
+    return due;
   };
   const nextChunk = async (): Promise<Uint8Array | undefined> => {
     while (!isClosed) {
-      if (current === undefined) {
-        if (toRead > wanted.last) break;
-        const opened = await next(toRead);
-        const { first, last } = rangeOf(set, toRead);
-        current = { ...opened, position: first, last };
-        toRead += 1;
-        openUpTo(toRead - 1 + window.width);
+      const segment = current;
+      if (segment === undefined) {
+        await beginNext();
+        if (!isClosed) readAhead();
+        continue;
       }
-      const chunk = await current.source.read();
-      if (chunk === undefined) throw new Error("a segment ended before its last byte");
-      const start = current.position;
-      const { isStored } = current;
-      current.position += chunk.byteLength;
-      if (current.position > current.last + 1) throw new Error("a segment is longer than announced");
-      if (current.position > current.last) {
-        current.source.cancel();
-        current = undefined;
+      try {
+        const due = await readFrom(segment);
+        if (due.byteLength > 0) return due;
+      } catch (cause) {
+        if (segment.isSecondAttempt) throw cause;
+        segment.source.cancel();
+        await retry(segment.index, cause);
       }
-      const end = Math.min(chunk.byteLength, range.last + 1 - start);
-      sent[isStored ? "stored" : "fetched"] += Math.max(0, end - Math.max(0, range.first - start));
-      if (start + end > range.last) close();
-      if (start + end > range.first) return chunk.subarray(Math.max(0, range.first - start), end);
     }
-    close();
     return undefined;
   };
   return {
@@ -184,29 +180,20 @@ export function assemble(
   };
 }
 
-/** Why a response could not start. */
-export type NotBegun = { readonly kind: "changed" } | { readonly kind: "failed"; readonly failure: UpstreamFailure };
+const noLongerNeeded = (): void => undefined;
 
 /**
- * Reads the first `chunks` chunks, which contain the first bytes of the object. Until then the response can still be
- * replaced by another; afterwards it can only be aborted.
+ * A segment of at most `size` bytes, read into memory. Otherwise its owner would hold them for the readers of any
+ * number of edges, and its response would occupy one of the request's six connections.
  */
-export async function begin(
-  body: Body & { readonly kind: "stream" },
-  chunks: number,
-): Promise<{ readonly kind: "begun"; readonly body: Body } | NotBegun> {
-  const source = body.open();
-  const taken: Uint8Array[] = [];
-  try {
-    for (let read = 0; read < chunks; read += 1) {
-      const chunk = await source.read();
-      if (chunk !== undefined) taken.push(chunk);
-    }
-  } catch (cause) {
-    source.cancel();
-    if (!(cause instanceof SegmentError)) return { kind: "failed", failure: SEGMENT_FAILURES.broken };
-    return cause.reason === "changed" ? { kind: "changed" } : { kind: "failed", failure: cause.reason };
+async function buffered({ source, isStored }: OpenedSegment, size: number): Promise<OpenedSegment> {
+  const chunks: Uint8Array[] = [];
+  for (let length = 0; length <= size; ) {
+    const chunk = await source.read();
+    if (chunk === undefined) return { source: { read: async () => chunks.shift(), cancel: noLongerNeeded }, isStored };
+    chunks.push(chunk);
+    length += chunk.byteLength;
   }
-  const rest: ByteSource = { read: async () => taken.shift() ?? source.read(), cancel: () => source.cancel() };
-  return { kind: "begun", body: { kind: "stream", length: body.length, open: () => rest } };
+  source.cancel();
+  throw new Error("a segment is longer than announced");
 }

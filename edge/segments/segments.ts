@@ -14,6 +14,11 @@ import type { SegmentAsked, SegmentSet } from "../tier/wire.ts";
 /** A well-formed strong entity tag: If-Range requires one, and servers differ in how they read any other form. */
 const STRONG_TAG = /^"[\x21\x23-\x7e\x80-\xff]*"$/;
 
+/** An owner's status when the object has changed, or a purge has invalidated its head. */
+export const SEGMENT_CHANGED = 412;
+/** A shard's status when it does not have the segment, and was not to fetch it. */
+export const SEGMENT_ABSENT = 416;
+
 /** Objects larger than this are stored in segments if possible, in bytes. `entries`: memory for all entries. */
 export const segmentedAbove = (entries: Bytes): number =>
   Math.min(EDGE_LIMITS.entryBytes, Math.max(SHARD_LIMITS.segmentBytes, entries * SHARD_LIMITS.segmentedAboveShare));

@@ -3,8 +3,7 @@
 // section 2.2). Segments may still be evicted meanwhile; metrics count the actual bytes at the end.
 
 import { type ByteRange, selectRange } from "../http/range.ts";
-import type { Entry } from "../shard/store/entry.ts";
-import type { TierRequest } from "../tier/tier.ts";
+import type { TierRequest, TierResponse } from "../tier/tier.ts";
 import type { SegmentSet } from "../tier/wire.ts";
 import { rangeOf, segmentsOf } from "./segments.ts";
 
@@ -14,16 +13,13 @@ export interface ServedBytes {
   readonly fetched: number;
 }
 
-/** The bytes of the object that this request receives in a response of this status. */
+/** The bytes of the object with this head that a request receives. */
 export function bytesWanted(
   { fields }: TierRequest,
-  { response }: Pick<Entry, "response">,
-  status: number,
+  head: Pick<TierResponse, "status" | "fields">,
   { total }: SegmentSet,
 ): readonly ByteRange[] {
-  const whole = [{ first: 0, last: total - 1 }];
-  if (status !== 206) return whole;
-  const range = selectRange(fields.get("range"), fields.get("if-range"), response, total);
+  const range = selectRange(fields.get("range"), fields.get("if-range"), head, total);
   switch (range.kind) {
     case "part":
       return [range];
@@ -31,7 +27,7 @@ export function bytesWanted(
       return range.parts;
     case "whole":
     case "unsatisfiable":
-      return whole;
+      return [{ first: 0, last: total - 1 }];
   }
 }
 

@@ -1,10 +1,8 @@
 // One request on a cached route, as a state machine. Each state is a function that returns the next state:
 //
 //     look ──> done            a stored response may answer
-//       ├────> open            the stored response is a large object
-//       └────> fill ──> done | open     the fetched response may be released, or the edge is referred to the origin
+//       └────> fill ──> done   the fetched response may be released, or the edge is referred to the origin
 //                └────> look | fill     a new lookup is needed, or a response of the client's own
-//     open ──> done | look     the first bytes have arrived, or the object has changed
 //
 // Knowledge of purges, leases and variants may change during every wait, so each earlier decision is checked again
 // afterwards. Where that matters, the interleaving is written at the check. A request that never gets a response it may
@@ -36,14 +34,9 @@ import { withDemand } from "./request/demand.ts";
 import { waitFor } from "./request/in-flight.ts";
 import { type Found, forwardReason, usesOf } from "./request/lookup-result.ts";
 import { impersonal, type ShardRequest, timeLeft } from "./request/shard-request.ts";
-import type { LargeObjects } from "./segments/large-objects.ts";
-import { type Entry, type Head, isHead } from "./store/entry.ts";
+import type { Entry } from "./store/entry.ts";
 
-type RequestState =
-  | { readonly at: "look" }
-  | { readonly at: "open"; readonly head: Head; readonly answer: TierResponse }
-  | FillState
-  | { readonly at: "done"; readonly answer: TierResponse };
+type RequestState = { readonly at: "look" } | FillState | { readonly at: "done"; readonly answer: TierResponse };
 
 interface FillState {
   readonly at: "fill";
@@ -80,7 +73,6 @@ export interface CacheParts {
   readonly ports: JudgePorts & CopyPorts & { readonly after: After };
   readonly judge: Judge;
   readonly flights: Flights;
-  readonly large: LargeObjects;
   readonly releaser: Releaser;
 }
 
@@ -96,7 +88,7 @@ export class CachedRequest {
   #scoutsLeft: number = SHARING_LIMITS.scoutWaits;
   #learned: readonly string[] = [];
   /** How often a large object changed during this request. */
-  #changed = 0;
+  readonly #changed: number;
   #attemptsLeft: number = SHARD_LIMITS.fillAttempts;
 
   /** After `signal` fires the response has no reader. */
@@ -104,6 +96,7 @@ export class CachedRequest {
     this.#parts = parts;
     this.#request = shardRequest;
     this.#signal = signal;
+    this.#changed = shardRequest.request.context.changed ?? 0;
   }
 
   async answer(): Promise<TierResponse> {
@@ -112,9 +105,6 @@ export class CachedRequest {
       switch (state.at) {
         case "look":
           state = this.#look();
-          break;
-        case "open":
-          state = await this.#open(state.head, state.answer);
           break;
         case "fill":
           state = await this.#fill(state);
@@ -140,14 +130,11 @@ export class CachedRequest {
         const from = isMoving ? "earlier-owner" : found.from;
         const detail = isCutOff ? { detail: "cut-off" } : from === "memory" ? {} : { detail: from };
         const answer = releaser.stored(shardRequest, entry, { kind: "hit", ttl: reuse.ttl, ...detail });
-        return opening(entry, withCopy(ports, shardRequest, entry, answer));
+        return done(withCopy(ports, shardRequest, entry, answer));
       }
       case "stale-while-revalidate":
         flights.refresh(withDemand(impersonal(shardRequest), { uses: entry.uses, waits: false }), entry);
-        return opening(
-          entry,
-          releaser.stored(shardRequest, entry, { kind: "stale", ttl: reuse.ttl, detail: "refreshing" }),
-        );
+        return done(releaser.stored(shardRequest, entry, { kind: "stale", ttl: reuse.ttl, detail: "refreshing" }));
       case "revalidate":
       case "unusable":
         return this.#toFill(travel, found);
@@ -172,25 +159,6 @@ export class CachedRequest {
       return as(this.#scoutsLeft < 0 || shardRequest.request.method === "HEAD" ? "whole" : "scout");
     }
     return as(this.#sharing === "alone" || shardRequest.personal || this.#changed > 1 ? "alone" : "shared");
-  }
-
-  /** Waits for the first bytes of a large object. Until they arrive, another response can still be sent. */
-  async #open(head: Head, answer: TierResponse): Promise<RequestState> {
-    const { judge, large, releaser } = this.#parts;
-    const begun = await large.begin(this.#request, head, answer);
-    if (begun.kind === "failed") return this.#fail(begun.failure);
-    // 1. The bytes are requested under a lease.
-    // 2. The lease expires, or a purge of this object arrives.
-    // 3. The bytes arrive, but may no longer be released.
-    this.#request = await judge.withLease(this.#request);
-    const isRefused = judge.trust(this.#request) === "refuse";
-    if (begun.kind === "begun" && !isRefused && judge.entryVerdict(head) !== "hard") {
-      return done(releaser.afterWait(this.#request, begun.answer));
-    }
-    if (begun.kind === "begun") discard(begun.answer.body);
-    if (isRefused) return this.#fail(FAILURES.cutOff);
-    this.#changed += 1;
-    return this.#lookAgain();
   }
 
   /** Joins a fill, or begins one, and waits for the header of its response. */
@@ -258,7 +226,7 @@ export class CachedRequest {
     const decision = this.#decide(outcome);
     switch (decision.do) {
       case "release":
-        return opening(decision.result.entry, releaser.kept(shardRequest, decision.result, why));
+        return done(releaser.kept(shardRequest, decision.result, why));
       case "relay":
         if (joined.isLeader) this.#useForOthers(joined, decision.result);
         return done(releaser.relayed(shardRequest, decision.result, why));
@@ -364,17 +332,13 @@ export class CachedRequest {
 
   #stale(entry: Entry, detail: string): RequestState {
     const ttl = ttlOf(entry.response.terms, this.#parts.ports.now());
-    return opening(entry, this.#parts.releaser.stored(this.#request, entry, { kind: "stale", ttl, detail }));
+    return done(this.#parts.releaser.stored(this.#request, entry, { kind: "stale", ttl, detail }));
   }
 
   #fail(failure: UpstreamFailure): RequestState {
     return done(this.#parts.releaser.failed(this.#request, failure));
   }
 }
-
-/** The next state for a response from an entry: done, unless the entry is a large object. */
-const opening = (entry: Entry, answer: TierResponse): RequestState =>
-  isHead(entry) && answer.body.kind === "stream" ? { at: "open", head: entry, answer } : done(answer);
 
 /** How the next tier failed; undefined if it did not. */
 function errorOf(result: Exclude<FillResult, { kind: "kept" }> | undefined): string | undefined {

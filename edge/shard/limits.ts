@@ -25,35 +25,28 @@ export const SHARD_LIMITS = {
   /** An object larger than this share of the memory for entries is stored in segments: whole ones unbalance shards. */
   segmentedAboveShare: 1 / 20,
   /**
-   * Segments that are asked for ahead of the one that a client reads, at first and for one that is slower than they
-   * come.
+   * Segments that are requested ahead of a client that is faster than they come. With the current one and a probe,
+   * that makes the six connections that the platform gives a request.
    */
-  segmentsAhead: 1,
-  /**
-   * Bytes that are asked for ahead of a client that is faster than they come: what is under way over 250 ms at 64 MB/s.
-   */
-  aheadBytes: 16 * MiB,
-  /** Large objects that a shard remembers as coming from an origin that ignores ranges, by hash. */
-  unrangedObjects: 1_024,
-  /**
-   * Whole bodies that one answer is cut from where the origin ignores ranges: a slow reader may lose some to faster
-   * ones.
-   */
-  passesPerAnswer: 16,
-  /**
-   * How long such a body waits, without being read, for another reader: players ask for range after range, and to begin
-   * again costs the origin all that has passed. With so many bodies on their way through a shard none waits any more.
-   */
+  segmentsAhead: 4,
+  /** Large objects of which a shard remembers, by hash, how their segments arrive. */
+  rememberedObjects: 1_024,
+  /** Segments that a whole body skips on the way to a requested one. One that is further away is fetched as a range. */
+  skippedSegments: 8,
+  /** How long a whole body waits for the request for its next segment: a client at 1 Mbit/s needs almost as long. */
   passLingersMillis: 10_000,
+  /** The same if the origin ignores ranges, because to begin again costs it all that has passed. */
+  unrangedLingersMillis: 60_000,
+  /** The same with more than `lingeringPasses` bodies on their way through a shard. */
+  crowdedLingersMillis: 2_000,
+  /** Whole bodies that may wait for long in one shard. Each occupies a connection of an origin. */
   lingeringPasses: 64,
   /** Segments whose owners are asked, before an answer begins, whether they hold them: a region's default disks. */
   heldAsked: 4_096,
-  /** How long an answer that could begin waits to hear of that: shards of one region are milliseconds apart. */
-  heldTimeoutMillis: 250,
+  /** How long an answer that could begin waits to hear of that: a round trip to the furthest region. */
+  heldTimeoutMillis: 500,
   /** How long it then waits for a missing segment, which shows whether the object has changed. */
   versionCheckMillis: 2_000,
-  /** How long a large body waits for its first reader, who may have to renew a lease before it may be released. */
-  firstReaderMillis: 2_000,
   /**
    * Characters of the tags that travel with each question for a segment: it has to fit together with the other fields.
    */

@@ -17,7 +17,6 @@ import type { EdgeLeases } from "./purges/edge-leases.ts";
 import type { Knowledge } from "./purges/purge-knowledge.ts";
 import { forgetInRegion, type RegionShards } from "./request/forget-in-region.ts";
 import { submitPurge } from "./request/send-change.worker.ts";
-import { segmentPorts } from "./segments/segment-port.worker.ts";
 import { ShardCore } from "./shard.ts";
 import type { Shelf } from "./shelf/shelf.ts";
 import type { EntryStore } from "./store/entries.ts";
@@ -52,10 +51,10 @@ export interface VersionHandler {
 
 /** The parts for a version. `mayStore`: whether a response for this URL may be stored under it. */
 export function partsFor(common: CommonParts, config: Config, mayStore: (url: string) => boolean): VersionHandler {
-  const { env, region, index: shard, ring, after, ask, notify, origins, connections, ...store } = common;
+  const { env, region, index: _shard, ring, after, ask, notify, origins, connections, ...store } = common;
   const tally = shardTally(region);
   const upstream = new UpstreamShell(env, region, { ...store, config, tally, after, origins, connections });
-  const core: ShardCore = new ShardCore({
+  const core = new ShardCore({
     ...store,
     config,
     mayStore,
@@ -66,11 +65,6 @@ export function partsFor(common: CommonParts, config: Config, mayStore: (url: st
     others: { ring, ask },
     invalidate: (change) => forgetInRegion({ ring, knowledge: store.knowledge, after, notify }, change),
     purgeEverywhere: (scopes, by) => submitPurge({ env, region, after }, scopes, by),
-    ...segmentPorts(env, { region, ring, shard, after }, () => core),
-    onServed: (route, share) => {
-      for (const source of ["stored", "fetched"] as const)
-        tally.count("meridian_body_bytes_total", { route, source }, share[source]);
-    },
   });
   return { core, upstream };
 }

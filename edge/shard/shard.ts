@@ -11,9 +11,11 @@ import { flightMemory } from "../body/flight-memory.ts";
 import { bodyFrom } from "../body/spool.ts";
 import type { Outcome } from "../http/cache-status.ts";
 import { isSafe } from "../http/invalidate.ts";
-import { canonicalUrls } from "../request/cache-key.ts";
+import { canonicalUrls, keyOf } from "../request/cache-key.ts";
 import { routeNamed } from "../route/match-route.ts";
-import type { TierRequest, TierResponse } from "../tier/tier.ts";
+import { withBodies } from "../segments/head.ts";
+import { visitorOf } from "../sharing/visitor.ts";
+import type { KeyedRequest, TierRequest, TierResponse, UpstreamAnswer } from "../tier/tier.ts";
 import type {
   BehindResponse,
   Change,
@@ -41,16 +43,13 @@ import { HotKeys } from "./request/hot-keys.ts";
 import { type ChangeExtent, type ChangePorts, Changes, matchesGroup } from "./request/invalidation.ts";
 import { type ShardRequest, shardRequestOf, timeLeft, withBudget } from "./request/shard-request.ts";
 import { LargeObjects } from "./segments/large-objects.ts";
-import type { LargePorts } from "./segments/passing-bodies.ts";
 import { segmentResponse } from "./segments/segment-answer.ts";
-import { SegmentOwner } from "./segments/segment-owner.ts";
 import { askOwner, behindEarlierOwners, type OtherShards } from "./upstream/moved-keys.ts";
 
 export interface ShardPorts
   extends Omit<FillPorts, "finished" | "learned" | "large" | "wholeUpTo">,
     CopyPorts,
-    ChangePorts,
-    Pick<LargePorts, "segment" | "storeSegment" | "stored" | "onServed"> {
+    ChangePorts {
   readonly config: Config;
   /** The other shards of the region; absent if there are none. */
   readonly others?: OtherShards;
@@ -61,8 +60,6 @@ export class ShardCore {
   readonly #flights: Flights;
   readonly #changes: Changes;
   readonly #large: LargeObjects;
-  /** The segments that this shard owns. */
-  readonly segments: SegmentOwner;
   readonly #judge: Judge;
   readonly #releaser: Releaser;
   readonly #hotKeys = new HotKeys();
@@ -73,18 +70,21 @@ export class ShardCore {
     const { others } = ports;
     this.#readAt = ports.now();
     const upstream = others === undefined ? ports.upstream : behindEarlierOwners(others, ports.upstream);
-    this.#ports = { ...ports, upstream: normaliseAnswers(upstream) };
-    this.#large = new LargeObjects(this.#ports);
-    this.#flights = new Flights({ ...this.#ports, large: this.#large, wholeUpTo: this.#large.wholeUpTo });
-    this.segments = new SegmentOwner({ ...this.#ports, unranged: this.#large.unranged });
-    this.#changes = new Changes(ports);
+    this.#ports = { ...ports, upstream: normaliseAnswers(withBodies(upstream)) };
     this.#judge = new Judge(ports);
+    const ways = {
+      above: normaliseAnswers(ports.upstream),
+      askHead: (request: KeyedRequest) => this.#askHead(request),
+    };
+    this.#large = new LargeObjects({ ...this.#ports, ...ways }, this.#judge);
+    this.#flights = new Flights({ ...this.#ports, large: this.#large, wholeUpTo: this.#large.wholeUpTo });
+    this.#changes = new Changes(ports);
     this.#releaser = new Releaser(ports, this.#judge, this.#large);
   }
 
   /** Number of fills in progress. */
   get flights(): number {
-    return this.#flights.size + this.segments.flights;
+    return this.#flights.size + this.#large.flights;
   }
 
   /**
@@ -118,15 +118,13 @@ export class ShardCore {
     if (trustOf(leaseState, route, context.tier, now()) === "refuse") {
       return this.#releaser.failed(arrival, FAILURES.cutOff);
     }
+    const shardRequest = shardRequestOf(config, { ...arrival, route, leaseState });
     if (context.segment !== undefined) {
-      const { segment, askedAs } = context;
-      const wanted = askedAs === "earlier-owner" ? { ...segment, onlyStored: true as const } : segment;
-      const answer = await this.segments.answer(request, route, wanted);
+      const answer = await this.#large.answer(shardRequest, context.segment);
       return segmentResponse(answer, request, knowledge.purges, (outcome, upstream) =>
         this.#releaser.releasing(arrival, outcome, upstream && { answer: upstream }),
       );
     }
-    const shardRequest = shardRequestOf(config, { ...arrival, route, leaseState });
     if (context.passes) return this.#pass(shardRequest, signal);
     const isAsked = context.askedAs !== undefined;
     const forwarded = isAsked || others === undefined ? undefined : await askOwner(others, shardRequest, signal);
@@ -134,6 +132,29 @@ export class ShardCore {
     if (forwarded !== undefined) return forwarded;
     if (context.cacheable !== undefined) return this.#takeReport(shardRequest, context.cacheable);
     return this.#spread(shardRequest, await this.#cached(shardRequest, signal));
+  }
+
+  /** See `OwnerPorts`. */
+  async #askHead(request: KeyedRequest): Promise<UpstreamAnswer | undefined> {
+    const { others, now } = this.#ports;
+    const owner = others?.ring.otherOwner(request.keyed.key);
+    if (others !== undefined && owner !== undefined) {
+      const reply = await others.ask(owner, request);
+      return reply.kind === "answer" ? reply.answer : undefined;
+    }
+    const requestAt = now();
+    const answer = await this.handle(request);
+    return "status" in answer ? { kind: "answer", ...answer, requestAt, responseAt: now(), timings: {} } : undefined;
+  }
+
+  /** Which of these segments of an object are stored here; `request` is a request for any of them. */
+  storedAmong(request: TierRequest, indexes: readonly number[]): readonly number[] {
+    const { segment } = request.context;
+    const route = routeNamed(this.#ports.config, request.context.route);
+    if (route === undefined || segment === undefined) return [];
+    const visitor = visitorOf(request.fields, request.context, route);
+    const object = { ...keyOf(request, route), request, route, visitor, personal: false };
+    return this.#large.storedAmong(object, segment, indexes);
   }
 
   /** An edge reports that the response to a referred request was cacheable, so its URL may be shareable after all. */
@@ -193,7 +214,7 @@ export class ShardCore {
   }
 
   #cached(shardRequest: ShardRequest, signal: CancelSignal | undefined): Promise<TierResponse> {
-    const parts = { ports: this.#ports, judge: this.#judge, flights: this.#flights, large: this.#large };
+    const parts = { ports: this.#ports, judge: this.#judge, flights: this.#flights };
     return new CachedRequest({ ...parts, releaser: this.#releaser }, shardRequest, signal).answer();
   }
 

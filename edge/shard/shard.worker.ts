@@ -1,7 +1,7 @@
 // A shard as a Durable Object. It provides the core with a clock, timers, its hub, the next tier and the isolate's
 // store, and decodes messages. Paths: /request (a tier's request), /apply (purges from a hub or a tier), /forget (what
 // an unsafe method changed, from another shard of the region or from an edge), /edge-lease (for an edge's copies),
-// /segment (a segment to store), /held (which of these segments are stored), /version (the configuration for an edge),
+// /held (which of these segments are stored), /version (the configuration for an edge),
 // /turns (of waiting rooms), /dry-run, /inspect (what is stored for a request), /add (an edge's counts), /counts (the
 // meter collects them), /watch (somebody listens to the region's requests), /trace (responses by request id), /alive.
 // /connections is for the shard's calls to itself (origin/connections.worker.ts). Clients cannot reach any of them.
@@ -31,6 +31,7 @@ import { TurnsShell } from "../action/turns.worker.ts";
 import type { Hold } from "../body/flight-memory.ts";
 import { OwnRing } from "../ring/own-ring.ts";
 import { underOwnRoute } from "../route/own-route.ts";
+import { takesHead } from "../segments/head.ts";
 import { learnWatch } from "../tail/watched.worker.ts";
 import { addCounts, addSentAlong, announce, collected, shardTally } from "../tally.worker.ts";
 import { askShard } from "../tier/ask-shard.worker.ts";
@@ -50,7 +51,6 @@ import { Knowledge } from "./purges/purge-knowledge.ts";
 import type { Notified } from "./request/forget-in-region.ts";
 import type { ChangeReply, ChangeReport } from "./request/invalidation.ts";
 import { notifyShards } from "./request/send-change.worker.ts";
-import { answerStored, takeSegment } from "./segments/segment-port.worker.ts";
 import type { ShardCore } from "./shard.ts";
 import { type CommonParts, partsFor, type VersionHandler } from "./shard-parts.worker.ts";
 import { deleteShelf, ShelfShell } from "./shelf/shelf.worker.ts";
@@ -152,9 +152,7 @@ export class Shard extends NodeObject {
       case "/turns":
         return Response.json(await this.#turns.give(await request.json<TurnAsked>()));
       case "/held":
-        return answerStored(request, this.#versions);
-      case "/segment":
-        return takeSegment(request, this.#versions, this.#hold);
+        return this.#held(request);
       case "/dry-run": {
         const { scopes } = await request.json<{ scopes: Scope[] }>();
         const { canonicalUrls } = this.#shared.versions;
@@ -190,6 +188,11 @@ export class Shard extends NodeObject {
     return inspection === undefined ? ofOtherRelease() : Response.json(inspection);
   }
 
+  async #held(request: Request): Promise<Response> {
+    const read = await this.#read(request);
+    return Response.json(read?.core.storedAmong(read.tierRequest, await request.json<number[]>()) ?? []);
+  }
+
   /** A tier's request, and the core for it. Undefined if this release or its configuration cannot handle it. */
   async #read(request: Request): Promise<{ readonly tierRequest: TierRequest; readonly core: ShardCore } | undefined> {
     const read = await readTierRequest(request);
@@ -220,6 +223,7 @@ export class Shard extends NodeObject {
       this.#shelf?.answered();
       this.#count();
       if (!("status" in answer)) return Response.json(answer, { status: 409 });
+      if (answer.facts.head !== undefined && !takesHead(tierRequest.context)) return ofOtherRelease();
       const version = this.#versions.newsFor(tierRequest.context);
       const told = version === undefined ? answer : { ...answer, facts: { ...answer.facts, version } };
       return toNodeResponse(this.#shared.observed.released(tierRequest, told, now()));

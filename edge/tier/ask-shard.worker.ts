@@ -31,10 +31,12 @@ export async function askShard(
   { tally, patience, signal, after }: ShardCall,
 ): Promise<ShardReply> {
   const { region, shard } = place;
-  const { budgetMillis } = request.context;
+  const { budgetMillis, segment, demand } = request.context;
   const requestAt = now();
   const load = shedding.of(`${region}:${shard}`);
-  if (!load.admits(requestAt)) return overloaded(request, tally);
+  // Each download waits for its segment before it requests another, and refusing one would waste all before it.
+  const isContinued = segment !== undefined && demand?.waits !== false;
+  if (!isContinued && !load.admits(requestAt)) return overloaded(request, tally);
   const { init, arrived } = sendAlong(place, toNodeInit(request));
   const isAnswering = (): boolean => load.isAnswering(now());
   const call = { path: "/request", init, budgetMillis, patience, signal, after, isAnswering };

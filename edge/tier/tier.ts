@@ -56,8 +56,8 @@ export interface UpstreamAnswer {
   /** The shield's facts; absent from an origin's response. */
   readonly facts?: ResponseFacts;
   /**
-   * Set if no request was sent for it: it was made from a stored response in another coding, or from another request's
-   * fetch.
+   * Set if the next tier was not asked for it: it was made from what is stored in another coding or in another shard,
+   * or from another request's fetch.
    */
   readonly madeOf?: "stored" | "under-way";
   /** When the request was sent, and when the response's header arrived. */

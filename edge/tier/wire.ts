@@ -109,6 +109,13 @@ export interface RequestContext {
    * if it spreads the requests for a hot key (edge/ring/spread-keys.ts), and the receiver is not the owner.
    */
   readonly askedAs?: "owner" | "earlier-owner" | "replica";
+  /**
+   * The sender takes a large object's head without its body, from a receiver in this role. Shards of earlier releases
+   * copy the context, but the role then differs.
+   */
+  readonly takesHead?: "shard" | "shield" | "earlier-owner";
+  /** How often the large object has changed before a response to this request could begin. */
+  readonly changed?: number;
   /** Requests one segment of a large object from the segment's owner. */
   readonly segment?: SegmentAsked;
 }
@@ -173,7 +180,9 @@ export interface ResponseFacts {
    * A purge gives the origin time to settle: waiting requests may share the response, but no tier below may store it.
    */
   readonly settling?: true;
-  /** The shard counts the stored and fetched bytes itself, because they are known only at the end. */
+  /** The response is a large object's head. It has no body, and the request's range has not been applied. */
+  readonly head?: HeadFacts;
+  /** The stored and fetched bytes are counted when the body ends, because they are known only then. */
   readonly inSegments?: true;
   /** Set on answers that no tier below may store or share. */
   readonly personal?: true;
@@ -286,12 +295,27 @@ export interface SegmentSet {
   readonly tags: readonly string[];
 }
 
+/** What the receiver of a head must know to join the object. */
+export interface HeadFacts {
+  readonly segments: SegmentSet;
+  /** The segments up to this index come from a whole body. Requesting one out of order would cost the origin more. */
+  readonly arrivingUpTo?: number;
+  /** For `Cache-Status`, if the response turns out to be no hit. */
+  readonly details: { readonly ttl: Millis; readonly key?: string; readonly detail?: string };
+}
+
 /** One segment of an object, as tiers request it. */
 export interface SegmentAsked extends SegmentSet {
   readonly index: number;
-  /**
-   * The owner must answer from its store or not at all; otherwise the requesting shard reads the bytes from a whole
-   * body.
-   */
+  /** The object has a content coding. */
+  readonly isEncoded?: true;
+  /** A response begins with this segment: the owner checks that its head, which has seen these purges, is not purged. */
+  readonly headSeen?: Vector;
+  /** The owner must answer from its store or not at all. */
   readonly onlyStored?: true;
+  /**
+   * The owner asks the shard with the head. `arriving`: for the segment of a whole body that is under way. `any`: the
+   * origin ignores ranges, so that shard requests such a body if necessary.
+   */
+  readonly fromWhole?: "arriving" | "any";
 }

@@ -119,6 +119,14 @@ const purgeNews = { v: 1, vector: numbers, "since?": numbers, records: ["purge r
 const ring = { weights: ["number"], "before?": ["number"], shards: "number", "isChanging?": true } as const;
 const change = { urls: [text], site: text, groups: [text] } as const;
 const changesSeen = { isolate: text, count: "number" } as const;
+const segmentSet = {
+  total: "number",
+  size: "number",
+  etag: text,
+  variant: text,
+  "selecting?": [text],
+  tags: [text],
+} as const;
 const timings = {
   "route?": "milliseconds",
   "shard?": "milliseconds",
@@ -221,15 +229,15 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "residency?": ["region"],
     "askedAs?": { owner: "", "earlier-owner": "", replica: "" },
     "demand?": { uses: "number", waits: "boolean" },
+    "takesHead?": { shard: "", shield: "", "earlier-owner": "" },
+    "changed?": "number",
     "segment?": {
-      total: "number",
-      size: "number",
-      etag: text,
-      variant: text,
-      "selecting?": [text],
-      tags: [text],
+      ...segmentSet,
       index: "number",
+      "isEncoded?": true,
+      "headSeen?": numbers,
       "onlyStored?": true,
+      "fromWhole?": { arriving: "", any: "" },
     },
   },
   "/request answer": {
@@ -272,6 +280,11 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "spread?": "number",
     timings,
     "settling?": true,
+    "head?": {
+      segments: segmentSet,
+      "arrivingUpTo?": "number",
+      details: { ttl: "milliseconds", "key?": text, "detail?": text },
+    },
     "inSegments?": true,
     "personal?": true,
     "referred?": text,

@@ -112,9 +112,6 @@ class LeaseRace implements Case {
       hold: () => undefined,
       invalidate: async () => "done",
       purgeEverywhere: async () => "failed",
-      segment: async () => UNUSED,
-      stored: async () => new Set(),
-      storeSegment: async () => undefined,
     });
     this.#edge = new RegionAsker(this.#now, { busyRequests: 1 });
   }
@@ -331,5 +328,3 @@ function streamOf(whole: Uint8Array): Body {
   };
   return { kind: "stream", length: whole.byteLength, open: () => ({ read, cancel: () => undefined }) };
 }
-
-const UNUSED = { kind: "failure", status: 502, code: "unused", detail: "", proxyError: "" } as const;

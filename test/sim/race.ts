@@ -322,9 +322,6 @@ class Tier {
       hold: () => undefined,
       invalidate: async () => "done",
       purgeEverywhere: async () => "failed",
-      segment: async () => UNUSED,
-      stored: async () => new Set(),
-      storeSegment: async () => undefined,
     });
   }
 
@@ -373,5 +370,3 @@ async function drain(body: Body): Promise<void> {
   const source = body.open();
   while ((await source.read()) !== undefined);
 }
-
-const UNUSED = { kind: "failure", status: 502, code: "unused", detail: "", proxyError: "" } as const;

@@ -50,13 +50,6 @@ export function letGo({ answer }: Sent): void {
   if (answer !== undefined && "status" in answer) discard(answer.body);
 }
 
-export const NO_SEGMENTS: UpstreamFailure = {
-  kind: "failure",
-  status: 502,
-  code: "no-segments",
-  detail: "Nothing is stored in segments here.",
-  proxyError: "destination_not_found",
-};
 export const ORIGIN_DOWN: UpstreamFailure = {
   kind: "failure",
   status: 502,

@@ -45,7 +45,7 @@ import type { ReleaseChecks } from "./checks/releases.ts";
 import { Disk } from "./disk.ts";
 import { Life, type Target } from "./links.ts";
 import { Arriving, type Fetch, type Origin, type OriginAnswer, objectAt, pathOf } from "./origin.ts";
-import { asSent, letGo, NO_SEGMENTS, ORIGIN_DOWN, received, type Sent, type ShardAnswer } from "./sent.ts";
+import { asSent, letGo, ORIGIN_DOWN, received, type Sent, type ShardAnswer } from "./sent.ts";
 import { copy, type Site } from "./site.ts";
 import { readVersion } from "./versions.ts";
 
@@ -299,10 +299,6 @@ export class Instance {
           change,
         ),
       purgeEverywhere: async () => "failed",
-      // All objects are far below the size from which they are stored in segments.
-      segment: async () => NO_SEGMENTS,
-      stored: async () => new Set(),
-      storeSegment: async () => undefined,
     });
     return { core, negotiation };
   }

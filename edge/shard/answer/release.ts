@@ -86,27 +86,40 @@ export function releaseEntry(request: TierRequest, entry: Entry, body: Body, rel
   return { ...answerFrom({ ...request, requestId: request.context.requestId }, stored, body), facts };
 }
 
-/** A stored response for this request: its conditions and range are applied, and HEAD gets no body. */
-export function answerFrom(
-  request: { readonly method: string; readonly fields: Fields; readonly requestId: string },
-  stored: StoredResponse,
-  body: Body,
-): Omit<TierResponse, "facts"> {
-  const bodiless = (status: number, fields: Fields) => {
-    discard(body);
-    return { status, fields, body: NO_BODY };
-  };
-  const answer = (status: number, fields: Fields, part: Body) =>
-    request.method === "HEAD" ? bodiless(status, withLength(status, fields, part)) : { status, fields, body: part };
+/** A request, as far as it selects what a response contains. */
+interface Selecting {
+  readonly method: string;
+  readonly fields: Fields;
+  readonly requestId: string;
+}
 
+function bodiless(status: number, fields: Fields, body: Body): Omit<TierResponse, "facts"> {
+  discard(body);
+  return { status, fields, body: NO_BODY };
+}
+
+/** A stored response for this request: its conditions and range are applied, and HEAD gets no body. */
+export function answerFrom(request: Selecting, stored: StoredResponse, body: Body): Omit<TierResponse, "facts"> {
   switch (evaluateConditions(request.fields, stored)) {
     case "not-modified":
-      return bodiless(304, notModifiedFields(stored.fields));
+      return bodiless(304, notModifiedFields(stored.fields), body);
     case "precondition-failed":
-      return bodiless(412, new Fields());
+      return bodiless(412, new Fields(), body);
     case "pass":
-      break;
+      return selectContent(request, stored, body);
   }
+}
+
+/** A whole response for a request whose conditions have passed: its range is applied, and HEAD gets no body. */
+export function selectContent(
+  request: Selecting,
+  stored: Pick<StoredResponse, "status" | "fields">,
+  body: Body,
+): Omit<TierResponse, "facts"> {
+  const answer = (status: number, fields: Fields, part: Body) =>
+    request.method === "HEAD"
+      ? bodiless(status, withLength(status, fields, part), body)
+      : { status, fields, body: part };
   const length = lengthOf(body);
   if (request.method !== "GET" || length === undefined) return answer(stored.status, stored.fields, body);
   const range = selectRange(request.fields.get("range"), request.fields.get("if-range"), stored, length);
@@ -114,7 +127,7 @@ export function answerFrom(
     case "whole":
       return answer(stored.status, stored.fields, body);
     case "unsatisfiable": {
-      return bodiless(416, Fields.from([["content-range", `bytes */${length}`]]));
+      return bodiless(416, Fields.from([["content-range", `bytes */${length}`]]), body);
     }
     case "part": {
       const fields = Fields.from(stored.fields);

@@ -2,6 +2,7 @@
 // from an error. It decides nothing about freshness or purges: its caller has just checked both.
 
 import { between, type EpochMillis, type Millis, millis } from "../../../config/units.ts";
+import { sourceOf } from "../../body/body-parts.ts";
 import { type Body, NO_BODY } from "../../body/source.ts";
 import { bodyFrom } from "../../body/spool.ts";
 import type { Outcome } from "../../http/cache-status.ts";
@@ -48,13 +49,13 @@ export class Releaser {
 
   /** The response from a stored entry. */
   stored(shardRequest: ShardRequest, entry: Entry, outcome: Outcome): TierResponse {
-    return this.#release(shardRequest, entry, { outcome, body: this.#bodyOf(shardRequest, entry) });
+    return this.#release(shardRequest, entry, { outcome, body: bodyOf(entry) });
   }
 
   /** The response from a fill that has been stored or is being stored; its body may still be arriving. */
   kept(shardRequest: ShardRequest, result: Kept, why: ForwardReason): TierResponse {
     const { entry, spool, answer, settling, withheld } = result;
-    const body = spool === undefined ? this.#bodyOf(shardRequest, entry) : bodyFrom(spool, answer);
+    const body = spool === undefined ? bodyOf(entry) : bodyFrom(spool, answer);
     if (settling) {
       const outcome = forwarded(why, answer, isFromOtherCache(answer) ? "other-cache" : "settling");
       const released = this.#release(shardRequest, entry, { outcome, body, result });
@@ -94,18 +95,6 @@ export class Releaser {
     return { status: 204, fields: new Fields(), body: NO_BODY, facts: { ...facts, referred: reason } };
   }
 
-  /**
-   * A response that has waited for its first bytes, released under the present lease. Otherwise the tier below would
-   * take the wait for time on the way, refuse the response as late, and avoid this region as slow.
-   */
-  afterWait({ request, arrivedAt }: ArrivedRequest, answer: TierResponse): TierResponse {
-    const { facts } = answer;
-    const tier = request.context.tier === "shield" ? "shield" : "shard";
-    const waited = Math.max(0, between(arrivedAt, this.#ports.now()) - timeSpent(facts.timings));
-    const timings = { ...facts.timings, [tier]: millis((facts.timings[tier] ?? 0) + waited) };
-    return { ...answer, facts: { ...facts, timings, validFor: this.#judge.validFor(arrivedAt) ?? facts.validFor } };
-  }
-
   /** An error of this shard or of the next tier. */
   failed(arrival: ArrivedRequest, failure: UpstreamFailure): TierResponse {
     return releaseFailure(arrival.request, failure, this.releasing(arrival, { kind: "failed", detail: failure.code }));
@@ -134,14 +123,18 @@ export class Releaser {
     const ttl = ttlOf(entry.response.terms, this.#ports.now());
     const releasing = this.releasing(shardRequest, withDetails(outcome, shardRequest, ttl), from);
     const chosen = selectionFacts(this.#ports, shardRequest, result);
-    const effective = this.#large.sendsWholeObject(shardRequest, entry, body, result?.answer)
-      ? withoutRange(request)
-      : request;
-    return releaseEntry(effective, this.#judge.stamped(request, entry), body, { ...releasing, chosen });
-  }
-
-  #bodyOf(shardRequest: ShardRequest, entry: Entry): Body {
-    return isHead(entry) ? this.#large.bodyOf(shardRequest, entry) : bodyOf(entry);
+    const stamped = this.#judge.stamped(request, entry);
+    if (!isHead(entry)) {
+      const effective = this.#large.sendsWholeObject(shardRequest, entry, body) ? withoutRange(request) : request;
+      return releaseEntry(effective, stamped, body, { ...releasing, chosen });
+    }
+    const unread: Body = { kind: "stream", length: entry.segments.total, open: () => sourceOf(NO_BODY) };
+    const released = releaseEntry(request, stamped, unread, { ...releasing, chosen });
+    // HEAD, conditions and ranges beyond the end need no segments.
+    if (released.body.kind === "none") return released;
+    const { status, fields } = entry.response;
+    const facts = { ...released.facts, head: this.#large.factsOf(shardRequest, entry, ttl) };
+    return { status, fields: fields.only((name) => name !== "content-length"), body: NO_BODY, facts };
   }
 }
 

@@ -178,8 +178,8 @@ export function keep(
 }
 
 /**
- * Stores a large object: its head becomes an entry at once, and its body (`covered`) is split into segments as it
- * streams through.
+ * Stores a large object: its head becomes an entry at once, and the owners of its segments read its body
+ * (`covered`).
  */
 export function keepInSegments(
   ports: FillPorts,
@@ -189,11 +189,8 @@ export function keepInSegments(
 ): FillResult & { kind: "kept" } {
   store(undefined);
   ports.finished(fill.flight);
-  if (answer.body.kind === "stream" && isHead(entry)) {
-    // The origin ignored the requested range and sent everything.
-    if (answer.status === 200 && fill.part?.kind === "aligned") ports.large.markUnranged(fill, entry);
-    ports.large.pass(fill, entry, sourceOf(ports, fill, answer.body), covered);
-  }
+  const isUnranged = answer.status === 200 && fill.part?.kind === "aligned";
+  if (isHead(entry)) ports.large.take(fill, entry, { answer, covered, isUnranged });
   return { kind: "kept", ...listed, entry, settling: false, spool: undefined, answer };
 }
 

@@ -38,16 +38,26 @@ export function forwardReason(found: Found): Exclude<ForwardReason, "collapsed">
  */
 export function withDetails(
   outcome: Outcome,
-  { key, route, leaseState }: Pick<ShardRequest, "key" | "route" | "leaseState">,
+  asked: Pick<ShardRequest, "key" | "route" | "leaseState">,
   ttl?: Millis,
 ): Outcome {
   if (outcome.kind === "failed") return outcome;
   const isCached = outcome.kind !== "forwarded" || ttl !== undefined;
   const isJustKept = (outcome.kind === "forwarded" && outcome.stored) || outcome.detail === OTHER_CODING;
   const lasts = isJustKept && ttl !== undefined ? { ttl } : {};
-  const cutOff = isCached && leaseState.kind === "cut-off" ? { detail: "cut-off" } : {};
-  return { ...outcome, ...lasts, ...cutOff, key: route.showKey ? key : undefined };
+  const { key, detail } = detailsOf(asked);
+  return { ...outcome, ...lasts, ...(isCached && detail !== undefined && { detail }), key };
 }
+
+/** What `Cache-Status` says of any cached response to this request. */
+export const detailsOf = ({
+  key,
+  route,
+  leaseState,
+}: Pick<ShardRequest, "key" | "route" | "leaseState">): { readonly key?: string; readonly detail?: string } => ({
+  key: route.showKey ? key : undefined,
+  detail: leaseState.kind === "cut-off" ? "cut-off" : undefined,
+});
 
 /** The `Cache-Status` of an answer that was made from the same response stored in another coding. */
 const OTHER_CODING = "other-coding";

@@ -1,58 +1,25 @@
-// Whole bodies of large objects that stream through a shard, each split into segments on the way (passing-body.ts). One
-// starts with the fill that fetches the object, or because the origin ignores ranges: a missing segment is then
-// available only together with everything before it. The origin is first asked for the rest of the object from that
-// segment on, then for all of it. Any number of readers share one body, at the pace of the fastest.
+// Whole bodies of large objects that stream through the shard with their head (passing-body.ts). Owners of segments ask
+// here before they ask the next tier. A body starts with the fill that fetches the object, or because the origin
+// ignores ranges, as RFC 9110 section 14.2 allows: a missing segment is then available only together with everything
+// before it. The origin is first asked for the rest of the object from that segment on, then for all of it.
 
-import { LIMITS } from "../../../config/limits.ts";
-import type { Config } from "../../../config/schema/schema.ts";
-import type { After } from "../../../config/timers.ts";
-import { type EpochMillis, millis } from "../../../config/units.ts";
-import type { Hold } from "../../body/flight-memory.ts";
+import { hash32 } from "../../../config/hash.ts";
+import { setLatest } from "../../../config/set-latest.ts";
+import { addMillis, type EpochMillis, type Millis, millis } from "../../../config/units.ts";
 import { received } from "../../body/received.ts";
-import { type Body, type ByteSource, discard } from "../../body/source.ts";
+import { type ByteSource, discard } from "../../body/source.ts";
+import { Fields } from "../../http/fields.ts";
 import type { ByteRange } from "../../http/range.ts";
 import { isOriginError } from "../../http/store.ts";
-import { selectDirectives } from "../../http/targeted.ts";
-import { targetsOf } from "../../http/terms.ts";
-import type { CacheKey } from "../../request/cache-key.ts";
-import { SegmentError } from "../../segments/assemble.ts";
-import { coveredBy, mismatchOf, rangeOf } from "../../segments/segments.ts";
-import type { ServedBytes } from "../../segments/stored-share.ts";
-import type { KeyedRequest, TierRequest, Upstream, UpstreamAnswer, UpstreamResult } from "../../tier/tier.ts";
-import type { Change, ResponseFacts, SegmentAsked } from "../../tier/wire.ts";
+import { countOf, coveredBy, mismatchOf, rangeOf } from "../../segments/segments.ts";
+import type { UpstreamFailure, UpstreamRequest } from "../../tier/tier.ts";
 import { SEGMENT_FAILURES, segmentOriginFailed } from "../answer/failures.ts";
 import { bornAtOfAnswer } from "../fill/origin-answer.ts";
 import { SHARD_LIMITS } from "../limits.ts";
-import type { Knowledge } from "../purges/purge-knowledge.ts";
-import { changeTo } from "../request/invalidation.ts";
-import { impersonal, type ShardRequest, withoutOwnFields } from "../request/shard-request.ts";
-import type { Head } from "../store/entry.ts";
 import { PassingBody } from "./passing-body.ts";
-import { setKey, type UnrangedObjects } from "./unranged.ts";
-
-export interface LargePorts {
-  readonly config: Config;
-  readonly knowledge: Knowledge;
-  readonly upstream: Upstream;
-  readonly unranged: UnrangedObjects;
-  readonly after: After;
-  readonly hold: Hold;
-  readonly now: () => EpochMillis;
-  readonly invalidate: (change: Change) => Promise<unknown>;
-  /** Requests a segment from its owner in this region, for the same tier. Never rejects. */
-  readonly segment: (request: KeyedRequest) => Promise<UpstreamResult>;
-  /** Which of these segments their owners have stored; `request` is a request for any of them. Never rejects. */
-  readonly stored: (request: KeyedRequest, indexes: readonly number[]) => Promise<ReadonlySet<number>>;
-  /** Called at the end of a response with the bytes of a large object that the client got. */
-  readonly onServed?: (route: string, share: ServedBytes) => void;
-  /** Sends a segment to its owner to store. Never rejects. */
-  readonly storeSegment: (request: KeyedRequest, facts: Stamp, bytes: Uint8Array) => Promise<void>;
-}
-
-/** A request for the object, or the fill that fetches it. */
-export type ObjectRequest = Pick<ShardRequest, keyof CacheKey | "request" | "route" | "personal" | "visitor">;
-/** The purges known when a fetch began, and when its response was born. */
-export type Stamp = Pick<ResponseFacts, "seen" | "bornAt">;
+import { type NoSegment, type SegmentAnswer, type Stamp, segmentEntry } from "./segment-answer.ts";
+import type { SegmentStore } from "./segment-store.ts";
+import { mayBeStored, type SegmentPorts, type WantedSegment, withIndex } from "./wanted-segment.ts";
 
 /** A body being received, and the bytes of the object that it covers. */
 interface ArrivingBody {
@@ -61,140 +28,162 @@ interface ArrivingBody {
   readonly stamp: Stamp;
 }
 
-interface PassInFlight {
-  readonly passing: PassingBody;
+interface Pass {
+  readonly body: PassingBody;
   readonly stamp: Stamp;
 }
 
-export class PassingBodies {
-  readonly #ports: LargePorts;
-  readonly #inFlight = new Map<string, PassInFlight>();
-  /** Bodies requested but not yet started, so that readers of one object share one request. */
-  readonly #requested = new Map<string, Promise<PassingBody>>();
+/** A body that streams through the next tier, up to the segment `last`. */
+interface PassAbove {
+  readonly last: number;
+  readonly until: EpochMillis;
+}
 
-  constructor(ports: LargePorts) {
+const ABSENT = { kind: "absent" } as const;
+
+export class PassingBodies {
+  readonly #ports: SegmentPorts;
+  readonly #store: SegmentStore;
+  /** By their objects' `setId`. Readers at different places of an object may each have a body. */
+  readonly #passes = new Map<Pass, string>();
+  /** Bodies requested but not yet started, so that readers of one object share one request. */
+  readonly #requested = new Map<string, Promise<unknown>>();
+  /** Objects whose origins ignore ranges, by hash. A wrong or missing entry costs time, but never correctness. */
+  readonly #unranged = new Map<number, true>();
+  /** By the same hash, and as harmless. */
+  readonly #above = new Map<number, PassAbove>();
+
+  constructor(ports: SegmentPorts, store: SegmentStore) {
     this.#ports = ports;
+    this.#store = store;
   }
 
-  /**
-   * Takes a streaming body that has the bytes `covered` of the head's object, and splits it into segments while a
-   * reader is attached.
-   */
-  take(object: ObjectRequest, head: Head, { source, covered, stamp }: ArrivingBody): PassingBody {
-    const { after, hold, storeSegment } = this.#ports;
-    const id = setKey(object.key, head.segments);
-    const passing = new PassingBody(source, head.segments, covered, {
+  /** Takes a streaming body of the object to which `wanted` belongs. */
+  take(wanted: WantedSegment, { source, covered, stamp }: ArrivingBody): Pass {
+    const { after, hold } = this.#ports;
+    const body = new PassingBody(source, wanted.segment, covered, {
       after,
       hold,
-      idleFor: () => (this.#isWorthWaiting(id) ? millis(SHARD_LIMITS.passLingersMillis) : undefined),
-      store: (index, bytes) =>
-        storeSegment(segmentRequest(this.#ports, object, { ...head.segments, index }), stamp, bytes),
-      onEnd: () => {
-        if (this.#inFlight.get(id)?.passing === passing) this.#inFlight.delete(id);
-      },
+      lingerFor: () => this.#lingerFor(wanted),
+      store: (index, bytes) => this.#store.put(withIndex(wanted, index), stamp, bytes),
     });
-    this.#inFlight.set(id, { passing, stamp });
-    void passing.run();
-    return passing;
+    const pass = { body, stamp };
+    this.#passes.set(pass, wanted.setId);
+    void body.run().then(() => this.#passes.delete(pass));
+    return pass;
   }
 
-  /** Whether to keep an unread body open: starting again would make the origin send everything before it again. */
-  #isWorthWaiting(id: string): boolean {
-    return this.#ports.unranged.has(id) && this.#inFlight.size <= SHARD_LIMITS.lingeringPasses;
+  /** Records that this object's origin ignored a range. */
+  markUnranged({ setId }: WantedSegment): void {
+    setLatest(this.#unranged, hash32(setId), true, SHARD_LIMITS.rememberedObjects);
   }
 
-  /**
-   * The object's streaming body. Undefined if a purge has invalidated it, because later responses must not contain
-   * older bytes.
-   */
-  current({ key }: ObjectRequest, { segments, target }: Head): PassingBody | undefined {
-    const known = this.#inFlight.get(setKey(key, segments));
-    const seen = known?.stamp.seen;
-    const isPurged = seen !== undefined && this.#ports.knowledge.purges.verdict(target, seen) === "hard";
-    return isPurged ? undefined : known?.passing;
+  /** Records that a body of this object streams through the next tier, up to the segment `last`. */
+  markAbove({ setId }: WantedSegment, last: number): void {
+    const until = addMillis(this.#ports.now(), millis(SHARD_LIMITS.passLingersMillis));
+    setLatest(this.#above, hash32(setId), { last, until }, SHARD_LIMITS.rememberedObjects);
   }
 
-  /**
-   * A streaming body that still includes this segment; requests one if there is none. Rejects with a `SegmentError`.
-   */
-  async bodyWith(object: ObjectRequest, head: Head, index: number): Promise<PassingBody> {
-    const id = setKey(object.key, head.segments);
+  /** See `HeadFacts`. */
+  arrivingUpTo(wanted: WantedSegment): number | undefined {
+    if (this.#isUnranged(wanted)) return countOf(wanted.segment) - 1;
+    const lasts = this.#current(wanted).map(({ body }) => body.last);
+    const above = this.#above.get(hash32(wanted.setId));
+    if (above !== undefined && above.until > this.#ports.now()) lasts.push(above.last);
+    return lasts.length === 0 ? undefined : Math.max(...lasts);
+  }
+
+  /** Answers the owner of a segment: from this shard's store, from a body, or not at all. */
+  async answer(wanted: WantedSegment): Promise<SegmentAnswer> {
+    if (wanted.segment.fromWhole === "any") this.markUnranged(wanted);
     for (;;) {
-      const known = this.current(object, head);
-      if (known?.includes(index)) return known;
-      const asked = this.#requested.get(id);
+      const known = this.#store.hit(wanted) ?? this.#fromNearest(wanted);
+      if (known !== undefined || !this.#isUnranged(wanted)) return known ?? ABSENT;
+      const asked = this.#requested.get(wanted.setId);
       if (asked === undefined) break;
       // The body that another reader requested may include this segment too.
-      await asked.catch(() => undefined);
+      await asked;
     }
-    const asking = this.#request(object, head, index).finally(() => this.#requested.delete(id));
-    this.#requested.set(id, asking);
+    const asking = this.#request(wanted).finally(() => this.#requested.delete(wanted.setId));
+    this.#requested.set(wanted.setId, asking);
     return asking;
   }
 
+  #isUnranged({ setId }: WantedSegment): boolean {
+    return this.#unranged.has(hash32(setId));
+  }
+
+  /** Starting a body again makes an origin without ranges send everything before it again. */
+  #lingerFor(wanted: WantedSegment): Millis {
+    if (this.#passes.size > SHARD_LIMITS.lingeringPasses) return millis(SHARD_LIMITS.crowdedLingersMillis);
+    return millis(this.#isUnranged(wanted) ? SHARD_LIMITS.unrangedLingersMillis : SHARD_LIMITS.passLingersMillis);
+  }
+
+  /** The object's bodies that no purge has invalidated. Later responses must not contain older bytes. */
+  #current({ setId, target }: WantedSegment): readonly Pass[] {
+    const { purges } = this.#ports.knowledge;
+    const own = [...this.#passes].filter(([, id]) => id === setId).map(([pass]) => pass);
+    return own.filter(({ stamp }) => purges.verdict(target, stamp.seen) !== "hard");
+  }
+
+  /** The segment from the body that is nearest to it. If that is far away, a range is the better way, if there is one. */
+  #fromNearest(wanted: WantedSegment): SegmentAnswer | undefined {
+    let nearest: Pass | undefined;
+    let least = this.#isUnranged(wanted) ? Number.POSITIVE_INFINITY : SHARD_LIMITS.skippedSegments;
+    for (const pass of this.#current(wanted)) {
+      const distance = pass.body.distanceTo(wanted.segment.index);
+      if (distance !== undefined && distance <= least) [nearest, least] = [pass, distance];
+    }
+    return nearest && this.#from(nearest, wanted);
+  }
+
+  #from({ body, stamp }: Pass, wanted: WantedSegment): SegmentAnswer {
+    const { first, last } = rangeOf(wanted.segment, wanted.segment.index);
+    const source = body.segment(wanted.segment.index);
+    return {
+      kind: "segment",
+      entry: segmentEntry(wanted, stamp, this.#ports.now()),
+      body: { kind: "stream", length: last - first + 1, open: () => source },
+      outcome: { kind: "forwarded", reason: "partial", stored: false },
+    };
+  }
+
   /** Requests the object from this segment on, or all of it if the response does not include the segment. */
-  async #request(object: ObjectRequest, head: Head, index: number): Promise<PassingBody> {
-    const { segments: set } = head;
-    const { first, last } = rangeOf(set, index);
-    for (const from of ["there", "start"] as const) {
-      const vector = this.#ports.knowledge.joined(object.request.context.vector);
-      const request = wholeRequest(object, head, from === "there" ? first : undefined);
-      const answer = await this.#ports.upstream({ ...request, keyed: object, vector });
-      if (answer.kind === "failure") throw new SegmentError(answer);
-      const covered = this.#mayBeStored(object, answer) ? coveredBy(answer, set) : undefined;
+  async #request(wanted: WantedSegment): Promise<SegmentAnswer> {
+    const { segment, route } = wanted;
+    const { first, last } = rangeOf(segment, segment.index);
+    for (const from of [first, undefined]) {
+      const request = this.#wholeRequest(wanted, from);
+      const answer = await this.#ports.upstream(request);
+      if (answer.kind === "failure") return failed(answer);
+      const covered = mayBeStored(wanted, answer) ? coveredBy(answer, segment) : undefined;
       if (answer.body.kind === "stream" && covered !== undefined && covered.first <= first && covered.last >= last) {
-        const stamp = { seen: answer.facts?.seen ?? vector, bornAt: bornAtOfAnswer(answer) };
-        return this.take(object, head, { source: this.#sourceOf(object, answer.body), covered, stamp });
+        const stamp = { seen: answer.facts?.seen ?? request.vector, bornAt: bornAtOfAnswer(answer) };
+        const source = received(answer.body, route.origin, this.#ports);
+        return this.#from(this.take(wanted, { source, covered, stamp }), wanted);
       }
       discard(answer.body);
-      if (isOriginError(answer.status)) throw new SegmentError(segmentOriginFailed(answer.status));
-      if (!this.#mayBeStored(object, answer) || mismatchOf(answer, set) === "changed") {
-        await this.#ports.invalidate(changeTo(object.url));
-        throw new SegmentError("changed");
-      }
+      if (isOriginError(answer.status)) return failed(segmentOriginFailed(answer.status));
+      if (!mayBeStored(wanted, answer) || mismatchOf(answer, segment) === "changed") return { kind: "changed" };
     }
-    throw new SegmentError(SEGMENT_FAILURES.refused);
+    return failed(SEGMENT_FAILURES.refused);
   }
 
-  #mayBeStored({ route }: ObjectRequest, { fields }: UpstreamAnswer): boolean {
-    const { directives } = selectDirectives(fields, targetsOf(route));
-    return !directives.noStore && !directives.private;
+  /**
+   * The request for a large object from byte `from` on, or for all of it. Its bytes are stored unchanged, so no other
+   * coding is accepted.
+   */
+  #wholeRequest(wanted: WantedSegment, from: number | undefined): UpstreamRequest {
+    const { etag, isEncoded, selecting = [] } = wanted.segment;
+    const { segment: _one, askedAs: _here, ...context } = wanted.request.context;
+    const fields = Fields.from(wanted.request.fields);
+    if (from !== undefined) {
+      fields.set("range", `bytes=${from}-`);
+      fields.set("if-range", etag);
+    } else if (!isEncoded) fields.delete("accept-encoding");
+    const vector = this.#ports.knowledge.joined(context.vector);
+    return { method: "GET", fields, context, keyed: wanted, vector, selecting };
   }
-
-  #sourceOf({ route }: ObjectRequest, body: Body & { readonly kind: "stream" }): ByteSource {
-    return received(body, route.origin, this.#ports);
-  }
 }
 
-/**
- * The request for a segment. It keeps the fields that select the representation and drops those that belong to one
- * client.
- */
-export function segmentRequest(
-  { knowledge }: Pick<LargePorts, "knowledge">,
-  object: ObjectRequest,
-  segment: SegmentAsked,
-): KeyedRequest {
-  const { fields, context } = impersonalRequest(object);
-  const vector = knowledge.joined(context.vector);
-  return { method: "GET", fields, keyed: object, context: { ...context, vector, segment } };
-}
-
-/**
- * The request for a large object from byte `from` on, or for all of it. Its bytes are stored unchanged, so no other
- * coding is accepted.
- */
-function wholeRequest(object: ObjectRequest, { response, segments }: Head, from: number | undefined): TierRequest {
-  const { fields, context } = impersonalRequest(object);
-  if (from !== undefined) {
-    fields.set("range", `bytes=${from}-`);
-    fields.set("if-range", segments.etag);
-  } else if (!response.fields.has("content-encoding")) fields.delete("accept-encoding");
-  return { method: "GET", fields, context };
-}
-
-function impersonalRequest(object: ObjectRequest): Pick<TierRequest, "fields" | "context"> {
-  const { askedAs: _own, ...context } = object.request.context;
-  const fields = withoutOwnFields(impersonal(object).request.fields);
-  return { fields, context: { ...context, budgetMillis: millis(LIMITS.requestBudgetMillis), passes: false } };
-}
+const failed = (failure: UpstreamFailure): NoSegment => ({ kind: "failed", failure });

@@ -1,15 +1,18 @@
-// The responses of a segment's owner to the shard that joins the object: the segment's bytes, or one of two statuses
-// with a meaning of their own between these two shards. Like every response, a segment carries the purges that were
-// known when it was fetched.
+// A shard's answers to a request for a segment: the segment's bytes, or one of two statuses with a meaning of their own
+// between nodes. Like every response, a segment carries the purges that were known when it was fetched.
 
+import { type EpochMillis, millis } from "../../../config/units.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
+import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Body } from "../../body/source.ts";
 import type { Outcome } from "../../http/cache-status.ts";
 import { Fields } from "../../http/fields.ts";
+import { rangeOf, SEGMENT_ABSENT, SEGMENT_CHANGED } from "../../segments/segments.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import { factsOf, type ReleaseFacts, releaseFailure } from "../answer/release.ts";
 import { stampFor } from "../purges/stamp.ts";
 import type { Entry } from "../store/entry.ts";
+import type { WantedSegment } from "./wanted-segment.ts";
 
 export type SegmentAnswer =
   | {
@@ -20,18 +23,43 @@ export type SegmentAnswer =
       /** The response that brought it; absent if it was stored. */
       readonly answer?: UpstreamAnswer;
     }
+  | NoSegment;
+
+export type NoSegment =
   /** The URL now returns another version. */
   | { readonly kind: "changed" }
-  /** It is not stored, and the origin ignores ranges: the requesting shard has to read it from a whole body. */
-  | { readonly kind: "unranged" }
+  /** The shard does not have the segment, and was not to fetch it. */
+  | { readonly kind: "absent" }
   | { readonly kind: "failed"; readonly failure: UpstreamFailure };
 
-/** The owner's status when the object has changed. */
-export const SEGMENT_CHANGED = 412;
-/** The owner's status when the segment is not stored and cannot be fetched by itself. */
-export const SEGMENT_UNRANGED = 416;
+/** The purges known when a fetch began, and when its response was born. */
+export interface Stamp {
+  readonly seen: Vector;
+  readonly bornAt: EpochMillis;
+}
 
-/** The response to the shard that joins the object. `releasing` gives the facts to release for an outcome. */
+/** A segment's entry, without its bytes. */
+export function segmentEntry(
+  { segment, target }: WantedSegment,
+  { seen, bornAt }: Stamp,
+  storedAt: EpochMillis,
+): Entry {
+  const { first, last } = rangeOf(segment, segment.index);
+  const fields = Fields.from([
+    ["content-range", `bytes ${first}-${last}/${segment.total}`],
+    ["content-length", `${last - first + 1}`],
+    ["etag", segment.etag],
+  ]);
+  const none = millis(0);
+  const windows = { freshFor: none, staleWhileRevalidateFor: none, staleIfErrorFor: none };
+  // A segment is released only with its head, whose terms decide.
+  const terms = { bornAt, ...windows, mustRevalidate: true, alwaysRevalidate: true };
+  const response = { status: 206, fields, terms };
+  const common = { kind: "entry", checkedVersion: -1, uses: 0 } as const;
+  return { ...common, response, body: undefined, objectBytes: segment.total, seen, target, storedAt };
+}
+
+/** The answer as a response. `releasing` gives the facts to release for an outcome. */
 export function segmentResponse(
   answer: SegmentAnswer,
   request: TierRequest,
@@ -43,10 +71,10 @@ export function segmentResponse(
     case "failed":
       return releaseFailure(request, answer.failure, releasing({ kind: "failed", detail: answer.failure.code }));
     case "changed":
-    case "unranged": {
+    case "absent": {
       const facts = factsOf(tier, releasing({ kind: "failed", detail: answer.kind }));
       return {
-        status: answer.kind === "changed" ? SEGMENT_CHANGED : SEGMENT_UNRANGED,
+        status: answer.kind === "changed" ? SEGMENT_CHANGED : SEGMENT_ABSENT,
         fields: new Fields(),
         body: { kind: "none" },
         facts: { ...facts, personal: true },

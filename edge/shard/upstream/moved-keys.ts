@@ -58,7 +58,8 @@ async function askEarlierOwner(
   const key = ownedKey(keyed.key, context.segment);
   const owner = context.askedAs === "replica" ? ring.otherOwner(key) : ring.earlierOwner(key);
   if (owner === undefined) return undefined;
-  const asked = { method, fields, content, context: { ...context, vector, askedAs: "earlier-owner" } } as const;
+  const role = { askedAs: "earlier-owner", takesHead: "earlier-owner" } as const;
+  const asked = { method, fields, content, context: { ...context, vector, ...role } };
   const reply = await ask(owner, asked, request.signal);
   if (reply.kind !== "answer") return undefined;
   const { answer } = reply;

@@ -10,7 +10,7 @@ import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
 import type { SegmentSet } from "../../../edge/tier/wire.ts";
 
 const SIZE = SHARD_LIMITS.segmentBytes;
-const MOST = SHARD_LIMITS.aheadBytes / SIZE;
+const MOST = SHARD_LIMITS.segmentsAhead;
 const setOf = (count: number): SegmentSet => ({ total: count * SIZE, size: SIZE, etag: '"1"', variant: "", tags: [] });
 const FAILED = { kind: "failure", status: 503, code: "queue-full", detail: "", proxyError: "" } as const;
 
@@ -22,7 +22,7 @@ class Line {
     new Promise((resolve, reject) => {
       const come = () => {
         this.came.add(index);
-        resolve({ source: once(new Uint8Array(SIZE)), from: "owner", isStored: false });
+        resolve({ source: once(new Uint8Array(SIZE)), isStored: false });
       };
       this.asked.push({ index, need, come, fail: () => reject(new SegmentError(FAILED)) });
     });
@@ -56,7 +56,7 @@ describe("segments are requested", () => {
       line.comeAll();
       await settle();
       expect((await body.read())?.byteLength).toBe(SIZE);
-      expect(line.ahead).toBeLessThanOrEqual(index + 1 + SHARD_LIMITS.segmentsAhead);
+      expect(line.ahead).toBeLessThanOrEqual(index + 2);
     }
     body.cancel();
   });
@@ -69,7 +69,7 @@ describe("segments are requested", () => {
       await waitFor(body, line, index);
       ahead.push(line.ahead - index - 1);
     }
-    expect(ahead).toEqual([1, 2, 4, 8, MOST, MOST, MOST, MOST]);
+    expect(ahead).toEqual([1, 2, MOST, MOST, MOST, MOST, MOST, MOST]);
     body.cancel();
   });
 
@@ -87,7 +87,7 @@ describe("segments are requested", () => {
   });
 
   test("up to a common limit for all bodies of an isolate, which released capacity returns to", async () => {
-    const lines = Array.from({ length: 6 }, () => new Line());
+    const lines = Array.from({ length: 12 }, () => new Line());
     const bodies = lines.map((line) => bodyOf(line, 100));
     const ahead = () => lines.reduce((sum, line) => sum + line.ahead - line.came.size, 0);
     for (let index = 0; index < 12; index += 1) {
@@ -116,7 +116,6 @@ test("sent bytes are counted by their source, exactly as many as the reader took
   const counted: unknown[] = [];
   const open = async (index: number): Promise<OpenedSegment> => ({
     source: once(new Uint8Array(SIZE)),
-    from: "owner",
     isStored: index === 1,
   });
   const body = assemble(setOf(4), { first: 10, last: 3 * SIZE + 4 }, open, (given) => counted.push({ ...given }));
@@ -162,5 +161,33 @@ describe("an unavailable segment", () => {
     later.asked[2]?.fail();
     await expect(broken).rejects.toThrow(SegmentError);
     expect(later.asked.map(({ index }) => index)).toEqual([0, 1, 1]);
+  });
+});
+
+describe("a segment that breaks off", () => {
+  const bytes = Uint8Array.from({ length: 2 * SIZE }, (_, index) => index % 251);
+  /** Each of the first `times` attempts at the second segment breaks off, each a little earlier. */
+  function breaking(times: number) {
+    let attempts = 0;
+    return async (index: number): Promise<OpenedSegment> => {
+      const whole = bytes.subarray(index * SIZE, (index + 1) * SIZE);
+      attempts += index;
+      const breaks = index === 1 && attempts <= times;
+      return { source: once(breaks ? whole.subarray(0, 1_000 - attempts) : whole), isStored: true };
+    };
+  }
+  async function read(times: number): Promise<Buffer> {
+    const body = assemble(setOf(2), { first: 7, last: 2 * SIZE - 3 }, breaking(times), () => undefined);
+    const chunks: Uint8Array[] = [];
+    for (let chunk = await body.read(); chunk !== undefined; chunk = await body.read()) chunks.push(chunk);
+    return Buffer.concat(chunks);
+  }
+
+  test("is requested again, and the body continues at the next byte", async () => {
+    expect(Buffer.compare(await read(1), bytes.subarray(7, 2 * SIZE - 2))).toBe(0);
+  });
+
+  test("fails the body the second time", async () => {
+    await expect(read(2)).rejects.toThrow("ended before its last byte");
   });
 });

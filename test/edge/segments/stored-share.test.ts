@@ -78,6 +78,7 @@ describe("a response from a large object", () => {
     const source = answer.body.open();
     const chunk = await source.read();
     source.cancel();
+    await world.settle();
     expect(world.served.stored - before).toBe(chunk?.byteLength);
   });
 

@@ -359,6 +359,32 @@ describe("purges", () => {
     expect(versionOf((await ask()).bytes, 0)).toBe(2);
   });
 
+  test("a purge that arrives while the first segment is fetched keeps the head and those bytes from the client", async () => {
+    const { origin, ask, world } = large();
+    await ask("bytes=0-0");
+    const sent = world.send("/a", { range: `bytes=${SIZE}-${SIZE + 9}` });
+    origin.answer(await world.only());
+    // The origin keeps its entity tag, so only the purge says that the response is outdated.
+    Object.assign(origin, { version: 2, fields: { etag: '"v1"', "x-new": "yes" } });
+    world.purge(URL_A);
+    world.push();
+    const answer = await untilDone(world, origin, sent);
+    expect([answer.fields.get("x-new"), versionOf(await bodyOf(answer), SIZE)]).toEqual(["yes", 2]);
+  });
+
+  test("a purge that completes while the edge looks for a change keeps the stored start from the client", async () => {
+    const { origin, ask, world } = large();
+    await ask("bytes=0-0");
+    const sent = world.send("/a");
+    await world.settle();
+    // The origin is silent, the lease expires, and the purge is complete without this shard.
+    world.asked.length = 0;
+    origin.version = 2;
+    world.purge(URL_A);
+    await world.pass(Math.max(LIMITS.leaseMillis, SHARD_LIMITS.versionCheckMillis));
+    expect((await untilDone(world, origin, sent)).fields.get("etag")).toBe('"v2"');
+  });
+
   test("a purge by a tag that only the head has invalidates the segments, too", async () => {
     const { origin, ask, world } = large();
     origin.fields = { "cache-tag": "films" };

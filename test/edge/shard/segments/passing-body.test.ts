@@ -31,14 +31,13 @@ test("while memory is short, a client that has paused does not stop those that w
     {
       after,
       hold: flightMemory.hold,
-      store: async () => undefined,
-      onEnd: () => undefined,
+      lingerFor: () => 10_000,
+      store: () => undefined,
     },
   );
-  const [paused, other] = [passing.attach(), passing.attach()];
-  const pausedAt = paused.segment(0) ?? expect.unreachable();
+  const pausedAt = passing.segment(0);
   // It also reads ahead.
-  const ahead = paused.segment(1) ?? expect.unreachable();
+  const ahead = passing.segment(1);
   const ended = passing.run();
   await pausedAt.read();
   await settle();
@@ -48,7 +47,7 @@ test("while memory is short, a client that has paused does not stop those that w
   expect((await pausedAt.read())?.byteLength).toBe(64 * KiB);
 
   let received = 0;
-  const waiting = other.segment(1) ?? expect.unreachable();
+  const waiting = passing.segment(1);
   void waiting.read().then((chunk) => {
     received = chunk?.byteLength ?? 0;
   });
@@ -60,7 +59,7 @@ test("while memory is short, a client that has paused does not stop those that w
   await expect(pausedAt.read()).rejects.toThrow("cut off");
 
   for (const segment of [ahead, waiting]) segment.cancel();
-  for (const reader of [paused, other]) reader.leave();
+  await settle();
   for (const act of [...timers]) act();
   await ended;
   flightMemory.hold(-held);

@@ -128,8 +128,7 @@ describe.each(tiers)("from an origin that ignores every range, behind a %s", (be
       await shield.settle();
     }
     expect(origin.bytesTaken).toBeLessThanOrEqual(4 * SIZE);
-    for (const one of [world, shield]) await one.pass(SHARD_LIMITS.passLingersMillis);
-    for (const one of [world, shield]) await one.pass(SHARD_LIMITS.passLingersMillis);
+    for (const one of [world, shield]) await one.pass(SHARD_LIMITS.unrangedLingersMillis);
     expect([origin.bytesTaken <= 4 * SIZE, origin.givenUp]).toEqual([true, 1]);
   });
 

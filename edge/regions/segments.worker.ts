@@ -1,0 +1,75 @@
+// The edge's way to the owners of a large object's segments: shards of the region that sent the head, chosen by each
+// segment's own key.
+
+import { NODE_URL } from "../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { nodesOf } from "../../config/node/nodes.worker.ts";
+import type { Node } from "../../config/node/ports.worker.ts";
+import { after, now, within } from "../../config/node/timers.worker.ts";
+import type { RegionId } from "../../config/world/regions.ts";
+import type { AdmittedRequest } from "../request/admit.ts";
+import { keyOfAdmitted } from "../request/cache-key.ts";
+import { knownRings } from "../ring/known-rings.worker.ts";
+import type { SegmentPorts } from "../segments/large-response.ts";
+import { ownedKey } from "../segments/segments.ts";
+import { SEGMENT_FAILURES } from "../shard/answer/failures.ts";
+import { SHARD_LIMITS } from "../shard/limits.ts";
+import { edgeTally, pushWhenQuiet } from "../tally.worker.ts";
+import { askShard } from "../tier/ask-shard.worker.ts";
+import { toNodeInit } from "../tier/message.worker.ts";
+import type { TierRequest } from "../tier/tier.ts";
+import type { SegmentAsked } from "../tier/wire.ts";
+
+/** The ports for one request. Without `waitUntil` it is no client's, and its bytes are not counted. */
+export function segmentPorts(
+  env: Environment,
+  { admitted, fields }: AdmittedRequest,
+  region: RegionId,
+  waitUntil: ((work: Promise<unknown>) => void) | undefined,
+): SegmentPorts {
+  const { key } = keyOfAdmitted(admitted, fields);
+  const tally = edgeTally(region);
+  const ownerOf = (segment: SegmentAsked | undefined): number =>
+    knownRings.of(admitted.config, region).owner(ownedKey(key, segment));
+  return {
+    now,
+    after,
+    async segment(request) {
+      const reply = await askShard(env, { region, shard: ownerOf(request.context.segment) }, request, { tally, after });
+      if (reply.kind !== "answer") return SEGMENT_FAILURES[reply.kind === "overloaded" ? reply.kind : "lost"];
+      knownRings.learn(region, reply.answer.facts?.ring);
+      return reply.answer;
+    },
+    async stored(request, indexes) {
+      const { segment } = request.context;
+      const byOwner = Map.groupBy(indexes, (index) => ownerOf(segment && { ...segment, index }));
+      const asked = [...byOwner].map(([owner, theirs]) =>
+        askStored(nodesOf(env).shard(region, owner), request, theirs),
+      );
+      return new Set((await Promise.all(asked)).flat());
+    },
+    // A request ends with its client's connection. It has to last until the body has returned its memory.
+    onOpen: (served) =>
+      waitUntil?.(
+        served.then((share) => {
+          for (const source of ["stored", "fetched"] as const)
+            tally.count("meridian_body_bytes_total", { route: admitted.route.name, source }, share[source]);
+          pushWhenQuiet(now(), { region, env, waitUntil });
+        }),
+      ),
+  };
+}
+
+/** Asks a shard which segments it has stored; none if it does not answer. */
+async function askStored(node: Node, request: TierRequest, indexes: readonly number[]): Promise<readonly number[]> {
+  const init = { ...toNodeInit({ ...request, method: "PUT" }), body: JSON.stringify(indexes) };
+  try {
+    return await within(after, SHARD_LIMITS.heldTimeoutMillis, async (signal) => {
+      const answer = await node.fetch(`${NODE_URL}/held`, { ...init, signal });
+      return answer.ok ? await answer.json<number[]>() : [];
+    });
+  } catch {
+    // The segments themselves are requested next, and that request reports the failure.
+    return [];
+  }
+}

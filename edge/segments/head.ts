@@ -1,0 +1,93 @@
+// How a large object travels between tiers. The shard that owns its head answers with the head alone, and the receiver
+// requests the segments from their owners. **Decided: no shard joins segments of its own region.** The platform charges
+// an object's calls to its newest request and ends a chain at 16, so shards that keep calling each other reach that
+// limit. An edge's calls all have the same depth. The bytes of a download also stay out of the shard with the head.
+
+import { LIMITS } from "../../config/limits.ts";
+import { millis } from "../../config/units.ts";
+import { EMPTY_VECTOR, join } from "../../control-plane/purge/vector.ts";
+import { sourceOf } from "../body/body-parts.ts";
+import { type Body, type ByteSource, discard } from "../body/source.ts";
+import { Fields } from "../http/fields.ts";
+import type { ByteRange } from "../http/range.ts";
+import { SEGMENT_FAILURES } from "../shard/answer/failures.ts";
+import { selectContent } from "../shard/answer/release.ts";
+import { withoutOwnFields } from "../shard/request/shard-request.ts";
+import type { TierRequest, Upstream, UpstreamAnswer, UpstreamResult } from "../tier/tier.ts";
+import type { HeadFacts, RequestContext, ResponseFacts, SegmentAsked } from "../tier/wire.ts";
+import { assemble, type Need, type OpenedSegment, SegmentError } from "./assemble.ts";
+import { isSegment, SEGMENT_CHANGED } from "./segments.ts";
+
+/** A tier's answer that consists of a head. */
+export type HeadAnswer = UpstreamAnswer & { readonly facts: ResponseFacts & { readonly head: HeadFacts } };
+
+export const isHeadAnswer = (result: UpstreamResult): result is HeadAnswer =>
+  result.kind === "answer" && result.facts?.head !== undefined;
+
+/** Whether the sender of a request can use a head without its body. Senders of earlier releases cannot. */
+export const takesHead = ({ takesHead, askedAs, tier }: RequestContext): boolean =>
+  takesHead === (askedAs === "earlier-owner" ? askedAs : tier);
+
+/** The response to `request` that a head stands for, with the request's range applied. `openAt` provides the bytes. */
+export function withContent(
+  { method, fields: asked, context: { requestId } }: TierRequest,
+  answer: HeadAnswer,
+  openAt: (range: ByteRange) => ByteSource,
+): HeadAnswer {
+  const length = answer.facts.head.segments.total;
+  const fields = Fields.from(answer.fields);
+  fields.set("content-length", `${length}`);
+  const body: Body = { kind: "stream", length, open: () => openAt({ first: 0, last: length - 1 }), openAt };
+  return { ...answer, ...selectContent({ method, fields: asked, requestId }, { status: answer.status, fields }, body) };
+}
+
+/** The request for a segment of the object whose head answered `request`. */
+export function segmentRequest(
+  request: TierRequest,
+  { fields, facts }: HeadAnswer,
+  segment: Pick<SegmentAsked, "index" | "headSeen">,
+  need: Need,
+): TierRequest {
+  const { askedAs: _head, takesHead: _takes, ...context } = request.context;
+  return {
+    method: "GET",
+    fields: withoutOwnFields(request.fields),
+    context: {
+      ...context,
+      // The origin's gate admits a request that nobody waits for only when no other is queued.
+      ...(need === "ahead" && { demand: { uses: context.demand?.uses ?? 0, waits: false } }),
+      budgetMillis: millis(LIMITS.requestBudgetMillis),
+      vector: join(context.vector, facts.vector ?? EMPTY_VECTOR),
+      segment: { ...facts.head.segments, ...segment, isEncoded: fields.has("content-encoding") || undefined },
+    },
+  };
+}
+
+/** The segment in an owner's answer. Throws a `SegmentError` if the answer is anything else. */
+export function segmentIn(result: UpstreamResult, asked: SegmentAsked): OpenedSegment {
+  if (result.kind === "failure") throw new SegmentError(result);
+  if (isSegment(result, asked) && result.body.kind !== "none") {
+    return { source: sourceOf(result.body), isStored: result.facts?.answered.outcome === "hit" };
+  }
+  discard(result.body);
+  throw new SegmentError(result.status === SEGMENT_CHANGED ? "changed" : SEGMENT_FAILURES.unavailable);
+}
+
+/**
+ * A shard's next tier, with a body for each head that it answers with. A shard that stores the head never reads that
+ * body. One that only relays the response does, and each segment is then requested from the next tier.
+ */
+export const withBodies =
+  (upstream: Upstream): Upstream =>
+  async (request) => {
+    const answer = await upstream({ ...request, context: { ...request.context, takesHead: "shield" } });
+    if (!isHeadAnswer(answer)) return answer;
+    discard(answer.body);
+    const { segments } = answer.facts.head;
+    const open = async (index: number, need: Need): Promise<OpenedSegment> => {
+      const asked = segmentRequest(request, answer, { index }, need);
+      const result = await upstream({ ...asked, keyed: request.keyed, vector: request.vector });
+      return segmentIn(result, { ...segments, index });
+    };
+    return withContent(request, answer, (range) => assemble(segments, range, open, () => undefined));
+  };

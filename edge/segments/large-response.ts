@@ -1,0 +1,220 @@
+// The edge's response from a large object: it has the head, and joins the segments from their owners. Freshness, purges
+// and conditions were decided on the head. Every segment request names the version, so a response never mixes
+// versions. The response begins only once its first bytes have arrived, and until then another one can replace it.
+
+import type { After } from "../../config/timers.ts";
+import { between, type EpochMillis, millis } from "../../config/units.ts";
+import { EMPTY_VECTOR, join } from "../../control-plane/purge/vector.ts";
+import { sourceOf } from "../body/body-parts.ts";
+import { type ByteSource, discard } from "../body/source.ts";
+import { cacheStatusMember } from "../http/cache-status.ts";
+import type { ByteRange } from "../http/range.ts";
+import { FAILURES, SEGMENT_FAILURES } from "../shard/answer/failures.ts";
+import { releaseFailure } from "../shard/answer/release.ts";
+import { SHARD_LIMITS } from "../shard/limits.ts";
+import { waitFor } from "../shard/request/in-flight.ts";
+import type { TierRequest, UpstreamAnswer, UpstreamFailure, UpstreamResult } from "../tier/tier.ts";
+import type { ResponseFacts } from "../tier/wire.ts";
+import { assemble, type Need, type OpenedSegment, SegmentError } from "./assemble.ts";
+import { type HeadAnswer, segmentIn, segmentRequest, withContent } from "./head.ts";
+import { SEGMENT_CHANGED } from "./segments.ts";
+import { bytesWanted, type ServedBytes, segmentsWith, shareOf } from "./stored-share.ts";
+
+/** The way to the owners of one object's segments. */
+export interface SegmentPorts {
+  readonly now: () => EpochMillis;
+  readonly after: After;
+  /** Requests a segment from its owner. Never rejects. */
+  readonly segment: (request: TierRequest) => Promise<UpstreamResult>;
+  /** Which of these segments their owners have stored; `request` is a request for any of them. Never rejects. */
+  readonly stored: (request: TierRequest, indexes: readonly number[]) => Promise<ReadonlySet<number>>;
+  /** Called for each range that is opened. `served` resolves once no more of it is read. */
+  readonly onOpen: (served: Promise<ServedBytes>) => void;
+}
+
+/** A response whose first bytes have arrived, and the answer that brought them. */
+interface Begun {
+  readonly kind: "begun";
+  readonly answer: UpstreamAnswer;
+  readonly first: UpstreamAnswer | undefined;
+}
+
+type Start = Begun | { readonly kind: "changed" } | UpstreamFailure;
+
+/** How much of a response is stored, or that the rest is no longer available. */
+type Survey = { readonly kind: "surveyed"; readonly share: ServedBytes | undefined } | { readonly kind: "changed" };
+
+export class LargeResponse {
+  readonly #ports: SegmentPorts;
+  readonly #request: TierRequest;
+  readonly #head: HeadAnswer;
+  /** Segments that this response had fetched before it read them. They are stored by then. */
+  readonly #fetchedEarly = new Set<number>();
+
+  /** `head`: a shard's answer to `request`. */
+  constructor(ports: SegmentPorts, request: TierRequest, head: HeadAnswer) {
+    this.#ports = ports;
+    this.#request = request;
+    this.#head = head;
+    discard(head.body);
+  }
+
+  /**
+   * The response, or an error in its place. "changed" if the object has changed or has been purged: the head must then
+   * be requested again.
+   */
+  async begin(): Promise<UpstreamAnswer | "changed"> {
+    // Both may find a change, and the owner invalidates the URL before it answers. The next fill must begin after that,
+    // or it would not be stored.
+    const [started, survey] = await Promise.all([this.#start(), this.#survey()]);
+    if (started.kind !== "begun") return this.#instead(started);
+    if (survey.kind === "surveyed" && !this.#isOutlived(started)) return this.#released(started, started, survey.share);
+    discard(started.answer.body);
+    if (survey.kind === "changed") return this.#instead(survey);
+    // 1. The first segment is sent under a lease.
+    // 2. The lease expires during the survey, or before the first bytes arrive. A purge may be complete by now.
+    // 3. The segment's owner is asked once more. It has the bytes by now, so this costs only the round trip.
+    const again = await this.#start();
+    if (again.kind !== "begun") return this.#instead(again);
+    if (!this.#isOutlived(again)) return this.#released(again, started, survey.share);
+    discard(again.answer.body);
+    return this.#instead(FAILURES.tooLate);
+  }
+
+  /** Reads the first bytes of the object. */
+  async #start(): Promise<Start> {
+    const { segment, onOpen } = this.#ports;
+    const { facts } = this.#head;
+    const { segments } = facts.head;
+    // The head's shard has just found that none of the purges it knows invalidates the head.
+    const headSeen = join(facts.seen ?? EMPTY_VECTOR, facts.vector ?? EMPTY_VECTOR);
+    let first: UpstreamAnswer | undefined;
+    const open = async (index: number, need: Need): Promise<OpenedSegment> => {
+      const asked = first === undefined ? { index, headSeen } : { index };
+      const result = await segment(segmentRequest(this.#request, this.#head, asked, need));
+      const opened = segmentIn(result, { ...segments, index });
+      if (result.kind === "answer") first ??= result;
+      return this.#fetchedEarly.has(index) ? { ...opened, isStored: false } : opened;
+    };
+    const answer = withContent(this.#request, this.#head, (range: ByteRange) => {
+      const served = Promise.withResolvers<ServedBytes>();
+      onOpen(served.promise);
+      return assemble(segments, range, open, served.resolve);
+    });
+    const source = sourceOf(answer.body);
+    const taken: Uint8Array[] = [];
+    try {
+      // A multipart body starts with the header of its first part.
+      do taken.push((await source.read()) ?? new Uint8Array());
+      while (first === undefined && taken.length < 2);
+    } catch (cause) {
+      source.cancel();
+      if (!(cause instanceof SegmentError)) return SEGMENT_FAILURES.broken;
+      return cause.reason === "changed" ? { kind: "changed" } : cause.reason;
+    }
+    const rest: ByteSource = { read: async () => taken.shift() ?? source.read(), cancel: () => source.cancel() };
+    const length = Number(answer.fields.get("content-length"));
+    return { kind: "begun", answer: { ...answer, body: { kind: "stream", length, open: () => rest } }, first };
+  }
+
+  /** Nothing is surveyed if the origin has just sent or confirmed the head. */
+  async #survey(): Promise<Survey> {
+    const { facts } = this.#head;
+    if (facts.answered.by === "origin") return { kind: "surveyed", share: undefined };
+    const { segments, arrivingUpTo = -1 } = facts.head;
+    const ranges = bytesWanted(this.#request, this.#head, segments);
+    const indexes = segmentsWith(segments, ranges).slice(0, SHARD_LIMITS.heldAsked);
+    const [index = 0, ...more] = indexes;
+    // Whether the first segment was stored is known when it arrives. The others are looked up.
+    const question = segmentRequest(this.#request, this.#head, { index }, "now");
+    const held = new Set(more.length === 0 ? indexes : await this.#ports.stored(question, indexes));
+    // Downloads that were given up leave first segments, so the last one is the most likely to come from the origin.
+    const missing = isPlayed(this.#request) ? undefined : more.findLast((one) => !held.has(one));
+    if (missing !== undefined && missing > arrivingUpTo && (await this.#hasChanged(missing)))
+      return { kind: "changed" };
+    return { kind: "surveyed", share: shareOf(segments, ranges, held) };
+  }
+
+  /**
+   * Fetches a missing segment early, which its owner stores for the reader. A failure or a delay proves no change: the
+   * reader requests the segment again.
+   */
+  async #hasChanged(index: number): Promise<boolean> {
+    const { after, segment } = this.#ports;
+    this.#fetchedEarly.add(index);
+    const status = segment(segmentRequest(this.#request, this.#head, { index }, "now")).then((result) => {
+      if (result.kind === "answer") discard(result.body);
+      return result.status;
+    });
+    return (await waitFor(status, millis(SHARD_LIMITS.versionCheckMillis), after)) === SEGMENT_CHANGED;
+  }
+
+  /**
+   * For how long the response may be released, counted from the head's request. The first segment's owner has checked
+   * the head against the purges that it knows, so its lease counts like that of the head's shard.
+   */
+  #validFor({ first }: Begun): ResponseFacts["validFor"] {
+    const { facts, requestAt } = this.#head;
+    const byOwner = first?.facts?.validFor;
+    if (facts.validFor === undefined || first === undefined || byOwner === undefined) return facts.validFor;
+    return millis(Math.max(facts.validFor, between(requestAt, first.requestAt) + byOwner));
+  }
+
+  #isOutlived(begun: Begun): boolean {
+    const validFor = this.#validFor(begun);
+    return validFor !== undefined && between(this.#head.requestAt, this.#ports.now()) > validFor;
+  }
+
+  /** `fetching`: the first start, which shows where the first segment came from. */
+  #released(begun: Begun, fetching: Begun, share: ServedBytes | undefined): UpstreamAnswer {
+    const facts = { ...this.#factsOf(fetching.first?.facts, share), validFor: this.#validFor(begun) };
+    return this.#afterWait({ ...begun.answer, facts: { ...facts, inSegments: true } });
+  }
+
+  /** A response whose head is stored is not a hit if its bytes have to be fetched. */
+  #factsOf(first: ResponseFacts | undefined, expected: ServedBytes | undefined): ResponseFacts {
+    const { head, ...facts } = this.#head.facts;
+    if (expected === undefined || first === undefined) return facts;
+    const isFetched = first.answered.outcome !== "hit";
+    const above = isFetched ? first.cacheStatus.slice(0, -1) : [];
+    const by = isFetched ? first.answered.by : "origin";
+    if (facts.answered.by !== "shard") {
+      if (!isFetched || by !== "origin") return facts;
+      const cacheStatus = [...above, ...facts.cacheStatus.slice(-1)];
+      return { ...facts, answered: { ...facts.answered, by }, cacheStatus };
+    }
+    // The only segment counted as stored until now; its response shows that it was fetched.
+    const share = isFetched && expected.fetched === 0 ? { stored: 0, fetched: expected.stored } : expected;
+    if (share.fetched === 0) return facts;
+    const forwarded = { kind: "forwarded", reason: "partial", stored: true, share, ...head.details } as const;
+    const member = cacheStatusMember("meridian-shard", isFetched ? { ...forwarded, status: 206 } : forwarded);
+    const answered =
+      share.stored > 0 ? ({ outcome: "partial", by: "shard" } as const) : ({ outcome: "miss", by } as const);
+    return { ...facts, answered, cacheStatus: [...above, member] };
+  }
+
+  /** What the client gets instead of a response that could not begin. */
+  #instead(reason: Exclude<Start, Begun>): UpstreamAnswer | "changed" {
+    const attempts = 1 + (this.#request.context.changed ?? 0);
+    if (reason.kind === "changed" && attempts < SHARD_LIMITS.fillAttempts) return "changed";
+    const failure = reason.kind === "changed" ? FAILURES.alwaysPurged : reason;
+    const { vector = EMPTY_VECTOR, drained = [], timings } = this.#head.facts;
+    const outcome = { kind: "failed", detail: failure.code } as const;
+    const failed = releaseFailure(this.#request, failure, { outcome, vector, drained, timings });
+    return this.#afterWait({ ...this.#head, ...failed });
+  }
+
+  /** The wait counts as the shards' time. As time on the way, it would make the region look slow. */
+  #afterWait(answer: UpstreamAnswer & { readonly facts: ResponseFacts }): UpstreamAnswer {
+    const responseAt = this.#ports.now();
+    const before = answer.facts.timings;
+    const timings = { ...before, shard: millis((before.shard ?? 0) + between(answer.responseAt, responseAt)) };
+    return { ...answer, responseAt, timings, facts: { ...answer.facts, timings } };
+  }
+}
+
+/**
+ * Whether a request has a range without an end, as from a media player. It should start at once, and may never read the
+ * last segment.
+ */
+const isPlayed = ({ fields }: TierRequest): boolean => fields.get("range")?.endsWith("-") === true;

@@ -1,0 +1,74 @@
+// A request for a segment with everything derived from it, and what a shard needs to answer one. All clients share a
+// segment, so the request keeps the fields that select the representation and drops those that belong to one client.
+
+import type { Config, Route } from "../../../config/schema/schema.ts";
+import type { After } from "../../../config/timers.ts";
+import type { EpochMillis } from "../../../config/units.ts";
+import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import type { Hold } from "../../body/flight-memory.ts";
+import { selectDirectives } from "../../http/targeted.ts";
+import { targetsOf } from "../../http/terms.ts";
+import type { CacheKey } from "../../request/cache-key.ts";
+import { segmentKey } from "../../segments/segments.ts";
+import type { TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
+import type { SegmentAsked } from "../../tier/wire.ts";
+import type { Knowledge } from "../purges/purge-knowledge.ts";
+import { impersonal, type ShardRequest, withoutOwnFields } from "../request/shard-request.ts";
+import type { Shelf } from "../shelf/shelf.ts";
+import type { EntryStore } from "../store/entries.ts";
+
+export interface SegmentPorts {
+  readonly name: string;
+  readonly config: Config;
+  readonly entries: EntryStore;
+  readonly shelf?: Shelf | undefined;
+  readonly knowledge: Knowledge;
+  readonly upstream: Upstream;
+  readonly now: () => EpochMillis;
+  readonly after: After;
+  readonly hold: Hold;
+  /** See `FillPorts`. */
+  readonly mayStore?: (url: string) => boolean;
+}
+
+/** A request for the object or for one of its segments, or the fill that fetches it. */
+export type ObjectRequest = Pick<ShardRequest, keyof CacheKey | "request" | "route" | "personal" | "visitor">;
+
+export interface WantedSegment extends CacheKey {
+  readonly request: TierRequest;
+  readonly route: Route;
+  readonly segment: SegmentAsked;
+  /** The segment's key. */
+  readonly id: string;
+  /** The key that all segments of this version share. */
+  readonly setId: string;
+  readonly target: PurgeTarget;
+}
+
+export function wantedOf(object: ObjectRequest, segment: SegmentAsked): WantedSegment {
+  const { key, url, forwardPath, route } = object;
+  const { fields, context } = impersonal(object).request;
+  return {
+    key,
+    url,
+    forwardPath,
+    request: { method: "GET", fields: withoutOwnFields(fields), context: { ...context, segment } },
+    route,
+    segment,
+    id: segmentKey(key, segment),
+    setId: segmentKey(key, { ...segment, index: -1 }),
+    target: purgeTarget(url, segment.tags),
+  };
+}
+
+/** Another segment of the same object, as the store needs it. */
+export function withIndex(wanted: WantedSegment, index: number): WantedSegment {
+  const segment = { ...wanted.segment, index };
+  return { ...wanted, segment, id: segmentKey(wanted.key, segment) };
+}
+
+/** Whether the bytes of a response may be stored. Those of a private one belong to no stored head. */
+export function mayBeStored({ route }: WantedSegment, { fields }: UpstreamAnswer): boolean {
+  const { directives } = selectDirectives(fields, targetsOf(route));
+  return !directives.noStore && !directives.private;
+}
