@@ -1,6 +1,7 @@
 // Everything that can grow in an isolate grows to its limit at the same time: stored responses, purges, rates, copies
 // at the edge, arriving bodies, encoders and waiting requests. The platform resets an isolate beyond 128 MB.
 
+import { setTimeout as pause } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import { LIMITS } from "../../config/limits.ts";
 import { sharesOf } from "../../config/memory-budget.ts";
@@ -78,3 +79,21 @@ test("250 clients that request large files and read nothing leave an isolate wit
   }
   expect(most - empty).toBeLessThan(BUDGET);
 }, 300_000);
+
+test("sixteen downloads of 40 MiB at once leave an isolate within its budget, fetched and stored", async () => {
+  const running = await startIsolate(4);
+  isolate = running;
+  expect(await running.get(numbered("object", 20))).toBe(20);
+  const empty = await running.liveBytes();
+  for (const round of ["fetched", "stored"]) {
+    let isDone = false;
+    const downloads = running.get(numbered("film", 16)).finally(() => {
+      isDone = true;
+    });
+    let most = 0;
+    while (!isDone) most = Math.max(most, await running.liveBytes(), await pause(250, 0));
+    expect(await downloads).toBe(16);
+    console.log(round, (most - empty) / MiB);
+    expect(most - empty, round).toBeLessThan(BUDGET);
+  }
+}, 600_000);

@@ -11,6 +11,7 @@ import { compiledText } from "../../../config/version/compiled.ts";
 import { bundleWorker, COMPATIBILITY } from "../../../control-plane/local/prepare/bundle.node.ts";
 import { freePort } from "../../../control-plane/local/prepare/free-ports.node.ts";
 import { limitHeap } from "../../../control-plane/local/region.node.ts";
+import { answerFilm } from "../../fixtures/film-origin.node.ts";
 
 export interface Isolate {
   /** Sends requests for these paths, a few at a time, and returns how many had the status 200. */
@@ -35,7 +36,7 @@ const UNFINISHED = Buffer.alloc(8 * MiB);
 
 /**
  * The origin's responses by the first part of the path: `/object/N` has 600 bytes or 60 KB; `/body/N` and `/text/N`
- * stop in the middle; `/nothing/N` never comes.
+ * stop in the middle; `/nothing/N` never comes; `/film/N` has 40 MiB.
  */
 const startOrigin = async () => {
   const server = createServer((request, response) => {
@@ -47,6 +48,8 @@ const startOrigin = async () => {
       response.writeHead(200, { ...fields, "content-type": "image/png", "content-length": body.length }).end(body);
     } else if (kind === "body") {
       response.writeHead(200, { ...fields, "content-length": UNFINISHED.byteLength + 1 }).write(UNFINISHED);
+    } else if (kind === "film") {
+      answerFilm(request, response);
     } else if (kind === "text") {
       response.writeHead(200, { ...fields, "content-type": "text/html" }).write(Buffer.alloc(256 * KiB, "text "));
     }
