@@ -10,7 +10,7 @@ import type { RegionId } from "../../config/world/regions.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import { knownRings } from "../ring/known-rings.worker.ts";
-import type { SegmentPorts } from "../segments/large-response.ts";
+import type { EdgeSegmentPorts } from "../segments/large-response.ts";
 import { ownedKey } from "../segments/segments.ts";
 import { SEGMENT_FAILURES } from "../shard/answer/failures.ts";
 import { SHARD_LIMITS } from "../shard/limits.ts";
@@ -26,7 +26,7 @@ export function segmentPorts(
   { admitted, fields }: AdmittedRequest,
   region: RegionId,
   waitUntil: ((work: Promise<unknown>) => void) | undefined,
-): SegmentPorts {
+): EdgeSegmentPorts {
   const { key } = keyOfAdmitted(admitted, fields);
   const tally = edgeTally(region);
   const ownerOf = (segment: SegmentAsked | undefined): number =>

@@ -21,7 +21,7 @@ import { SEGMENT_CHANGED } from "./segments.ts";
 import { bytesWanted, type ServedBytes, segmentsWith, shareOf } from "./stored-share.ts";
 
 /** The way to the owners of one object's segments. */
-export interface SegmentPorts {
+export interface EdgeSegmentPorts {
   readonly now: () => EpochMillis;
   readonly after: After;
   /** Requests a segment from its owner. Never rejects. */
@@ -33,26 +33,26 @@ export interface SegmentPorts {
 }
 
 /** A response whose first bytes have arrived, and the answer that brought them. */
-interface Begun {
+interface BegunResponse {
   readonly kind: "begun";
   readonly answer: UpstreamAnswer;
   readonly first: UpstreamAnswer | undefined;
 }
 
-type Start = Begun | { readonly kind: "changed" } | UpstreamFailure;
+type Start = BegunResponse | { readonly kind: "changed" } | UpstreamFailure;
 
 /** How much of a response is stored, or that the rest is no longer available. */
 type Survey = { readonly kind: "surveyed"; readonly share: ServedBytes | undefined } | { readonly kind: "changed" };
 
 export class LargeResponse {
-  readonly #ports: SegmentPorts;
+  readonly #ports: EdgeSegmentPorts;
   readonly #request: TierRequest;
   readonly #head: HeadAnswer;
   /** Segments that this response had fetched before it read them. They are stored by then. */
   readonly #fetchedEarly = new Set<number>();
 
   /** `head`: a shard's answer to `request`. */
-  constructor(ports: SegmentPorts, request: TierRequest, head: HeadAnswer) {
+  constructor(ports: EdgeSegmentPorts, request: TierRequest, head: HeadAnswer) {
     this.#ports = ports;
     this.#request = request;
     this.#head = head;
@@ -153,20 +153,20 @@ export class LargeResponse {
    * For how long the response may be released, counted from the head's request. The first segment's owner has checked
    * the head against the purges that it knows, so its lease counts like that of the head's shard.
    */
-  #validFor({ first }: Begun): ResponseFacts["validFor"] {
+  #validFor({ first }: BegunResponse): ResponseFacts["validFor"] {
     const { facts, requestAt } = this.#head;
     const byOwner = first?.facts?.validFor;
     if (facts.validFor === undefined || first === undefined || byOwner === undefined) return facts.validFor;
     return millis(Math.max(facts.validFor, between(requestAt, first.requestAt) + byOwner));
   }
 
-  #isOutlived(begun: Begun): boolean {
+  #isOutlived(begun: BegunResponse): boolean {
     const validFor = this.#validFor(begun);
     return validFor !== undefined && between(this.#head.requestAt, this.#ports.now()) > validFor;
   }
 
   /** `fetching`: the first start, which shows where the first segment came from. */
-  #released(begun: Begun, fetching: Begun, share: ServedBytes | undefined): UpstreamAnswer {
+  #released(begun: BegunResponse, fetching: BegunResponse, share: ServedBytes | undefined): UpstreamAnswer {
     const facts = { ...this.#factsOf(fetching.first?.facts, share), validFor: this.#validFor(begun) };
     return this.#afterWait({ ...begun.answer, facts: { ...facts, inSegments: true } });
   }
@@ -194,7 +194,7 @@ export class LargeResponse {
   }
 
   /** What the client gets instead of a response that could not begin. */
-  #instead(reason: Exclude<Start, Begun>): UpstreamAnswer | "changed" {
+  #instead(reason: Exclude<Start, BegunResponse>): UpstreamAnswer | "changed" {
     const attempts = 1 + (this.#request.context.changed ?? 0);
     if (reason.kind === "changed" && attempts < SHARD_LIMITS.fillAttempts) return "changed";
     const failure = reason.kind === "changed" ? FAILURES.alwaysPurged : reason;

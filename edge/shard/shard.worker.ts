@@ -28,7 +28,6 @@ import { ConnectionProbe } from "../../origin/connections.worker.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { TurnAsked } from "../action/turns.ts";
 import { TurnsShell } from "../action/turns.worker.ts";
-import type { Hold } from "../body/flight-memory.ts";
 import { OwnRing } from "../ring/own-ring.ts";
 import { underOwnRoute } from "../route/own-route.ts";
 import { takesHead } from "../segments/head.ts";
@@ -68,7 +67,6 @@ export class Shard extends NodeObject {
   readonly #turns: TurnsShell;
   readonly #versions: ShardVersions<VersionHandler>;
   readonly #after = objectTimers();
-  readonly #hold: Hold;
   readonly #probe = new ConnectionProbe(
     () => nodesOf(this.env).shard(this.#region, this.#index).fetch(`${NODE_URL}/connections`),
     this.#after,
@@ -98,7 +96,6 @@ export class Shard extends NodeObject {
     );
     const ring = new OwnRing({ config, region, shard: index }, () => knowledge.ring);
     const { hold, holdCoder } = instances.begin(this.#name);
-    this.#hold = hold;
     this.#shelf =
       config.shelfMiB > 0 ? new ShelfShell(ctx, config.shelfMiB, { now, after, hold, frequencies }) : undefined;
     if (this.#shelf === undefined) deleteShelf(ctx.storage);

@@ -309,7 +309,7 @@ export interface SegmentAsked extends SegmentSet {
   readonly index: number;
   /** The object has a content coding. */
   readonly isEncoded?: true;
-  /** A response begins with this segment: the owner checks that its head, which has seen these purges, is not purged. */
+  /** A response begins with this segment. The owner checks that no purge beyond these invalidates the head. */
   readonly headSeen?: Vector;
   /** The owner must answer from its store or not at all. */
   readonly onlyStored?: true;

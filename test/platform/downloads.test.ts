@@ -36,7 +36,9 @@ async function download(path: string, from: "weur" | "enam", first = 0) {
 async function callsBetweenShards() {
   const { all, refused } = await platform.calls();
   expect(refused).toEqual([]);
-  return all.filter(({ from, to, path }) => from.startsWith("shard") && to.startsWith("shard") && path !== "/connections");
+  return all.filter(
+    ({ from, to, path }) => from.startsWith("shard") && to.startsWith("shard") && path !== "/connections",
+  );
 }
 
 test("sixteen downloads of 40 MiB at once arrive whole, cost the origin one request each, and are then hits", async () => {

@@ -126,7 +126,7 @@ export class PassingBodies {
     return own.filter(({ stamp }) => purges.verdict(target, stamp.seen) !== "hard");
   }
 
-  /** The segment from the body that is nearest to it. If that is far away, a range is the better way, if there is one. */
+  /** The segment from the body that is nearest to it. If that is far away, a range is better, where possible. */
   #fromNearest(wanted: WantedSegment): SegmentAnswer | undefined {
     let nearest: Pass | undefined;
     let least = this.#isUnranged(wanted) ? Number.POSITIVE_INFINITY : SHARD_LIMITS.skippedSegments;

@@ -1,0 +1,32 @@
+// Heads between tiers: who may get one without its body, and what a shard does that needs the body after all.
+
+import { expect, test } from "vitest";
+import { MiB } from "../../../config/units.ts";
+import { takesHead } from "../../../edge/segments/head.ts";
+import { bodyOf, bytesOf, LargeOrigin, untilDoneBehind } from "../../fixtures/large-origin.ts";
+import { ShardWorld } from "../../fixtures/shard-world.ts";
+
+test.each([
+  ["an edge", { tier: "shard", takesHead: "shard" }, true],
+  ["a shard that forwards an edge's request", { tier: "shard", askedAs: "owner", takesHead: "shard" }, true],
+  ["a shard that fills from its shield", { tier: "shield", takesHead: "shield" }, true],
+  ["a new owner", { tier: "shard", askedAs: "earlier-owner", takesHead: "earlier-owner" }, true],
+  ["an edge of an earlier release", { tier: "shard" }, false],
+  ["a shard of an earlier release that copies an edge's context", { tier: "shield", takesHead: "shard" }, false],
+  ["a new owner of an earlier release", { tier: "shard", askedAs: "earlier-owner", takesHead: "shard" }, false],
+])("whether %s takes a head without its body", (_sender, context, expected) => {
+  expect(takesHead(context as never)).toBe(expected);
+});
+
+test("a shard that does not store its shield's head reads the segments from the shield for its client", async () => {
+  const origin = new LargeOrigin(4 * MiB + 1);
+  const [world, shield] = [new ShardWorld(), new ShardWorld()];
+  const read = (from: ShardWorld, fields: Record<string, string>, context = {}) =>
+    untilDoneBehind(from, shield, origin, from.send("/a", fields, context).then(bodyOf));
+  await read(new ShardWorld(), {});
+
+  // After two changes a shard no longer stores an object in segments.
+  const part = await read(world, { range: `bytes=${MiB - 2}-${2 * MiB + 2}` }, { changed: 2 });
+  expect(Buffer.compare(part, bytesOf(1, MiB - 2, 2 * MiB + 2))).toBe(0);
+  expect([origin.asked, world.entries.held.items]).toEqual([["whole"], 0]);
+});

@@ -1,0 +1,8 @@
+// The deployed script, in which a few requests make a key hot, however slow the machine is.
+
+import { SHARD_LIMITS } from "../../edge/shard/limits.ts";
+
+export * from "./fixture/patient.worker.ts";
+export { default } from "./fixture/patient.worker.ts";
+
+Object.assign(SHARD_LIMITS, { busyPerSecond: 0, hotKeyWindowMillis: 200, hotKeySampling: 1 });
