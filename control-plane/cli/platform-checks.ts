@@ -7,6 +7,17 @@ import { checkHosts } from "./deploy/host-checks.ts";
 import { type Finding, warning } from "./deploy-checks.ts";
 import { originBindings, type PlatformSettings } from "./platform-settings.ts";
 
+/** What origin fetches need to bypass the platform's cache, and the dates from which it is the default. */
+const CACHE_FLAGS = [
+  { flag: "cache_option_enabled", since: "2024-11-11", severity: "error", without: "every origin fetch would fail" },
+  {
+    flag: "request_cf_overrides_cache_rules",
+    since: "2025-04-02",
+    severity: "warning",
+    without: "the zone's Cache Rules may answer origin fetches with responses that no purge reaches",
+  },
+] as const;
+
 /** The platform's bindings that the configuration names, each with its place. */
 function bindingsOf({ telemetry: { requestLog }, routes }: Config): (readonly [path: string, binding: string])[] {
   const limits = routes.flatMap(({ name, actions }) => {
@@ -39,6 +50,11 @@ export function checkPlatform(settings: PlatformSettings, config: Config): Findi
       "wrangler.toml: compatibility_flags",
       '"global_fetch_strictly_public" sends origin fetches through the zone\'s own Workers and cache: remove it',
     );
+  }
+  for (const { flag, since, severity, without } of CACHE_FLAGS) {
+    if ((settings.compatibility_date ?? since) >= since || settings.compatibility_flags?.includes(flag)) continue;
+    const detail = `is before ${since}, so ${without}: raise it, or add "${flag}" to compatibility_flags`;
+    findings.push({ severity, path: "wrangler.toml: compatibility_date", detail });
   }
   const bound = new Set([
     ...(settings.r2_buckets ?? []).map(({ binding }) => binding),

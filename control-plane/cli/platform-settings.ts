@@ -23,6 +23,7 @@ export interface PlatformSettings {
   readonly workers_dev?: boolean | undefined;
   readonly placement?: unknown;
   readonly cache?: { readonly enabled?: boolean | undefined } | undefined;
+  readonly compatibility_date?: string | undefined;
   readonly compatibility_flags?: readonly string[] | undefined;
   readonly secrets?: { readonly required?: readonly string[] | undefined } | undefined;
   readonly r2_buckets?: Bindings;

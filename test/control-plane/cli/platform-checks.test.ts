@@ -26,6 +26,16 @@ describe("a deployment is refused", () => {
   });
 });
 
+test.each([
+  ["2025-04-02", [], 0],
+  ["2025-04-01", [], 1],
+  ["2024-11-11", [], 1],
+  ["2024-11-10", [], 2],
+  ["2024-11-10", ["cache_option_enabled", "request_cf_overrides_cache_rules"], 0],
+])("the date %s with the flags %j lacks %i things that bypass the platform's cache", (date, flags, lacking) => {
+  expect(pathsOf({ compatibility_date: date, compatibility_flags: flags })).toHaveLength(lacking);
+});
+
 test("any maxConcurrent can be deployed, because shards keep to the connections that they have", () => {
   expect(pathsOf({}, { maxConcurrent: 256 })).toEqual([]);
 });
