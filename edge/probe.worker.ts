@@ -25,6 +25,7 @@ import type { After } from "../config/timers.ts";
 import { millis } from "../config/units.ts";
 import type { RegionId } from "../config/world/regions.ts";
 import { originSender } from "../origin/fetch.worker.ts";
+import { withKnownHost } from "../origin/own-host.worker.ts";
 import { resolveOrigin } from "../origin/resolve-origin.ts";
 import { EDGE_LIMITS } from "./limits.ts";
 import { CHECK_FIELDS } from "./shard/upstream/ask-origin.worker.ts";
@@ -221,10 +222,11 @@ export class ProbeObject {
       if ("fault" in reply) break;
     }
     const isBound = this.#env[originBinding(target.origin)] !== undefined;
-    const resolved = resolveOrigin(target.settings, "/", isBound ? "binding" : "global-fetch");
+    const named = withKnownHost(this.#env, target.settings, target.clientHost);
+    const resolved = resolveOrigin(named, "/", isBound ? "binding" : "global-fetch");
     if (resolved.kind === "refused" || resolved.resolveOverride === undefined) return { replies };
     // Without the override the request may reach another server, which must not get the secret.
-    const open = { ...target.settings, secretHeader: undefined, s3: undefined };
+    const open = { ...named, secretHeader: undefined, s3: undefined };
     const ask = (settings: Origin) => this.#send({ ...target, settings }, PROBE_REQUESTS[0]);
     const first = await ask(open);
     const without = await ask({ ...open, url: resolved.url, host: undefined });

@@ -169,3 +169,24 @@ describe("the probes", () => {
     expect(await probe({}, {}, {}, {}, {})).toMatchObject({ status: 422, code: "invalid-body" });
   });
 });
+
+test("if the origin's name is the site's own, doctor probes it and does not compare Meridian with itself", async () => {
+  const config: ConfigInput = {
+    origins: { site: { url: platform.url, maxConcurrent: 4 } },
+    regions: { weur: { shards: 1 } },
+    routes: [{ name: "all", origin: "site" }],
+  };
+  // This process has imported the first file already.
+  file = join(folder, "own-host.config.ts");
+  await writeFile(file, `export default ${JSON.stringify(config)};`);
+  await platform.restart({ config });
+  const found = await doctor({ connections: false });
+  expect(found).toMatchObject({
+    "origin site": expect.stringMatching(/^ok: .* leads to Meridian from this machine/),
+    site: expect.stringMatching(/not compared: the origin's name leads to Meridian/),
+    "cache before site": expect.stringMatching(/^ok/),
+    "Cache-Tag of site": expect.stringMatching(/^warning: could not be settled, because none arrives/),
+    "ETag of site": expect.stringMatching(/^ok: arrives strong/),
+    "connections to origins": expect.stringMatching(/could not be settled.*maxConcurrent is below 8/),
+  });
+});

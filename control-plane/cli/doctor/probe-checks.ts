@@ -246,10 +246,11 @@ function checkEntityTags(check: string, urls: readonly SeenUrl[]): CheckResult {
 }
 
 /** Compares requests with and without `resolveOverride`. Undefined for an origin that does not need it. */
-function checkHost(check: string, { override, direct, settings }: SeenUrl): CheckResult | undefined {
+function checkHost(check: string, { override, direct, settings, clientHost }: SeenUrl): CheckResult | undefined {
   if (override === undefined) return undefined;
   const [first, second] = override.with;
   const own = new URL(settings.url).hostname;
+  const host = settings.host === "client" ? clientHost : settings.host;
   const traitsOf = (reply: ProbedReply | undefined): (string | undefined)[] => {
     const fields = reply !== undefined && "fields" in reply ? reply.fields : {};
     return [outcomeOf(reply), fields["content-type"], fields.location, fields.etag?.replace(/^W\/|"/g, "")];
@@ -261,13 +262,13 @@ function checkHost(check: string, { override, direct, settings }: SeenUrl): Chec
   /** Only traits that are the same in both responses count. The platform may have removed a tag. */
   const differs = (reply: ProbedReply): boolean =>
     traitsOf(reply).some((trait, at) => traits[at] !== undefined && traits[at] === again[at] && trait !== traits[at]);
-  const advice = `Both ${settings.host} and ${own} must be proxied names in the Worker's zone. Otherwise remove host`;
-  if (differs(override.without)) return ok(check, `takes effect: requests for ${settings.host} go to ${own}`);
+  const advice = `Both ${host} and ${own} must be proxied names in the Worker's zone. Otherwise remove host`;
+  if (differs(override.without)) return ok(check, `takes effect: requests for ${host} go to ${own}`);
   const atOrigin = "fault" in direct ? undefined : direct.withoutSecret;
   const isElsewhere = atOrigin !== undefined && "status" in atOrigin && differs(atOrigin);
   if (isElsewhere) {
-    const detail = `has no effect: requests, and any secret, go to the address of ${settings.host} instead of ${own}`;
+    const detail = `has no effect: requests, and any secret, go to the address of ${host} instead of ${own}`;
     return problem(check, detail, advice);
   }
-  return unsettled(check, `${settings.host} and ${own} answer alike (${traits[0]})`, advice);
+  return unsettled(check, `${host} and ${own} answer alike (${traits[0]})`, advice);
 }
