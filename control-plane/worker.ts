@@ -7,7 +7,8 @@ import { DurableObject } from "cloudflare:workers";
 import type { Environment } from "../config/node/environment.worker.ts";
 import type { EdgePorts } from "./api/serve.worker.ts";
 
-interface ObjectImplementation {
+/** What a Durable Object that is loaded late provides. */
+export interface ObjectImplementation {
   fetch(request: Request): Promise<Response>;
   alarm?(): Promise<void>;
 }
