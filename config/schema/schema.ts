@@ -184,7 +184,7 @@ export const routeSchema = z.strictObject({
    * handshake goes to the origin. `false`: `Upgrade` is ignored, as RFC 9110 section 7.8 allows.
    */
   websocket: z.boolean().optional(),
-  /** Changes to requests and responses, in the order of edge/action/README.md. */
+  /** Changes to requests and responses, in the order of docs/routes.md. */
   actions: actionsSchema.optional(),
 });
 

@@ -81,7 +81,7 @@ groups:
           summary: "A {{ $labels.node }} refuses requests from {{ $labels.region }} because it is overloaded"
           runbook_url: control-plane/monitoring/ALERTS.md#meridianoverloaded
 
-      # A lost region delays a purge by up to 85 s (control-plane/purge/COMPLETE.md), so two minutes mean that most hubs lack it.
+      # A lost region delays a purge by up to 85 s (docs/consistency.md), so two minutes mean that most hubs lack it.
       - alert: MeridianPurgeUnapplied
         expr: meridian_purge_unapplied_oldest_seconds > 120
         labels: { severity: page }

@@ -25,7 +25,7 @@ export interface Subject {
 
 const BODY = "o".repeat(1024);
 /** Natural text of a page's usual length, so that it compresses like a real page. */
-const PAGE = ["ARCHITECTURE.md", "README.md"]
+const PAGE = ["docs/architecture.md", "README.md"]
   .map((name) => readFileSync(new URL(`../../${name}`, import.meta.url), "utf8"))
   .join("\n");
 

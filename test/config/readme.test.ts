@@ -34,7 +34,7 @@ describe("documents name", () => {
   });
 
   test("only settings of a route that exist", () => {
-    const settings = readFileSync(`${ROOT}config/SETTINGS.md`, "utf8");
+    const settings = readFileSync(`${ROOT}docs/settings.md`, "utf8");
     const names = [...named(/`((?:actions|key|match|ttl)\.\w+)(?!\.ts|\w)/g)];
     expect(names.length).toBeGreaterThan(15);
     const exists = (name: string) => {

@@ -22,9 +22,8 @@ interface Guide {
   readonly config: ConfigInput;
 }
 
-const pages = ["docs/deploying.md", "config/guides/"].flatMap((start) =>
-  readTree(".md").filter(({ path }) => path.startsWith(start)),
-);
+const PAGES = ["docs/deploying.md", "docs/migration.md", "docs/recipes.md"];
+const pages = readTree(".md").filter(({ path }) => PAGES.includes(path));
 const sections = pages.flatMap(({ text }) => text.split(/^## /m).slice(1));
 const guides: readonly Guide[] = sections.flatMap((section) => {
   const code = /^```ts\n([\s\S]*?)^```/m.exec(section)?.[1];

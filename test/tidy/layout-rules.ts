@@ -15,7 +15,6 @@ const TOP_LEVEL = new Set([
   "package-lock.json",
   "tsconfig.json",
   "README.md",
-  "ARCHITECTURE.md",
   "LICENSE",
 ]);
 

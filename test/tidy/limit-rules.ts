@@ -1,9 +1,9 @@
-// Limits: each area has its own `limits.ts`, and config/LIMITS.md, which is generated from them, lists them all.
+// Limits: each area has its own `limits.ts`, and docs/limits.md, which is generated from them, lists them all.
 
 import { type Rule, type SourceFile, withoutComments } from "./source-tree.ts";
 
 /** The page that lists all limits. */
-export const LIMITS_PAGE = "config/LIMITS.md";
+export const LIMITS_PAGE = "docs/limits.md";
 
 export interface Limit {
   readonly name: string;

@@ -100,7 +100,7 @@ function checkDepth({ chain, roundTrips }: Probes): CheckResult {
   );
 }
 
-const MORE_SHARDS = "If cold pages are slow, give the origin's shield region more shards (docs/origin-protection.md)";
+const MORE_SHARDS = "If cold pages are slow, give the origin's shield region more shards (docs/origins.md)";
 
 function checkCalls({ callsAtOnce }: Probes): CheckResult {
   const check = "connections to objects";

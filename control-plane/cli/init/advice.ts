@@ -145,7 +145,7 @@ function routesFor({ seen, byLanguage }: SiteSurvey, framework: Framework | unde
     { name: "all", ...pages, ...(isSilentWordPress && { ttl: SHORT_LIFE }) },
     "Visitors with a common session cookie get their own pages. If your login cookie has an unusual name, add it to bypassCookies.",
     isSilentWordPress &&
-      "WordPress gives its pages no lifetime, so guests see a change after at most five minutes. With the plugin in config/guides/recipes.md they see it at once, and pages are stored for longer.",
+      "WordPress gives its pages no lifetime, so guests see a change after at most five minutes. With the plugin in docs/recipes.md they see it at once, and pages are stored for longer.",
     framework === "next" &&
       "Next.js lets caches store static pages until they are purged. Install the cache handler (control-plane/client/README.md), or purge after each build and revalidation.",
     translated.length > 0 &&

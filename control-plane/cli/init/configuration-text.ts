@@ -11,7 +11,7 @@ export function configurationText({ origin, originNotes, warnings, routes }: Adv
   const members = Object.entries(origin).map(([name, value]) => member(name, value, "      "));
   const written = routes.map(({ route, notes }) => `${comments(notes)}    ${spread(route, "    ")},\n`);
   return `// The configuration for ${origin.url}, from a look at its responses.
-// config/SETTINGS.md lists all settings.
+// docs/settings.md lists all settings.
 
 import { defineConfig } from ${inline(entry)};
 

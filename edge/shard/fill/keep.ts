@@ -1,6 +1,6 @@
 // What happens to an answer: it is stored while its readers read along, stored in segments, or relayed to its client
 // without being stored. A stored response is stamped with the purges that were known when its origin fetch began
-// (purge/COMPLETE.md). The shard pumps the body into a spool, so it is stored even if every reader leaves.
+// (docs/consistency.md). The shard pumps the body into a spool, so it is stored even if every reader leaves.
 
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import type { After } from "../../../config/timers.ts";

@@ -3,7 +3,7 @@
 // dropped it. So it is treated like a response of an origin that lags (settling.ts): the requests that wait for it
 // share it, and nothing is stored. **Decided: this distrust ends**, for a response whose age shows that the other cache
 // fetched it after the purge, and for every response after `PURGE_LIMITS.otherCacheMillis`. A hosted site's cache may
-// keep an unchanged file for months, and one purge of everything must not stop caching for so long. COMPLETE.md states
+// keep an unchanged file for months, and one purge of everything must not stop caching for so long. docs/consistency.md states
 // what this assumes.
 
 import { signOfCache } from "../../../config/sign-of-cache.ts";

@@ -55,7 +55,7 @@ test("other CDNs' calls are those that their page describes", () => {
 
 describe("the error codes", () => {
   test("are all in the README, each with its status", () => {
-    const rows = textOf("control-plane/api/README.md").matchAll(/^\| (\d{3}) \| (.+) \|$/gm);
+    const rows = textOf("docs/api.md").matchAll(/^\| (\d{3}) \| (.+) \|$/gm);
     const listed = [...rows].flatMap(([, status, cell = ""]) =>
       // Explanations in parentheses may contain other names.
       [...cell.replaceAll(/\([^)]*\)/g, "").matchAll(/`([a-z-]+)`/g)].map(([, code]) => `${code} ${status}`),
