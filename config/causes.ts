@@ -1,5 +1,5 @@
 // Why requests miss the cache, in words, and what to do about it. The names are those that edges count
-// (edge/top/cause.ts): reasons for not storing a response, as `Cache-Status` has them, and reasons for a lookup without
+// (edge/observe/cause.ts): reasons for not storing a response, as `Cache-Status` has them, and reasons for a lookup without
 // a result. Settings are those of a route. `doctor`, `explain`, `prefetch`, `tail`, `top` and the dashboard
 // use this table.
 

@@ -16,6 +16,7 @@ import { originSender, type WorkerOriginClient } from "../origin/fetch.worker.ts
 import { ORIGIN_LIMITS } from "../origin/limits.ts";
 import { OriginClient } from "../origin/origin.ts";
 import { EDGE_LIMITS } from "./limits.ts";
+import { edgeTally } from "./observe/tally.worker.ts";
 import { contextOf } from "./regions/ask-regions.ts";
 import { lostRegions } from "./regions/lost-regions.worker.ts";
 import { forgetCopies, regionsFor } from "./regions/regions.worker.ts";
@@ -31,7 +32,6 @@ import { normaliseAnswers } from "./shard/fill/origin-answer.ts";
 import { pass } from "./shard/passed-request.ts";
 import type { ChangeExtent, ChangeReply, ChangeReport } from "./shard/request/invalidation.ts";
 import { askOrigin, noteTransition, type OriginAccess } from "./shard/upstream/ask-origin.worker.ts";
-import { edgeTally } from "./tally.worker.ts";
 import { reach } from "./tier/reach.worker.ts";
 import type { TierResponse, UpstreamRequest } from "./tier/tier.ts";
 

@@ -29,7 +29,8 @@ import { isSafe } from "./http/invalidate.ts";
 import { countForward } from "./http/max-forwards.ts";
 import { problem } from "./http/problem.ts";
 import { EDGE_LIMITS } from "./limits.ts";
-import { type AnsweredRequest, record } from "./record.worker.ts";
+import { type AnsweredRequest, record } from "./observe/record.worker.ts";
+import { reportWithheld } from "./observe/withheld-news.worker.ts";
 import { REGION_FAILURES } from "./regions/region-failures.ts";
 import { askRegions, learnDrained } from "./regions/regions.worker.ts";
 import { type AdmittedRequest, type Arrival, admit, outcomeOf, type RefusedRequest, refused } from "./request/admit.ts";
@@ -43,7 +44,6 @@ import { headersOf, streamOf } from "./tier/message.worker.ts";
 import type { TierResponse } from "./tier/tier.ts";
 import type { Answered, ResponseFacts } from "./tier/wire.ts";
 import { edgeConfig, hasChanged, isReplaced, renewVersion } from "./version/edge-version.worker.ts";
-import { reportWithheld } from "./withheld-news.worker.ts";
 
 /** A client's request, with what is needed to answer it. */
 interface EdgeRequest extends AnsweredRequest {

@@ -7,12 +7,12 @@ import { now } from "../../config/node/timers.worker.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { discard } from "../body/source.ts";
 import { EDGE_LIMITS } from "../limits.ts";
+import { keyedUrl } from "../observe/note-top.ts";
+import { edgeTally } from "../observe/tally.worker.ts";
 import { askRegions } from "../regions/regions.worker.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 import { newRequestId } from "../request-id.worker.ts";
-import { edgeTally } from "../tally.worker.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
-import { keyedUrl } from "../top/note-top.ts";
 import { type ComparedResponse, compareVersions, confirming, isComparable, OriginSample } from "./origin-check.ts";
 
 const sample = new OriginSample(Math.random);

@@ -10,7 +10,7 @@ import { bytes } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { flightMemory } from "../body/flight-memory.ts";
-import { shardTally } from "../tally.worker.ts";
+import { shardTally } from "../observe/tally.worker.ts";
 import { KnownVersions } from "../version/known-versions.ts";
 import { holdCoder } from "./coding/encode.worker.ts";
 import { Instances } from "./instances.ts";

@@ -8,8 +8,8 @@ import type { TailWatch } from "../../config/tail/line.ts";
 import type { TracedResponse } from "../../config/traced-response.ts";
 import { addMillis, type EpochMillis, millis, toSeconds } from "../../config/units.ts";
 import { ageAt } from "../http/terms.ts";
+import { causeOf } from "../observe/cause.ts";
 import type { TierRequest, TierResponse } from "../tier/tier.ts";
-import { causeOf } from "../top/cause.ts";
 import { SHARD_LIMITS } from "./limits.ts";
 
 interface Released {

@@ -35,7 +35,7 @@ const PAGE = ["docs/architecture.md", "README.md"]
  */
 export type Recording = "nothing" | "usual" | "all";
 
-/** Replaces `edge/record.worker.ts` by a module that does nothing. */
+/** Replaces `edge/observe/record.worker.ts` by a module that does nothing. */
 const withoutRecording: Plugin = {
   name: "without-recording",
   setup({ onLoad }) {

@@ -1,0 +1,49 @@
+// Why a region's store did not answer a request, as one word. Reasons for not storing a response are the words that
+// `Cache-Status` has as `detail`. The control API explains each word and says what to do
+// (config/causes.ts).
+
+import { EDGE_LIMITS } from "../limits.ts";
+import type { CountedResponse } from "./count.ts";
+
+/**
+ * Undefined if the store has answered. `members`: of `Cache-Status`, the region's own last. `hasQuery`: whether the URL
+ * in the cache key has a query. `isTooLarge`: whether the response is too large to be stored.
+ */
+export function causeOf(
+  { outcome, by }: { readonly outcome: string; readonly by: string },
+  members: readonly string[],
+  { hasQuery, isTooLarge }: { readonly hasQuery: boolean; readonly isTooLarge: boolean },
+): string | undefined {
+  if (ANSWERED.has(outcome)) return undefined;
+  const own = members.at(-1) ?? "";
+  // The shield got no response either, and its own member says why.
+  const member = (detailOf(own) === "shield-error" && members.at(-2)) || own;
+  const detail = detailOf(member);
+  // Whatever such a response says of its storage, the origin's error is what to look at.
+  if ((detail !== undefined || outcome === "bypass") && /;fwd-status=5\d\d/.test(member)) return "origin-error";
+  // A scout is how a new URL is fetched. If there are many, the remedy is that for new URLs or queries.
+  const isNew = detail === "scout" && member.includes(";fwd=uri-miss");
+  if (detail !== undefined && !isNew) return detail;
+  if (outcome === "bypass" || outcome === "error") return outcome;
+  if (by === "shield") return "at-shield";
+  if (isTooLarge) return "too-large";
+  const reason = /;fwd=([\w-]+)/.exec(member)?.[1] ?? "other";
+  return reason === "uri-miss" ? (hasQuery ? "query" : "new") : reason;
+}
+
+/**
+ * The cause for an answered request: why it is our own answer, or why the region's store did not answer. `hasQuery` is
+ * called only if it did not.
+ */
+export function causeOfCounted(
+  { answered, given, bytes = 0, inSegments, code }: Omit<CountedResponse, "took">,
+  hasQuery: () => boolean,
+): string | undefined {
+  if (code !== undefined || answered === undefined || ANSWERED.has(answered.outcome)) return code;
+  const isTooLarge = !inSegments && bytes > EDGE_LIMITS.entryBytes;
+  return causeOf(answered, given?.facts?.cacheStatus ?? [], { hasQuery: hasQuery(), isTooLarge });
+}
+
+const detailOf = (member: string): string | undefined => /;detail="?([\w-]+)/.exec(member)?.[1];
+
+const ANSWERED: ReadonlySet<string> = new Set(["hit", "stale", "collapsed"]);

@@ -1,0 +1,59 @@
+// One line of the request log (config/schema/request-log-schema.ts).
+
+import type { LogField, RequestLogSettings } from "../../config/schema/request-log-schema.ts";
+import { withoutSignature } from "../../config/spelling/signed-url.ts";
+import type { TailLine } from "../../config/tail/line.ts";
+import type { EpochMillis } from "../../config/units.ts";
+import type { RegionId } from "../../config/world/regions.ts";
+import type { CountedResponse } from "./count.ts";
+
+/** What a line is made of. `header` reads a field of the client's request. */
+export interface LoggedRequest {
+  readonly line: TailLine;
+  readonly region: RegionId;
+  readonly counted: Omit<CountedResponse, "took">;
+  readonly cacheStatus: string | undefined;
+  readonly header: (name: string) => string | undefined;
+}
+
+/** The line, with the fields that the configuration names, in its order; unknown ones are absent. */
+export function logEntry({ fields }: Pick<RequestLogSettings, "fields">, request: LoggedRequest): string {
+  const entry: Partial<Record<LogField, string | number | undefined>> = {};
+  for (const field of fields) entry[field] = READERS[field](request);
+  return `${JSON.stringify(entry)}\n`;
+}
+
+/** The last second of which a time was written: a log has many lines for each. */
+let written = { second: Number.NaN, text: "" };
+
+/** The same as `toISOString`, which would take a third of the time for a line. */
+function timeOf(at: EpochMillis): string {
+  const second = Math.floor(at / 1_000);
+  if (second !== written.second) written = { second, text: new Date(at).toISOString().slice(0, -"000Z".length) };
+  return `${written.text}${`${at - 1_000 * second}`.padStart(3, "0")}Z`;
+}
+
+/** Longer texts of clients would fill the log. */
+const MOST = 512;
+
+const READERS: Readonly<Record<LogField, (request: LoggedRequest) => string | number | undefined>> = {
+  time: ({ line }) => timeOf(line.at),
+  requestId: ({ line }) => line.requestId,
+  region: ({ region }) => region,
+  method: ({ line }) => line.method,
+  host: ({ line }) => line.host,
+  path: ({ line }) => line.path,
+  status: ({ line }) => line.status,
+  outcome: ({ line }) => line.outcome,
+  cause: ({ line }) => line.cause,
+  by: ({ counted }) => counted.answered?.by ?? "none",
+  route: ({ line }) => line.route,
+  took: ({ line }) => line.took,
+  client: ({ line }) => line.client,
+  country: ({ line }) => line.country,
+  cache: ({ cacheStatus }) => cacheStatus,
+  bytes: ({ counted }) => counted.bytes,
+  userAgent: ({ header }) => header("user-agent")?.slice(0, MOST),
+  // A page with a signed URL is the referrer of all its pictures.
+  referer: ({ header }) => withoutSignature(header("referer") ?? "").slice(0, MOST) || undefined,
+};

@@ -1,0 +1,154 @@
+// Counts on their way to a region's meter. An edge sends its counts along with its requests to the region's shards,
+// which add them to their own. The meter collects from the shards that have announced counts. So no Durable Object sets
+// a timer for counts, and an edge sends no request for them, unless it has had nothing to ask for a while. Timers of an
+// edge are not billed.
+//
+//   edge --(with a request)--> shard --(first counts: push)--> meter --(every 5 s while there are counts: collect)--> shard
+//   edge --(after 20 s without a request: push)--> meter
+
+import { LIMITS } from "../../config/limits.ts";
+import { pushTally } from "../../config/metrics/meter-push.worker.ts";
+import { collectMillis, quietMillis } from "../../config/metrics/pace.worker.ts";
+import { type MeterAcknowledgement, type MeterPush, type PushId, Tally } from "../../config/metrics/tally.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { nodesOf } from "../../config/node/nodes.worker.ts";
+import type { EpochMillis } from "../../config/units.ts";
+import type { RegionId } from "../../config/world/regions.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import { COUNTS_FIELD } from "../tier/wire.ts";
+import type { Background } from "./background.worker.ts";
+import { type CountedResponse, RequestSums } from "./count.ts";
+import { learnWatch } from "./watched.worker.ts";
+
+const newTally = (region: RegionId): Tally => new Tally(crypto.randomUUID(), region);
+
+function remembered<Key, Value>(map: Map<Key, Value>, key: Key, make: () => Value): Value {
+  let value = map.get(key);
+  if (value === undefined) {
+    value = make();
+    map.set(key, value);
+  }
+  return value;
+}
+
+// --- at the edge
+
+/**
+ * An edge's counts for one region. Locally an isolate is edge and shard at once, so they are apart from the shards'
+ * counts.
+ */
+interface EdgeCounts {
+  readonly tally: Tally;
+  /** Requests that are not in the tally yet. */
+  readonly requests: RequestSums;
+  /** When counts were last sent along. */
+  sentAt: number;
+  /** When the last request began to wait for silence. */
+  waitsSince: number;
+}
+
+const edges = new Map<RegionId, EdgeCounts>();
+const edgeCounts = (region: RegionId): EdgeCounts =>
+  remembered(edges, region, () => {
+    const tally = newTally(region);
+    return { tally, requests: new RequestSums(tally), sentAt: 0, waitsSince: 0 };
+  });
+
+/** The tally of this edge for requests that `region` answered. */
+export const edgeTally = (region: RegionId): Tally => edgeCounts(region).tally;
+
+/** Counts a request that `region` answered. */
+export const countRequest = (region: RegionId, counted: CountedResponse): void =>
+  edgeCounts(region).requests.add(counted);
+
+/**
+ * Adds the edge's counts to a request to a shard, at most once a second. Call `arrived` once the shard has answered.
+ */
+export function sendAlong(
+  { region, shard }: { readonly region: RegionId; readonly shard: number },
+  init: RequestInit,
+): { readonly init: RequestInit; readonly arrived: () => void } {
+  const counts = edgeCounts(region);
+  if (Date.now() - counts.sentAt < LIMITS.meterPushMillis) return { init, arrived: () => undefined };
+  counts.requests.flush();
+  const push = counts.tally.takeDeltas(shard, EDGE_LIMITS.seriesSentAlong);
+  if (push === undefined) return { init, arrived: () => undefined };
+  const headers = new Headers(init.headers);
+  headers.set(COUNTS_FIELD, JSON.stringify(push));
+  return {
+    init: { ...init, headers },
+    arrived: () => {
+      counts.sentAt = Date.now();
+      counts.tally.acknowledge(push.sequence);
+    },
+  };
+}
+
+/** Pushes the edge's counts for a region once no request has taken them along for a while. `since`: now. */
+export function pushWhenQuiet(since: EpochMillis, { region, env, waitUntil }: Background): void {
+  const counts = edgeCounts(region);
+  const delay = quietMillis(env);
+  // A few waiting requests are enough: if a client disconnects, its request waits no longer.
+  if (since - counts.waitsSince < delay / 5) return;
+  counts.waitsSince = since;
+  waitUntil(
+    new Promise((resolve) => setTimeout(resolve, delay)).then(() => {
+      if (counts.waitsSince !== since && counts.sentAt > since) return;
+      counts.sentAt = Date.now();
+      counts.requests.flush();
+      return pushRest(counts.tally, region, env);
+    }),
+  );
+}
+
+/** A request that failed may have brought its counts to a shard. Only that shard knows, so it is asked first. */
+async function pushRest(tally: Tally, region: RegionId, env: Environment): Promise<void> {
+  const to = tally.recipient;
+  const nodes = nodesOf(env);
+  if (typeof to === "number") await pushTally(tally, nodes.shard(region, to), { to });
+  // An edge whose requests all go straight to an origin learns of listeners only here.
+  await pushTally(tally, nodes.meter(region), { acknowledged: ({ watch }) => learnWatch(region, watch) });
+}
+
+// --- at a shard
+
+const shards = new Map<RegionId, Tally>();
+/** When the meter last collected counts, or was told that there are some. */
+const collectedAt = new Map<RegionId, number>();
+
+/** The tally of this isolate's shards of `region`. */
+export const shardTally = (region: RegionId): Tally => remembered(shards, region, () => newTally(region));
+
+/** Adds the counts that an edge has sent along with a request. */
+export function addSentAlong(region: RegionId, headers: Headers): void {
+  const text = headers.get(COUNTS_FIELD);
+  if (text !== null) addCounts(region, JSON.parse(text) as MeterPush);
+}
+
+/** Adds an edge's push, unless that was done before. */
+export function addCounts(region: RegionId, push: MeterPush): MeterAcknowledgement {
+  shardTally(region).add(push);
+  return { v: 1, sequence: push.sequence };
+}
+
+/** Pushes the shard's counts, unless the meter collects them anyway. */
+export function announce(
+  { region, shard }: { readonly region: RegionId; readonly shard: number },
+  env: Environment,
+  waitUntil: (work: Promise<unknown>) => void,
+): void {
+  const now = Date.now();
+  // A meter that has restarted does not know of this shard any more.
+  if (now - (collectedAt.get(region) ?? 0) < 3 * collectMillis(env)) return;
+  collectedAt.set(region, now);
+  waitUntil(pushTally(shardTally(region), nodesOf(env).meter(region), { shard }));
+}
+
+/** The meter collects: it has counted the push `last`, and gets what was counted since; null if there is nothing. */
+export function collected(region: RegionId, last: PushId): MeterPush | null {
+  const tally = shardTally(region);
+  tally.acknowledge(last.sequence, last.source);
+  const push = tally.takeDeltas() ?? null;
+  collectedAt.set(region, push === null ? 0 : Date.now());
+  return push;
+}

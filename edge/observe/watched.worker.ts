@@ -1,0 +1,75 @@
+// Whether somebody listens to a region's requests, and the reports to its meter. An isolate learns of listeners from
+// shards' answers. A request never waits for a report: lines are collected, and sent later in the background. Without
+// listeners, a request costs one comparison.
+
+import { askNode } from "../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { isolateName } from "../../config/node/node-facts.worker.ts";
+import { nodesOf } from "../../config/node/nodes.worker.ts";
+import { after } from "../../config/node/timers.worker.ts";
+import { matchesFilter } from "../../config/tail/filter.ts";
+import type { TailLine, TailPace, TailReport, TailWatch } from "../../config/tail/line.ts";
+import { millis } from "../../config/units.ts";
+import type { RegionId } from "../../config/world/regions.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import type { Background } from "./background.worker.ts";
+import { LineSample } from "./line-sample.ts";
+
+interface Watched {
+  until: number;
+  filters: TailWatch["filters"];
+  pace: Pick<TailPace, "pause" | "lines">;
+  readonly sample: LineSample;
+  sentAt: number;
+  /** When the next report will be sent, if there is anything to report. */
+  plannedAt?: number | undefined;
+}
+
+/** The regions with listeners. */
+const regions = new Map<RegionId, Watched>();
+
+/** Takes over what a shard's answer says of listeners. */
+export function learnWatch(region: RegionId, watch: TailWatch | undefined): void {
+  if (watch === undefined) return;
+  const until = Date.now() + watch.lasts;
+  const watched = regions.get(region);
+  if (watched !== undefined) Object.assign(watched, { until, filters: watch.filters });
+  else {
+    const pace = { pause: millis(EDGE_LIMITS.tailPauseMillis), lines: EDGE_LIMITS.tailLines };
+    regions.set(region, { until, filters: watch.filters, pace, sample: new LineSample(Math.random), sentAt: 0 });
+  }
+}
+
+/** Reports a request if somebody listens. `lineOf` is called only then. */
+export function showRequest(lineOf: () => TailLine, { region, env, waitUntil }: Background): void {
+  if (regions.size === 0) return;
+  const watched = regions.get(region);
+  if (watched === undefined) return;
+  const now = Date.now();
+  if (now > watched.until) {
+    regions.delete(region);
+    return;
+  }
+  const line = lineOf();
+  if (!watched.filters.some((filter) => matchesFilter(filter, line))) return;
+  watched.sample.add(line, watched.pace.lines);
+  // If the request that planned a report was cancelled, the report is never sent.
+  if (watched.plannedAt !== undefined && now < watched.plannedAt + EDGE_LIMITS.tailReportMillis) return;
+  const delay = Math.max(EDGE_LIMITS.tailGatheredMillis, watched.sentAt + watched.pace.pause - now);
+  watched.plannedAt = now + delay;
+  waitUntil(new Promise((resolve) => setTimeout(resolve, delay)).then(() => report(region, watched, env)));
+}
+
+async function report(region: RegionId, watched: Watched, env: Environment): Promise<void> {
+  watched.plannedAt = undefined;
+  watched.sentAt = Date.now();
+  const { lines, omitted } = watched.sample.take();
+  const message: TailReport = { v: 1, source: isolateName(), lines, omitted };
+  try {
+    const report = { path: "/lines", message, timeoutMillis: EDGE_LIMITS.tailReportMillis, after };
+    watched.pace = await askNode<TailPace>(nodesOf(env).meter(region), report);
+  } catch {
+    // Expected if the meter cannot be reached. The next report says how many are missing.
+    watched.sample.omit(lines.length + omitted);
+  }
+}

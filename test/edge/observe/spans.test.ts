@@ -1,0 +1,95 @@
+// The spans that a collector receives, in the encoding that OTLP demands.
+
+import { expect, test } from "vitest";
+import { epochMillis, millis } from "../../../config/units.ts";
+import { exportRequest, type RecordedTrace, spansOf } from "../../../edge/observe/spans.ts";
+import { spanId } from "../../../edge/request/trace.ts";
+
+const ID = "5f0c8a2be1d94c7fa3b6e2d81c0947aa";
+const START = 1_796_000_000_000;
+
+const request = (changes: Partial<RecordedTrace> = {}, line: Partial<RecordedTrace["line"]> = {}): RecordedTrace => ({
+  context: { traceId: ID, flags: 1 },
+  line: {
+    ...{ at: epochMillis(START), requestId: ID, method: "GET", host: "shop.example:8787", path: "/products/7?who=ann" },
+    ...{ status: 200, outcome: "miss", route: "pages", took: millis(100), ...line },
+  },
+  scheme: "https",
+  region: "apac",
+  cacheStatus: "meridian-shard;fwd=uri-miss",
+  ...changes,
+});
+
+interface Span {
+  readonly name: string;
+  readonly kind: number;
+  readonly spanId: string;
+  readonly parentSpanId?: string;
+  readonly startTimeUnixNano: string;
+  readonly endTimeUnixNano: string;
+  readonly attributes: readonly { readonly key: string; readonly value: object }[];
+  readonly status?: object;
+}
+const read = (trace: RecordedTrace): Span[] => JSON.parse(`[${spansOf(trace)}]`);
+const valuesOf = ([span]: Span[]) => Object.fromEntries((span?.attributes ?? []).map(({ key, value }) => [key, value]));
+
+test("a batch is one request of spans, whose server span has the attributes of the conventions", () => {
+  const attributes = {
+    "http.request.method": { stringValue: "GET" },
+    "http.response.status_code": { intValue: "200" },
+    "url.scheme": { stringValue: "https" },
+    "url.path": { stringValue: "/products/7" },
+    "server.address": { stringValue: "shop.example" },
+    "http.response.header.cache-status": { arrayValue: { values: [{ stringValue: "meridian-shard;fwd=uri-miss" }] } },
+    "meridian.request_id": { stringValue: ID },
+    "meridian.route": { stringValue: "pages" },
+    "meridian.outcome": { stringValue: "miss" },
+    "meridian.region": { stringValue: "apac" },
+  };
+  const span = {
+    traceId: ID,
+    spanId: spanId(ID, "edge"),
+    startTimeUnixNano: "1796000000000000000",
+    endTimeUnixNano: "1796000000100000000",
+    name: "GET pages",
+    kind: 2,
+    attributes: Object.entries(attributes).map(([key, value]) => ({ key, value })),
+  };
+  const resource = { attributes: [{ key: "service.name", value: { stringValue: "meridian" } }] };
+  const trace = spansOf(request());
+  expect(JSON.parse(exportRequest([trace, trace]))).toEqual({
+    resourceSpans: [{ resource, scopeSpans: [{ scope: { name: "meridian" }, spans: [span, span] }] }],
+  });
+});
+
+test.each([
+  ["a miss", 90, { shard: 5, shield: 15, origin: 20 }, ["route 5-95", "shard 30-70", "shield 33-68", "origin 40-60"]],
+  ["a hit", 10, { shard: 0 }, ["route 45-55", "shard 50-50"]],
+  ["a bypass", 40, { origin: 40 }, ["route 30-70", "origin 30-70"]],
+  ["clocks that disagree", 50, { shard: 30, origin: 90 }, ["route 25-75", "shard 25-75", "origin 25-75"]],
+])("%s has a span for each tier, each in the middle of its parent", (_, took, timings, expected) => {
+  const [edge, ...tiers] = read(request({ asked: { took: millis(took), timings: timings as object } }));
+  const since = (time: string): number => Math.round(Number(BigInt(time) / 1_000n - BigInt(START) * 1_000n) / 1_000);
+  const shown = tiers.map((span) => `${span.name} ${since(span.startTimeUnixNano)}-${since(span.endTimeUnixNano)}`);
+  expect(shown).toEqual(expected);
+  const parents = [edge, ...tiers.slice(0, -1)].map((span) => span?.spanId);
+  expect(tiers.map(({ parentSpanId }) => parentSpanId)).toEqual(parents);
+});
+
+test("a client's trace is continued under its own span", () => {
+  const context = { traceId: "0af7651916cd43dd8448eb211c80319c", parentId: "b7ad6b7169203331", flags: 1 };
+  expect(read(request({ context }))[0]).toMatchObject({ traceId: context.traceId, parentSpanId: context.parentId });
+});
+
+test.each([
+  [404, undefined, undefined],
+  [500, { code: 2 }, { stringValue: "500" }],
+])("the status %d sets the span's status to %o", (status, expected, type) => {
+  const spans = read(request({}, { status }));
+  expect([spans[0]?.status, valuesOf(spans)["error.type"]]).toEqual([expected, type]);
+});
+
+test("a method that clients invent is not a name in the collector", () => {
+  const spans = read(request({}, { method: "BREW" }));
+  expect([spans[0]?.name, valuesOf(spans)["http.request.method"]]).toEqual(["HTTP pages", { stringValue: "_OTHER" }]);
+});
