@@ -6,7 +6,6 @@
 // with uncounted memory. The memory of the blocks is counted; it is at most twice the content.
 
 import { EDGE_LIMITS } from "../limits.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
 import { flightMemory, type Hold } from "./flight-memory.ts";
 import type { Body, ByteSource } from "./source.ts";
 
@@ -291,7 +290,7 @@ export class Spool {
 /**
  * A body that is still arriving. Its reader attaches at once, because a paced body drops bytes that no reader needs.
  */
-export function bodyFrom(spool: Spool, answer: UpstreamAnswer): Body {
+export function bodyFrom(spool: Spool, answer: { readonly body: Body }): Body {
   const reader = spool.read();
   const length = answer.body.kind === "stream" ? answer.body.length : undefined;
   return { kind: "stream", length, open: () => reader };

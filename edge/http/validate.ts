@@ -140,3 +140,16 @@ export function notModifiedFields(fields: Fields): Fields {
   for (const [name, value] of fields) if (!OF_THE_BYTES.has(name)) kept.append(name, value);
   return kept;
 }
+
+/**
+ * Request fields that a cache never forwards: they refer to one client's copy, or the cache sets them itself (RFC 9111
+ * section 4.3.1).
+ */
+const OWN_FIELDS = ["if-none-match", "if-modified-since", "if-match", "if-unmodified-since", "if-range", "range"];
+
+/** A request's fields without those that concern the client's own copy. */
+export function withoutOwnFields(request: Fields): Fields {
+  const fields = Fields.from(request);
+  for (const name of OWN_FIELDS) fields.delete(name);
+  return fields;
+}

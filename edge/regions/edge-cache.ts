@@ -18,7 +18,7 @@ import { policyOf } from "../http/terms.ts";
 import { variantKey } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
-import { type CacheKey, canonicalUrls } from "../request/cache-key.ts";
+import { canonicalUrls } from "../request/cache-key.ts";
 import { withoutCredentials } from "../request/keyed-fields.ts";
 import { answerFrom } from "../shard/answer/release.ts";
 import { matchesGroup } from "../shard/request/invalidation.ts";
@@ -26,7 +26,7 @@ import { EntryStore } from "../shard/store/entries.ts";
 import type { Entry } from "../shard/store/entry.ts";
 import { suits } from "../sharing/decision.ts";
 import { visitorOf } from "../sharing/visitor.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { CacheKey, UpstreamAnswer } from "../tier/tier.ts";
 import type { Change, CopyGrant, EdgeLeaseRequest, EdgeLeaseResponse, ResponseFacts } from "../tier/wire.ts";
 import { EdgeLease } from "./edge-lease.ts";
 

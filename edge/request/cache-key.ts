@@ -14,23 +14,12 @@ import { purgeSpelling } from "../../config/spelling/purge-spelling.ts";
 import { SIGNATURE_PARAMETERS } from "../../config/spelling/signed-url.ts";
 import type { Fields } from "../http/fields.ts";
 import { possibleRoutes } from "../route/protected-route.ts";
+import type { CacheKey } from "../tier/tier.ts";
 import type { KeyedContent, RequestContext } from "../tier/wire.ts";
 import type { Admitted } from "./admit.ts";
 import { isCachedByContent } from "./content.ts";
 import { deviceOf } from "./device.ts";
 import { keyCookies, keyHeaders, localeCookies } from "./keyed-fields.ts";
-
-export interface CacheKey {
-  /** Namespace, URL and everything else that the rules name. */
-  readonly key: string;
-  /**
-   * The purge spelling of the URL, with the query parameters that the route's rules keep. Purges of URLs, prefixes and
-   * hosts match it.
-   */
-  readonly url: string;
-  /** Path and query sent to the origin on a cached `forward: "key"` route. */
-  readonly forwardPath: string;
-}
 
 /**
  * The key of a request for `url` (from `normaliseUrl`) under `route`. `country` is the client's ISO 3166 code; it is

@@ -16,27 +16,8 @@ import { type EpochMillis, type Millis, millis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { isIdempotent } from "../http/invalidate.ts";
 import { EDGE_LIMITS } from "../limits.ts";
+import type { RegionReply } from "../tier/tier.ts";
 import type { RegionHealth } from "./region-health.ts";
-
-/** The reply of one region. `onTheWay`: see `Heard`. */
-export type RegionReply<Answer> =
-  | { readonly kind: "answer"; readonly answer: Answer; readonly onTheWay?: Millis | undefined }
-  /** It did not answer within the request's time, or the client disconnected before. */
-  | { readonly kind: "late" }
-  /** It refused the request because it is overloaded. */
-  | { readonly kind: "overloaded" }
-  /**
-   * No connection, or no answer to a probe. Unless `unsent`, it may have started to process the request. `storage`: it
-   * runs, but cannot use its storage.
-   */
-  | { readonly kind: "lost"; readonly unsent?: true; readonly storage?: true }
-  /** It runs another release, which cannot handle the request. */
-  | { readonly kind: "other-release" }
-  /**
-   * It is alive, but aborted the request, or its answer is not a tier's. The request itself may be the cause. `sent`:
-   * how often it got the request, if more than once.
-   */
-  | { readonly kind: "refused"; readonly sent?: number };
 
 /** The answer of one of the regions, or why there is none. */
 export type InOrder<Answer> =

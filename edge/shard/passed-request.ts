@@ -4,10 +4,11 @@
 
 import type { Route } from "../../config/schema/schema.ts";
 import type { Outcome } from "../http/cache-status.ts";
-import type { Upstream, UpstreamAnswer, UpstreamFailure, UpstreamRequest } from "../tier/tier.ts";
+import { originIfMatch } from "../http/compression.ts";
+import { Fields } from "../http/fields.ts";
+import type { TierRequest, Upstream, UpstreamAnswer, UpstreamFailure, UpstreamRequest } from "../tier/tier.ts";
 import type { Change } from "../tier/wire.ts";
 import { type ChangeExtent, changeOf, extentOf } from "./request/invalidation.ts";
-import { bypassReason } from "./request/shard-request.ts";
 
 export interface PassPorts {
   readonly routes: readonly Route[];
@@ -38,4 +39,26 @@ export async function pass(
   const { status, origin } = answer;
   const outcome = { kind: "forwarded", reason, status, stored: false, origin, detail } as const;
   return { kind: "passed", answer, outcome };
+}
+
+/** Why the cache takes no part in a forwarded request, as `Cache-Status` names it. */
+function bypassReason(
+  request: TierRequest,
+  route: Route,
+): { readonly reason: "bypass" | "method"; readonly detail?: string } {
+  if (route.mode === "bypass") return { reason: "bypass" };
+  const { unkeyed, privateBy } = request.context;
+  if (unkeyed !== undefined) return { reason: "method", detail: unkeyed };
+  if (request.method !== "GET" && request.method !== "HEAD") return { reason: "method" };
+  return { reason: "bypass", detail: privateBy };
+}
+
+/** Replaces our entity tag in `If-Match` with the origin's, because the origin does not know ours. */
+export function forOrigin(request: UpstreamRequest, route: Route): UpstreamRequest {
+  if (route.compress === "off" || route.mode !== "cache") return request;
+  const value = request.fields.get("if-match");
+  if (value === undefined) return request;
+  const fields = Fields.from(request.fields);
+  fields.set("if-match", originIfMatch(value));
+  return { ...request, fields };
 }

@@ -6,8 +6,6 @@ import type { Vector } from "../../control-plane/purge/vector.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { Body } from "../body/source.ts";
 import type { Fields } from "../http/fields.ts";
-import type { CacheKey } from "../request/cache-key.ts";
-import type { RegionReply } from "../route/ask-in-order.ts";
 import { type RequestContext, type ResponseFacts, timeSpent } from "./wire.ts";
 
 /** A request that a tier receives. */
@@ -29,6 +27,18 @@ export interface TierResponse {
   readonly facts: ResponseFacts;
   /** A WebSocket or similar connection that came with the response, in the shell's own form. */
   readonly upgrade?: unknown;
+}
+
+export interface CacheKey {
+  /** Namespace, URL and everything else that the rules name. */
+  readonly key: string;
+  /**
+   * The purge spelling of the URL, with the query parameters that the route's rules keep. Purges of URLs, prefixes and
+   * hosts match it.
+   */
+  readonly url: string;
+  /** Path and query sent to the origin on a cached `forward: "key"` route. */
+  readonly forwardPath: string;
 }
 
 /** A request with its cache key, which is computed once per tier. */
@@ -87,6 +97,26 @@ export interface UpstreamFailure {
 }
 
 export type UpstreamResult = UpstreamAnswer | UpstreamFailure;
+
+/** The reply of one region. `onTheWay`: see `timeOnTheWay`. */
+export type RegionReply<Answer> =
+  | { readonly kind: "answer"; readonly answer: Answer; readonly onTheWay?: Millis | undefined }
+  /** It did not answer within the request's time, or the client disconnected before. */
+  | { readonly kind: "late" }
+  /** It refused the request because it is overloaded. */
+  | { readonly kind: "overloaded" }
+  /**
+   * No connection, or no answer to a probe. Unless `unsent`, it may have started to process the request. `storage`: it
+   * runs, but cannot use its storage.
+   */
+  | { readonly kind: "lost"; readonly unsent?: true; readonly storage?: true }
+  /** It runs another release, which cannot handle the request. */
+  | { readonly kind: "other-release" }
+  /**
+   * It is alive, but aborted the request, or its answer is not a tier's. The request itself may be the cause. `sent`:
+   * how often it got the request, if more than once.
+   */
+  | { readonly kind: "refused"; readonly sent?: number };
 
 /** The reply of a shard that was asked from a distance. */
 export type ShardReply =

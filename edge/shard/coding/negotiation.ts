@@ -22,7 +22,6 @@ import {
   fieldsInCoding,
   identityFields,
   mayEncode,
-  originIfMatch,
   originTag,
   plainFacts,
 } from "../../http/compression.ts";
@@ -38,6 +37,7 @@ import { withoutGuestCookies } from "../../sharing/guest-cookies.ts";
 import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
 import { withheldOf } from "../fill/selection.ts";
 import { SHARD_LIMITS } from "../limits.ts";
+import { forOrigin } from "../passed-request.ts";
 import { InFlight } from "../request/in-flight.ts";
 import { flightKeyOf } from "../request/shard-request.ts";
 import { peek, watched } from "./plain-body.ts";
@@ -273,13 +273,6 @@ function isShareable({ answer }: Plain): boolean {
 function withOriginTag(request: UpstreamRequest, confirm: Fields): UpstreamRequest {
   const tag = originTag(confirm);
   return tag === undefined ? request : withField(request, "if-none-match", tag);
-}
-
-/** Replaces our entity tag in `If-Match` with the origin's, because the origin does not know ours. */
-export function forOrigin(request: UpstreamRequest, route: Route): UpstreamRequest {
-  if (route.compress === "off" || route.mode !== "cache") return request;
-  const value = request.fields.get("if-match");
-  return value === undefined ? request : withField(request, "if-match", originIfMatch(value));
 }
 
 function withField(request: UpstreamRequest, name: string, value: string): UpstreamRequest {

@@ -4,14 +4,14 @@
 // fill for which one does.
 
 import { clientNetwork } from "../../../config/world/ip-network.ts";
+import type { TierRequest } from "../../tier/tier.ts";
 import type { Demand, RequestContext } from "../../tier/wire.ts";
-import type { ShardRequest } from "./shard-request.ts";
 
 /** The request with this tier's demand added: how often the stored response was used, and whether a client waits. */
-export function withDemand(
-  shardRequest: ShardRequest,
+export function withDemand<Asked extends { readonly request: TierRequest }>(
+  shardRequest: Asked,
   { uses, waits }: { readonly uses: number | undefined; readonly waits: boolean },
-): ShardRequest {
+): Asked {
   const { request } = shardRequest;
   const { demand } = request.context;
   const whole: Demand = { uses: (demand?.uses ?? 0) + (uses ?? 0), waits: waits && (demand?.waits ?? true) };

@@ -6,11 +6,11 @@ import { Fields } from "../../http/fields.ts";
 import { insistenceOf } from "../../http/reuse.ts";
 import { type Policy, policyOf } from "../../http/terms.ts";
 import { candidateNames, variantKey } from "../../http/vary.ts";
-import { type CacheKey, keyOf } from "../../request/cache-key.ts";
+import { keyOf } from "../../request/cache-key.ts";
 import { isPersonal, withoutCredentials } from "../../request/keyed-fields.ts";
 import { fillFor } from "../../sharing/guest-cookies.ts";
 import { asFill, type VisitorFacts, visitorOf } from "../../sharing/visitor.ts";
-import type { TierRequest } from "../../tier/tier.ts";
+import type { CacheKey, TierRequest } from "../../tier/tier.ts";
 import type { LeaseState } from "../purges/purge-knowledge.ts";
 
 export interface ShardRequest extends CacheKey {
@@ -76,19 +76,6 @@ export function flightKeyOf(
   return [key, method, insistenceOf(fields, policy), selecting].join("\n");
 }
 
-/**
- * Request fields that a cache never forwards: they refer to one client's copy, or the cache sets them itself (RFC 9111
- * section 4.3.1).
- */
-const OWN_FIELDS = ["if-none-match", "if-modified-since", "if-match", "if-unmodified-since", "if-range", "range"];
-
-/** A request's fields without those that concern the client's own copy. */
-export function withoutOwnFields(request: Fields): Fields {
-  const fields = Fields.from(request);
-  for (const name of OWN_FIELDS) fields.delete(name);
-  return fields;
-}
-
 /** The request for the whole object instead of a range. */
 export function withoutRange(request: TierRequest): TierRequest {
   const fields = Fields.from(request.fields);
@@ -104,16 +91,4 @@ export function impersonal<Of extends Pick<ShardRequest, "personal" | "route" | 
   const request = { ...reduced(asked), method: "GET" };
   for (const name of ["cache-control", "pragma"]) request.fields.delete(name);
   return { ...asked, personal: false, request, whole: request, visitor: asFill(asked.visitor) };
-}
-
-/** Why the cache takes no part in a forwarded request, as `Cache-Status` names it. */
-export function bypassReason(
-  request: TierRequest,
-  route: Route,
-): { readonly reason: "bypass" | "method"; readonly detail?: string } {
-  if (route.mode === "bypass") return { reason: "bypass" };
-  const { unkeyed, privateBy } = request.context;
-  if (unkeyed !== undefined) return { reason: "method", detail: unkeyed };
-  if (request.method !== "GET" && request.method !== "HEAD") return { reason: "method" };
-  return { reason: "bypass", detail: privateBy };
 }

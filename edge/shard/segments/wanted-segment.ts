@@ -8,12 +8,12 @@ import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purg
 import type { Hold } from "../../body/flight-memory.ts";
 import { selectDirectives } from "../../http/targeted.ts";
 import { targetsOf } from "../../http/terms.ts";
-import type { CacheKey } from "../../request/cache-key.ts";
+import { withoutOwnFields } from "../../http/validate.ts";
 import { segmentKey } from "../../segments/segments.ts";
-import type { TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
+import type { CacheKey, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
 import type { SegmentAsked } from "../../tier/wire.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
-import { impersonal, type ShardRequest, withoutOwnFields } from "../request/shard-request.ts";
+import { impersonal, type ShardRequest } from "../request/shard-request.ts";
 import type { Shelf } from "../shelf/shelf.ts";
 import type { EntryStore } from "../store/entries.ts";
 

@@ -12,7 +12,7 @@ import type { Hold } from "../../body/flight-memory.ts";
 import type { Fields } from "../../http/fields.ts";
 import type { Policy } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
-import type { CacheKey } from "../../request/cache-key.ts";
+import type { CacheKey } from "../../tier/tier.ts";
 import type { Change, RequestContext } from "../../tier/wire.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";

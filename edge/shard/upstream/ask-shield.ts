@@ -9,12 +9,18 @@ import type { RegionId } from "../../../config/world/regions.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
 import { KnownRings, type ShardPlace } from "../../ring/known-rings.ts";
-import { askInOrder, mustArriveOnce, type RegionReply } from "../../route/ask-in-order.ts";
+import { askInOrder, mustArriveOnce } from "../../route/ask-in-order.ts";
 import { routeNamed } from "../../route/match-route.ts";
 import { RegionHealth } from "../../route/region-health.ts";
 import { shieldsByHealth, shieldsToTry } from "../../route/shields.ts";
 import { ownedKey } from "../../segments/segments.ts";
-import { type ShardReply, timeOnTheWay, type UpstreamRequest, type UpstreamResult } from "../../tier/tier.ts";
+import {
+  type RegionReply,
+  type ShardReply,
+  timeOnTheWay,
+  type UpstreamRequest,
+  type UpstreamResult,
+} from "../../tier/tier.ts";
 import type { RequestContext } from "../../tier/wire.ts";
 import { SHIELD_FAILURES } from "../answer/failures.ts";
 import { SHARD_LIMITS } from "../limits.ts";

@@ -8,8 +8,7 @@ import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { RegionAsker } from "../../../edge/regions/ask-regions.ts";
 import { type Admitted, type AdmittedRequest, type Arrival, admit } from "../../../edge/request/admit.ts";
-import type { RegionReply } from "../../../edge/route/ask-in-order.ts";
-import type { UpstreamAnswer } from "../../../edge/tier/tier.ts";
+import type { RegionReply, UpstreamAnswer } from "../../../edge/tier/tier.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
 // Found by the simulator: an edge that knew all regions as drained sent no more requests, and so never learned that

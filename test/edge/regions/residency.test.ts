@@ -13,10 +13,9 @@ import { Fields } from "../../../edge/http/fields.ts";
 import { contextOf, RegionAsker, type RegionPorts } from "../../../edge/regions/ask-regions.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
-import type { RegionReply } from "../../../edge/route/ask-in-order.ts";
 import { RegionHealth } from "../../../edge/route/region-health.ts";
 import { ShieldAsker } from "../../../edge/shard/upstream/ask-shield.ts";
-import type { UpstreamAnswer } from "../../../edge/tier/tier.ts";
+import type { RegionReply, UpstreamAnswer } from "../../../edge/tier/tier.ts";
 
 const STATES = ["live", "slow", "lost", "full-disk", "overloaded", "breaks-off", "other-release"] as const;
 type State = (typeof STATES)[number];

@@ -5,8 +5,9 @@ import { LIMITS } from "../../../config/limits.ts";
 import { type EpochMillis, epochMillis } from "../../../config/units.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { askInOrder, mustArriveOnce, type RegionReply } from "../../../edge/route/ask-in-order.ts";
+import { askInOrder, mustArriveOnce } from "../../../edge/route/ask-in-order.ts";
 import { RegionHealth } from "../../../edge/route/region-health.ts";
+import type { RegionReply } from "../../../edge/tier/tier.ts";
 
 type Reply = RegionReply<string>;
 const REGIONS: readonly RegionId[] = ["weur", "enam", "apac"];

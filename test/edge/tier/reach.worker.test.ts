@@ -8,10 +8,9 @@ import { type EpochMillis, epochMillis, millis } from "../../../config/units.ts"
 import { Fields } from "../../../edge/http/fields.ts";
 import { RegionAsker } from "../../../edge/regions/ask-regions.ts";
 import { admit } from "../../../edge/request/admit.ts";
-import type { RegionReply } from "../../../edge/route/ask-in-order.ts";
 import { ShieldAsker } from "../../../edge/shard/upstream/ask-shield.ts";
 import { isAlive, reach } from "../../../edge/tier/reach.worker.ts";
-import type { ShardReply, UpstreamAnswer, UpstreamRequest } from "../../../edge/tier/tier.ts";
+import type { RegionReply, ShardReply, UpstreamAnswer, UpstreamRequest } from "../../../edge/tier/tier.ts";
 import { CONFIG } from "../../fixtures/shard-world.ts";
 
 const checked = validate({ ...CONFIG, regions: { weur: {}, enam: {}, apac: {} } });
