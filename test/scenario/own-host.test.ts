@@ -1,19 +1,18 @@
 // The deployed script with the site's own name as its origin. Here the platform returns each of its fetches to the
 // edge, and only the edge's onward request reaches the server: the worse reading of Cloudflare's documents.
 
-import { fileURLToPath } from "node:url";
-import { convertV4MiniflareOptions, Miniflare, type Request, Response } from "miniflare";
+import { type Miniflare, type Request, Response } from "miniflare";
 import { afterAll, expect, test } from "vitest";
-import { compiledText } from "../../config/version/compiled.ts";
-import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/prepare/bundle.node.ts";
+import type { ConfigInput } from "../../config/schema/schema.ts";
+import { launchScript } from "../fixtures/whole-script.node.ts";
 
 const SITE = "https://www.example.com";
 const MARK = "meridian-internal-fetch";
-const config = compiledText({
+const config: ConfigInput = {
   origins: { site: { url: SITE, host: "client" } },
   regions: { weur: {} },
   routes: [{ name: "all", origin: "site" }],
-});
+};
 
 let alwaysReturns = false;
 let lastMark = "";
@@ -34,25 +33,13 @@ async function platform(request: Request): Promise<Response> {
   return new Response(`${method} ${url} ${body ?? ""}`.trim(), { headers: fields });
 }
 
-const object = (className: string) => ({ className, useSQLite: true });
-const contents = await bundleWorker(fileURLToPath(new URL("../../edge/worker.ts", import.meta.url)), [], config);
-const cdn: Miniflare = new Miniflare(
-  convertV4MiniflareOptions({
-    modules: [{ type: "ESModule", path: "worker.js", contents }],
-    compatibilityDate: COMPATIBILITY.date,
-    compatibilityFlags: [...COMPATIBILITY.flags],
-    cf: false,
-    host: "127.0.0.1",
-    port: 0,
-    bindings: {
-      CLUSTER_KEY: "x".repeat(43),
-      VERSION: { id: "version-1" },
-      MERIDIAN_ROUTES: JSON.stringify([{ pattern: "shop.example.com/*", kind: "route" }]),
-    },
-    durableObjects: { HUB: object("Hub"), SHARD: object("Shard"), METER: object("Meter") },
-    outboundService: platform,
-  }),
-);
+const cdn: Miniflare = await launchScript(new URL("../../edge/worker.ts", import.meta.url), config, {
+  bindings: {
+    VERSION: { id: "version-1" },
+    MERIDIAN_ROUTES: JSON.stringify([{ pattern: "shop.example.com/*", kind: "route" }]),
+  },
+  outboundService: platform,
+});
 afterAll(() => cdn.dispose());
 
 async function visit(url: string, init?: Parameters<Miniflare["dispatchFetch"]>[1]) {

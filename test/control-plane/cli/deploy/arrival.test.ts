@@ -1,5 +1,8 @@
 // Whether a host reaches a deployment, from its responses and under a clock that only pauses advance.
 
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
 import { connectionFault } from "../../../../config/connection-faults.ts";
 import { arrivalPorts } from "../../../../control-plane/cli/deploy/arrival.node.ts";
@@ -93,4 +96,19 @@ test.each([
 ])("with an API on this machine and the proxy %j, whether hosts are asked is %s", (proxy, isAsked) => {
   vi.stubEnv("CLOUDFLARE_API_BASE_URL", "http://127.0.0.1:1").stubEnv("https_proxy", proxy).stubEnv("HTTPS_PROXY", "");
   expect(arrivalPorts().ask !== undefined).toBe(isAsked);
+});
+
+test("a host is asked through the proxy, whose refusal is a fault and no exception", async () => {
+  const wanted: unknown[] = [];
+  const proxy = createServer().on("connect", ({ url }, socket) => {
+    wanted.push(url);
+    socket.end("HTTP/1.1 502 Bad Gateway\r\n\r\n");
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  vi.stubEnv("CLOUDFLARE_API_BASE_URL", "http://127.0.0.1:1");
+  vi.stubEnv("https_proxy", `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+  const answer = await arrivalPorts().ask?.("https://localhost:1/", {});
+  proxy.close();
+  expect(wanted).toEqual(["localhost:1"]);
+  expect(answer).toMatchObject({ fault: { kind: "connection" } });
 });
