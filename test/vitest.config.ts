@@ -8,7 +8,7 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 
 /** Tests of code whose state lasts as long as its isolate: each file gets its own worker. */
 const STATEFUL = [
-  "test/{control-plane/api,control-plane/client,edge/body,edge/regions,edge/shard,edge/sharing,edge/tier,fuzz,origin}/**/*.test.ts",
+  "test/{control-plane/api,control-plane/client,edge/body,edge/regions,edge/segments,edge/shard,edge/sharing,edge/tier,fuzz,origin}/**/*.test.ts",
   "test/edge/*.test.ts",
   "test/sim/mutate.test.ts",
 ];

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { MiB } from "../../config/units.ts";
 import { fillBytes } from "../../origin/example/large-file.ts";
 import { cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { answerFilm } from "../fixtures/film-origin.node.ts";
 
 let cdn: Running;
 let origin: Server;
@@ -22,7 +23,10 @@ beforeAll(async () => {
     input: {
       origins: { files: { url, shield: "enam", retryBudget: 0 } },
       regions: { weur: {}, enam: {} },
-      routes: [{ name: "files", origin: "files" }],
+      routes: [
+        { name: "films", match: { paths: ["/film.mp4"] }, origin: "files" },
+        { name: "files", origin: "files" },
+      ],
     },
   });
 });
@@ -56,6 +60,7 @@ function answer(request: IncomingMessage, response: ServerResponse): void {
   const { pathname } = new URL(request.url ?? "/", "http://origin");
   const fields = { "cache-control": "max-age=600", "content-type": "application/octet-stream" };
   asked.push(`${pathname} ${request.headers.range ?? "whole"}`);
+  if (pathname === "/film.mp4") return void answerFilm(request, response);
   if (pathname.startsWith("/short/")) {
     const length = pathname.endsWith("length") ? { "content-length": 100_000 } : {};
     response.writeHead(200, { ...fields, ...length });
@@ -223,6 +228,20 @@ function raw(path: string): Promise<{ head: string; body: Buffer; clean: boolean
     socket.write(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\nMeridian-From: DE\r\nConnection: close\r\n\r\n`);
   });
 }
+
+test("a download whose client disconnects is closed at the edge, which counts the bytes that it sent", async () => {
+  const { port, host } = new URL(cdn.cluster.edges.weur ?? "");
+  const socket = connect(Number(port), "127.0.0.1");
+  socket.write(`GET /film.mp4 HTTP/1.1\r\nHost: ${host}\r\n\r\n`);
+  await new Promise((resolve) => socket.on("data", () => socket.bytesRead > 4 * MiB && resolve(socket.pause())));
+  socket.resetAndDestroy();
+  const counted = async () => {
+    const headers = { authorization: `Bearer ${cdn.cluster.token}` };
+    const { text } = await cdn.ask(`${cdn.cluster.control}/metrics`, { headers });
+    return Number(/^meridian_body_bytes_total\{.*route="films",source="fetched"\} (\d+)/m.exec(text)?.[1] ?? 0);
+  };
+  await expect.poll(counted, { interval: 500 }).toBeGreaterThan(3 * MiB);
+});
 
 describe("a truncated body", () => {
   test.each(["/short/length", "/short/chunked", "/short-large"])(
