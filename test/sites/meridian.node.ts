@@ -4,8 +4,10 @@
 import { mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { loadConfiguration } from "../../control-plane/local/prepare/configuration.node.ts";
 import { portPlan } from "../../control-plane/local/prepare/ports.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
+import { PATIENT, startPlatform } from "../platform/fixture/platform.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
 import { type Program, run, start } from "./program.node.ts";
 
@@ -35,10 +37,37 @@ export async function meridianBefore(site: string, port: number): Promise<Meridi
   return meridianWith(await run(process.execPath, [COMMAND, "init", site, "--print"]), port);
 }
 
+/** The deployed script under the platform's rules, with the routes of `init` and three regions. */
+export async function meridianOnPlatform(site: string): Promise<Meridian> {
+  const configuration = await run(process.execPath, [COMMAND, "init", site, "--print"]);
+  const { folder, file } = await written(configuration);
+  const loaded = await loadConfiguration(file).finally(() => rm(folder, { recursive: true, force: true }));
+  if (loaded.kind === "unusable") throw new Error(loaded.lines.join("\n"));
+  const config = { ...loaded.input, regions: { weur: {}, enam: {}, apac: {} } };
+  const platform = await startPlatform({ config, entry: PATIENT });
+  const { url, env } = platform;
+  return { url, env, configuration, command: commandWith(env), stop: () => platform.stop() };
+}
+
+const commandWith =
+  (env: Meridian["env"]): Meridian["command"] =>
+  (...parameters) =>
+    run(process.execPath, [COMMAND, ...parameters], { env });
+
+/** Writes a configuration into a new folder. */
+async function written(configuration: string): Promise<{ readonly folder: string; readonly file: string }> {
+  const folder = await mkdtemp(join(tmpdir(), "meridian-site-"));
+  const file = join(folder, "meridian.config.mts");
+  await writeFile(file, configuration);
+  // The configuration imports the schema from its own folder.
+  await symlink(`${ROOT}config/schema`, join(folder, "schema"));
+  return { folder, file };
+}
+
 /** Starts one region at `port`, with the text of a configuration. */
 export async function meridianWith(configuration: string, port: number): Promise<Meridian> {
-  const folder = await mkdtemp(join(tmpdir(), "meridian-site-"));
-  const [file, state] = [join(folder, "meridian.config.mts"), join(folder, "state")];
+  const { folder, file } = await written(configuration);
+  const state = join(folder, "state");
   let program: Program | undefined;
   const up = async (): Promise<void> => {
     await program?.stop();
@@ -52,15 +81,12 @@ export async function meridianWith(configuration: string, port: number): Promise
     await rm(folder, { recursive: true, force: true });
   };
   try {
-    await writeFile(file, configuration);
-    // The configuration imports the schema from its own folder.
-    await symlink(`${ROOT}config/schema`, join(folder, "schema"));
     await up();
     const env = {
       MERIDIAN_API: `http://127.0.0.1:${portPlan(port).control}`,
       MERIDIAN_TOKEN: (await readFile(join(state, "token"), "utf8")).trim(),
     };
-    const command: Meridian["command"] = (...parameters) => run(process.execPath, [COMMAND, ...parameters], { env });
+    const command = commandWith(env);
     await command("purge", "--everything", "--wait", "complete");
     await up();
     return { url: `http://127.0.0.1:${port}`, env, configuration, command, stop };

@@ -1,0 +1,39 @@
+// A shard may wait for the headers of only six responses at once. A slow origin must not take them all.
+
+import type { ServerResponse } from "node:http";
+import { expect, test } from "vitest";
+import { CACHEABLE, useSite } from "./fixture/site.node.ts";
+
+const site = useSite({
+  regions: { weur: { shards: 1 } },
+  routes: [{ name: "stored", origin: "site", match: { paths: ["/stored"] }, edgeCache: "never" }],
+});
+
+// In this order: once an isolate has found that calls are not limited, it does not measure again.
+test.each([
+  ["count", true],
+  ["do not count", false],
+])("a shard renews its lease while its origin is silent, if calls to objects %s", async (_, callsAreConnections) => {
+  const { platform } = site;
+  await platform.set({ rules: { callsAreConnections } });
+  site.serve("/stored", (_, response) => response.writeHead(200, CACHEABLE).end("stored"));
+  await platform.fetch("/stored");
+  const answer = (response: ServerResponse) => response.writeHead(200, CACHEABLE).end("late");
+  const waiting: ServerResponse[] = [];
+  const paths = Array.from({ length: 12 }, (_, index) => `/slow/${callsAreConnections}/${index}`);
+  for (const path of paths) site.serve(path, (_, response) => waiting.push(response));
+  const slow = Promise.all(paths.map((path) => platform.fetch(path)));
+  await expect.poll(() => waiting.length).toBeGreaterThanOrEqual(callsAreConnections ? 4 : 6);
+
+  await platform.calls();
+  // A shard asks for one lease at a time, so the third request shows that two were granted.
+  for (let renewals = 0; renewals < 3; ) {
+    expect((await platform.fetch("/stored")).headers["cache-status"]).toMatch(/^meridian-shard;hit;ttl=\d+$/);
+    renewals += (await platform.calls()).all.filter(({ path }) => path === "/sync").length;
+  }
+
+  expect(waiting.length).toBeLessThanOrEqual(6);
+  for (const path of paths) site.serve(path, (_, response) => answer(response));
+  waiting.forEach(answer);
+  expect((await slow).map(({ text }) => text)).toEqual(paths.map(() => "late"));
+});

@@ -1,0 +1,139 @@
+// The fixture itself: each rule is in force, and is not once a test has switched it off. The script is a small one that
+// reports what happens to it.
+
+import type { ServerResponse } from "node:http";
+import { gzipSync } from "node:zlib";
+import { beforeEach, expect, test } from "vitest";
+import { RULES, type Rules } from "./fixture/rules.ts";
+import { useSite } from "./fixture/site.node.ts";
+
+const site = useSite({}, { entry: new URL("./rules/probe.worker.ts", import.meta.url), isNew: true });
+beforeEach(() => site.platform.set({ rules: RULES }));
+
+const ORIGIN = "https://origin.example.com";
+const PACKED = gzipSync("text");
+
+site.serve("/tagged", (_, response) => response.writeHead(200, { "cache-tag": "a", "surrogate-key": "b" }).end());
+site.serve("/broken", (_, response) => response.destroy());
+for (const status of [200, 206])
+  site.serve(`/${status}`, (_, response) => response.writeHead(status, { "content-encoding": "gzip" }).end(PACKED));
+
+const ask = (path: string) => site.platform.fetch(path, { headers: { "accept-encoding": "deflate" } });
+const textOf = async (path: string) => (await ask(path)).text;
+const jsonOf = async (path: string) => JSON.parse(await textOf(path));
+
+let objects = 0;
+/** The number of an object that has not started yet. */
+const newObject = (): number => ++objects;
+
+function callsInARow(count: number): Promise<string> {
+  const object = newObject();
+  return textOf(`/object/${object}/calls?count=${count}&url=shard:weur:${object}`);
+}
+
+/** Whether an object's call to another one is answered while six of its fetches wait for headers. */
+async function isCallAnsweredFirst(): Promise<boolean> {
+  const [object, waiting] = [newObject(), [] as ServerResponse[]];
+  site.serve("/held", (_, response) => waiting.push(response));
+  const fetches = ask(`/object/${object}/together?count=6&url=${ORIGIN}/held`);
+  await expect.poll(() => waiting.length).toBe(6);
+  const callee = `shard:weur:${newObject()}`;
+  await site.platform.calls();
+  const call = ask(`/object/${object}/calls?count=1&url=${callee}`);
+  await expect.poll(async () => (await site.platform.calls()).all.some(({ to }) => to === callee)).toBe(true);
+  // A call that was sent has arrived by the time a later one has been answered.
+  await ask(`/object/${newObject()}/visits`);
+  const hasArrived = (await site.platform.objects()).includes(callee);
+  for (const response of waiting) response.end();
+  await Promise.all([fetches, call]);
+  return hasArrived;
+}
+
+/** How many of seven fetches reach an origin that holds its headers back. */
+async function fetchesAtOnce(): Promise<number> {
+  const waiting: ServerResponse[] = [];
+  site.serve("/held", (_, response) => waiting.push(response));
+  const before = site.platform.fetched.length;
+  const fetches = ask(`/together?count=7&url=${ORIGIN}/held`);
+  await expect.poll(() => waiting.length).toBeGreaterThanOrEqual(6);
+  // Another invocation's fetch leaves after all that the first one has sent.
+  await ask(`/fields?url=${ORIGIN}/tagged`);
+  const count = site.platform.fetched.length - before - 1;
+  // Headers are enough to free a connection.
+  waiting[0]?.flushHeaders();
+  await expect.poll(() => waiting.length).toBe(7);
+  for (const response of waiting) response.end();
+  await fetches;
+  return count;
+}
+
+async function visitsInTwoObjects(): Promise<number> {
+  const first = Number(await textOf(`/object/${newObject()}/visits`));
+  return Number(await textOf(`/object/${newObject()}/visits`)) - first;
+}
+
+const matching = (pattern: RegExp): unknown => expect.stringMatching(pattern);
+
+/** For each rule: an observation, and its result with the rule and without it. */
+const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, on: unknown, off: unknown]> = {
+  removedFields: [async () => (await jsonOf(`/fields?url=${ORIGIN}/tagged`))["cache-tag"], undefined, "a"],
+  acceptEncoding: [
+    () => jsonOf("/request").then((seen) => [seen["accept-encoding"], seen.cf.clientAcceptEncoding]),
+    ["br, gzip", "deflate"],
+    ["deflate", undefined],
+  ],
+  conversion: [
+    () => Promise.all([200, 206].map(async (status) => (await ask(`/relay?url=${ORIGIN}/${status}`)).body)),
+    [Buffer.from("text"), PACKED],
+    [PACKED, PACKED],
+  ],
+  clientCookies: [async () => (await ask("/visits")).headers["set-cookie"], [matching(/^__cf_bm=door/)], undefined],
+  originCookies: [
+    async () => (await jsonOf(`/fields?url=${ORIGIN}/tagged`))["set-cookie"],
+    matching(/^__cf_bm=origin/),
+    undefined,
+  ],
+  clientFields: [async () => (await jsonOf("/request"))["cf-connecting-ip"], matching(/^203\.0\.113\./), undefined],
+  failureStatuses: [() => textOf(`/relay?url=${ORIGIN}/broken`), "error code: 520", matching(/connection lost/)],
+  callDepth: [
+    async () => [await callsInARow(14), await callsInARow(15)],
+    ["done", matching(/depth limit exceeded/)],
+    ["done", "done"],
+  ],
+  connections: [fetchesAtOnce, 6, 7],
+  callsAreConnections: [isCallAnsweredFirst, false, true],
+  separateMemory: [visitsInTwoObjects, 0, 1],
+  rowSize: [
+    async () => [await textOf("/object/0/row?count=2000000"), await textOf("/object/0/row?count=2000001")],
+    ["done", matching(/SQLITE_TOOBIG/)],
+    ["done", "done"],
+  ],
+};
+
+test.each(Object.entries(OBSERVED))("the rule %s holds until it is switched off", async (rule, [observe, on, off]) => {
+  expect(await observe()).toEqual(on);
+  await site.platform.set({ rules: { [rule]: false } });
+  expect(await observe()).toEqual(off);
+});
+
+test("a test can read the deepest call, and those that were refused", async () => {
+  await site.platform.calls();
+  await callsInARow(20);
+  expect(await site.platform.calls()).toMatchObject({ deepest: 17, refused: [{ path: "/visits", depth: 17 }] });
+});
+
+test("an object finds its memory again after an eviction, but not after a move, until it returns", async () => {
+  const { platform } = site;
+  const visit = () => textOf("/object/moving/visits");
+  const seen = [await visit()];
+  await platform.evict("shard:weur:moving");
+  seen.push(await visit());
+  await platform.move("shard:weur:moving", () => "elsewhere");
+  seen.push(await visit());
+  await platform.move("shard:weur:moving", (name) => name);
+  expect([...seen, await visit()]).toEqual(["1", "2", "1", "3"]);
+});
+
+test("a name that the test has not listed is not resolved", async () => {
+  expect((await ask("/relay?url=https://unlisted.invalid/")).status).toBe(530);
+});

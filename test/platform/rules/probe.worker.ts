@@ -1,0 +1,49 @@
+// A script that shows what the platform does to it. The path of a request selects a probe, and its query has the
+// probe's arguments. `/object/NAME/...` runs the probe in an object.
+
+import { DurableObject } from "cloudflare:workers";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+
+let visits = 0;
+
+async function probe(request: Request, env: Environment, storage?: DurableObjectStorage): Promise<Response> {
+  const { pathname, search, searchParams } = new URL(request.url);
+  const [, name, object, ...rest] = pathname.split("/");
+  const [url, count] = [`${searchParams.get("url")}`, Number(searchParams.get("count"))];
+  switch (name) {
+    case "object":
+      return env.SHARD.getByName(`shard:weur:${object}`).fetch(`https://node/${rest.join("/")}${search}`);
+    case "request":
+      return Response.json({ ...Object.fromEntries(request.headers), cf: request.cf });
+    case "fields":
+      return Response.json(Object.fromEntries((await fetch(url)).headers));
+    case "relay": {
+      const response = await fetch(url, { encodeResponseBody: "manual" });
+      return new Response(response.body, { status: response.status, headers: response.headers, encodeBody: "manual" });
+    }
+    case "together":
+      await Promise.all(Array.from({ length: count }, () => fetch(url)));
+      return new Response("done");
+    case "calls":
+      // Each call is to the object itself, and has ended before the next one begins.
+      for (let call = 0; call < count; call++) await env.SHARD.getByName(url).fetch("https://node/visits");
+      return new Response("done");
+    case "row":
+      storage?.sql.exec("CREATE TABLE IF NOT EXISTS rows (body BLOB)");
+      storage?.sql.exec("INSERT INTO rows VALUES (?)", new ArrayBuffer(count));
+      return new Response("done");
+    default:
+      visits += 1;
+      return new Response(`${visits}`);
+  }
+}
+
+export class Shard extends DurableObject<Environment> {
+  override fetch(request: Request): Promise<Response> {
+    return probe(request, this.env, this.ctx.storage);
+  }
+}
+
+export default {
+  fetch: (request: Request, env: Environment) => probe(request, env).catch((fault: Error) => new Response(`${fault}`)),
+};
