@@ -1,4 +1,4 @@
-// The fixture itself: each rule is in force, and is not once a test has switched it off. The script is a small one that
+// The fixture itself: each rule has its effect while it is on, and only then. The script is a small one that
 // reports what happens to it.
 
 import type { ServerResponse } from "node:http";
@@ -14,6 +14,8 @@ const ORIGIN = "https://origin.example.com";
 const PACKED = gzipSync("text");
 
 site.serve("/tagged", (_, response) => response.writeHead(200, { "cache-tag": "a", "surrogate-key": "b" }).end());
+site.serve("/page", (_, response) => response.writeHead(200, { "content-type": "text/html", etag: '"1"' }).end());
+site.serve("/style.css", (_, response) => response.end("p {}"));
 site.serve("/broken", (_, response) => response.destroy());
 for (const status of [200, 206])
   site.serve(`/${status}`, (_, response) => response.writeHead(status, { "content-encoding": "gzip" }).end(PACKED));
@@ -21,6 +23,15 @@ for (const status of [200, 206])
 const ask = (path: string) => site.platform.fetch(path, { headers: { "accept-encoding": "deflate" } });
 const textOf = async (path: string) => (await ask(path)).text;
 const jsonOf = async (path: string) => JSON.parse(await textOf(path));
+
+/** The fields of the response to the script's `fetch`. */
+const fieldsOf = (url: string, init = {}) =>
+  jsonOf(`/fields?${new URLSearchParams({ url, init: JSON.stringify(init) })}`);
+
+async function isSecondFetchCached(init = {}): Promise<boolean> {
+  await ask(`/relay?url=${ORIGIN}/style.css`);
+  return (await fieldsOf(`${ORIGIN}/style.css`, init))["cf-cache-status"] === "HIT";
+}
 
 let objects = 0;
 /** The number of an object that has not started yet. */
@@ -76,7 +87,7 @@ const matching = (pattern: RegExp): unknown => expect.stringMatching(pattern);
 
 /** For each rule: an observation, and its result with the rule and without it. */
 const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, on: unknown, off: unknown]> = {
-  removedFields: [async () => (await jsonOf(`/fields?url=${ORIGIN}/tagged`))["cache-tag"], undefined, "a"],
+  removedFields: [async () => (await fieldsOf(`${ORIGIN}/tagged`))["cache-tag"], undefined, "a"],
   acceptEncoding: [
     () => jsonOf("/request").then((seen) => [seen["accept-encoding"], seen.cf.clientAcceptEncoding]),
     ["br, gzip", "deflate"],
@@ -89,7 +100,7 @@ const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, o
   ],
   clientCookies: [async () => (await ask("/visits")).headers["set-cookie"], [matching(/^__cf_bm=door/)], undefined],
   originCookies: [
-    async () => (await jsonOf(`/fields?url=${ORIGIN}/tagged`))["set-cookie"],
+    async () => (await fieldsOf(`${ORIGIN}/tagged`))["set-cookie"],
     matching(/^__cf_bm=origin/),
     undefined,
   ],
@@ -99,6 +110,16 @@ const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, o
     async () => [await callsInARow(14), await callsInARow(15)],
     ["done", matching(/depth limit exceeded/)],
     ["done", "done"],
+  ],
+  newestRequest: [() => callsInARow(15), matching(/depth limit exceeded/), "done"],
+  zoneCache: [isSecondFetchCached, true, false],
+  cacheBypass: [() => isSecondFetchCached({ cache: "no-store" }), false, true],
+  emailObfuscation: [async () => (await fieldsOf(`${ORIGIN}/page`)).etag, undefined, '"1"'],
+  resolveOverride: [
+    async () =>
+      (await fieldsOf("https://unlisted.invalid/page", { cf: { resolveOverride: "origin.example.com" } })).etag,
+    '"1"',
+    undefined,
   ],
   connections: [fetchesAtOnce, 6, 7],
   callsAreConnections: [isCallAnsweredFirst, false, true],
@@ -111,6 +132,7 @@ const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, o
 };
 
 test.each(Object.entries(OBSERVED))("the rule %s holds until it is switched off", async (rule, [observe, on, off]) => {
+  await site.platform.set({ rules: { [rule]: true } });
   expect(await observe()).toEqual(on);
   await site.platform.set({ rules: { [rule]: false } });
   expect(await observe()).toEqual(off);

@@ -16,7 +16,9 @@ async function probe(request: Request, env: Environment, storage?: DurableObject
     case "request":
       return Response.json({ ...Object.fromEntries(request.headers), cf: request.cf });
     case "fields":
-      return Response.json(Object.fromEntries((await fetch(url)).headers));
+      return Response.json(
+        Object.fromEntries((await fetch(url, JSON.parse(searchParams.get("init") ?? "{}"))).headers),
+      );
     case "relay": {
       const response = await fetch(url, { encodeResponseBody: "manual" });
       return new Response(response.body, { status: response.status, headers: response.headers, encodeBody: "manual" });
