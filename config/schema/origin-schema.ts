@@ -35,7 +35,7 @@ export const originSchema = z.strictObject({
   url: z.url({ protocol: /^https?$/, abort: true }).superRefine(rule(whyNoOrigin)),
   /** Its place, which determines shields and emulated distances. */
   place: z.union([regionId, coordinates]).optional(),
-  /** The only regions whose shards contact this origin: the first, then its fallbacks. By default the nearest first. */
+  /** Its shield region, and the fallbacks in order. The other regions follow, nearest to the origin first. */
   shield: z.union([regionId, z.array(regionId).min(1).superRefine(distinct)]).optional(),
   /** The `Host` that the origin sees: its own by default; "client" forwards the client's. */
   host: z

@@ -26,7 +26,7 @@ export function originPlace(config: Pick<Config, "regions">, origin: Origin): Co
   return typeof place === "string" ? regionPlace(config, place) : place;
 }
 
-/** The configured shield regions of an origin, in order; empty if the configuration does not restrict them. */
+/** The configured shield regions of an origin, in order; empty if the configuration names none. */
 export const configuredShields = (origin: Origin): readonly RegionId[] =>
   typeof origin.shield === "string" ? [origin.shield] : (origin.shield ?? []);
 

@@ -1,5 +1,5 @@
 // The settings of wrangler.toml that the checks before a deployment use, and what they make of an origin: the
-// configuration alone does not say whether an origin is a server (origin/README.md, "Kinds of origins").
+// configuration alone does not say whether an origin is a server (docs/origins.md, "Buckets and Workers").
 
 import type { Entrances } from "../../config/deployment/origin-reach.ts";
 import { CONTROL_HOST_VARIABLE, type PublicRoute } from "../../config/deployment/public-routes.ts";

@@ -24,6 +24,7 @@ const END_TO_END: ReadonlySet<string> = new Set([
 
 /**
  * A copy without hop-by-hop fields and those that `Connection` names (RFC 9110 section 7.6.1, RFC 9111 section 3.1).
+ * Callers apply it before any other rule of this folder reads a message.
  */
 export const withoutHopByHop = (fields: Fields): Fields => fields.only(isEndToEnd(fields));
 

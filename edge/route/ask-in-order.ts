@@ -9,7 +9,8 @@
 //    itself may be the cause, and each region contacts the origin again.
 // 4. **Decided**: an overloaded region ends the request, and no other region is asked. The others have other keys
 //    stored, so they would pass the load on to the shield and to the origin, and one overloaded region could overload
-//    all.
+//    all. Handing over only a few requests is no better: the platform refuses requests before a Durable Object sees
+//    them, so the next region can neither report its load nor prefer its own clients.
 
 import { LIMITS } from "../../config/limits.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/units.ts";

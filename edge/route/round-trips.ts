@@ -3,7 +3,8 @@
 // clearly faster. Each region has its own cache, so a client that changed regions after every slow response would miss
 // each time. **Decided: what counts is the fastest response of a minute, not the average.** A queue before a busy shard
 // only adds to the way, and a region that clients leave for that is not measured again: a burst of one second would
-// send them far away for half an hour. TCP BBR measures paths alike.
+// send them far away for half an hour. TCP BBR measures paths alike. Distance would rank worse: the nearest region on
+// the map may be farther by cable, and objects do not always run where their hint says.
 
 import { between, type EpochMillis, type Millis, millis } from "../../config/units.ts";
 import type { DataCentre } from "../../config/world/data-centres.ts";

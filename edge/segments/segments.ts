@@ -2,6 +2,8 @@
 // requested segment. All segments of an object share one strong entity tag, so that bytes of two versions never mix
 // (RFC 9110 sections 8.8.1, 15.3.7.3); the tag is part of each segment's key. Freshness belongs to the head, an
 // ordinary entry without a body. Purges apply to each segment as to any entry.
+// RFC 9110 also lets a `Last-Modified` serve for `If-Range` (sections 8.8.2.2, 13.1.5), but it is not used:
+// reproducible builds and restored backups keep one date over all versions, so a download could mix them unnoticed.
 
 import type { Bytes } from "../../config/units.ts";
 import type { Fields } from "../http/fields.ts";

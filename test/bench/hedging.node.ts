@@ -1,7 +1,8 @@
 // `npm run bench -- hedging`: whether a second request to an origin would help when the first one takes long. It is
 // sent after the 95th percentile of the latency, for at most 2 % of all requests, and the quicker response counts.
-// Meridian does not do this: the reasons are in `origin/README.md`. Simulated latencies: most responses take about 50
-// ms, and one in a hundred stalls for a second more, whatever the page.
+// Meridian does not do this: a few pages that are always slow use up the budget, and a busy origin gets more to do.
+// Simulated latencies: most responses take about 50 ms, and one in a hundred stalls for a second more, whatever the
+// page.
 
 import Table from "cli-table3";
 import { RetryBudget } from "../../origin/retry-budget.ts";

@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { validate } from "../../config/schema/validate.ts";
 import { ROOT, readTree } from "../tidy/source-tree.ts";
 
-const [, page = ""] = readFileSync(`${ROOT}edge/route/README.md`, "utf8").split("## Routes for common sites");
+const [, page = ""] = readFileSync(`${ROOT}docs/recipes.md`, "utf8").split("## Routes for common sites");
 const recipes = [...page.matchAll(/^```ts\n([\s\S]*?)^```/gm)].map(([, text = ""]) => text);
 
 describe("each route for a common site", () => {

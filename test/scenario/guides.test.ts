@@ -26,7 +26,7 @@ const PAGES = ["docs/deploying.md", "docs/migration.md", "docs/recipes.md"];
 const pages = readTree(".md").filter(({ path }) => PAGES.includes(path));
 const sections = pages.flatMap(({ text }) => text.split(/^## /m).slice(1));
 const guides: readonly Guide[] = sections.flatMap((section) => {
-  const code = /^```ts\n([\s\S]*?)^```/m.exec(section)?.[1];
+  const code = /^```ts\n(import [\s\S]*?)^```/m.exec(section)?.[1];
   if (code === undefined) return [];
   const name = (section.split("\n")[0] ?? "").toLowerCase().replaceAll(/[^a-z]+/g, "-");
   const literal = code.replace(/^import .*\n/m, "").replace("export default defineConfig", "");

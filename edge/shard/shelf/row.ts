@@ -1,6 +1,8 @@
 // An entry as a row of the shelf: a head as JSON, and the body's bytes. A row names everything that it depends on, so a
 // reader can tell whether it may still use it: the cache key, which begins with a version of the route's key rules, the
-// route's policy for storing, and the addresses of the other origins that may have sent it.
+// route's policy for storing, and the addresses of the other origins that may have sent it. It also names the
+// request fields that select it. A row of its own for those would double the billed writes of nearly every page, and
+// if only that row was evicted, outdated variants would not be deleted.
 
 import { hash32, shortHash } from "../../../config/hash.ts";
 import type { Bytes, EpochMillis } from "../../../config/units.ts";

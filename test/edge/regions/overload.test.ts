@@ -1,5 +1,5 @@
 // Three regions with limited capacity, and the edges of each region's clients. An overloaded region must not cost the
-// others' clients anything: see the decision in edge/route/README.md. A change that hands over requests has to pass
+// others' clients anything: see rule 4 of edge/route/ask-in-order.ts. A change that hands over requests has to pass
 // this test first.
 
 import { expect, test } from "vitest";
