@@ -15,18 +15,18 @@ import type { Fields } from "../http/fields.ts";
 import { tagsOf } from "../http/tags.ts";
 import type { Admitted, RefusedRequest } from "../request/admit.ts";
 import { cacheKey } from "../request/cache-key.ts";
-import { selfCheck } from "../self-check/self-check.worker.ts";
 import type { Background } from "./background.worker.ts";
 import { BatchTimer } from "./batch-timer.worker.ts";
 import type { CountedResponse } from "./count.ts";
 import { EXPORT_LIMITS } from "./limits.ts";
+import { selfCheck } from "./purge-check.worker.ts";
 import { logRequest } from "./request-log.worker.ts";
 import { responseReport } from "./response-report.ts";
+import { showRequest } from "./tail.worker.ts";
 import { tailLine } from "./tail-line.ts";
 import { countRequest, edgeTally, pushWhenQuiet } from "./tally.worker.ts";
 import { countTop } from "./top.worker.ts";
 import { traceRequest } from "./traces.worker.ts";
-import { showRequest } from "./watched.worker.ts";
 
 /** What is recorded of a request. It must hold no body, because it outlives the response. */
 interface RecordedRequest {

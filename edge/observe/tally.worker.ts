@@ -18,7 +18,7 @@ import { EDGE_LIMITS } from "../limits.ts";
 import { COUNTS_FIELD } from "../tier/wire.ts";
 import type { Background } from "./background.worker.ts";
 import { type CountedResponse, RequestSums } from "./count.ts";
-import { learnWatch } from "./watched.worker.ts";
+import { learnWatch } from "./tail.worker.ts";
 
 const newTally = (region: RegionId): Tally => new Tally(crypto.randomUUID(), region);
 

@@ -39,7 +39,9 @@ export type Recording = "nothing" | "usual" | "all";
 const withoutRecording: Plugin = {
   name: "without-recording",
   setup({ onLoad }) {
-    onLoad({ filter: /\/edge\/record\.worker\.ts$/ }, () => ({ contents: "export const record = () => undefined;" }));
+    onLoad({ filter: /\/observe\/record\.worker\.ts$/ }, () => ({
+      contents: "export const record = () => undefined;",
+    }));
   },
 };
 

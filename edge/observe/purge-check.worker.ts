@@ -10,10 +10,10 @@ import { after, now } from "../../config/node/timers.worker.ts";
 import type { EpochMillis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import type { Background } from "../observe/background.worker.ts";
-import { edgeTally } from "../observe/tally.worker.ts";
 import { canonicalUrls } from "../request/cache-key.ts";
+import type { Background } from "./background.worker.ts";
 import { type CheckedResponse, PurgeCheck, type ReportedPurge } from "./purge-check.ts";
+import { edgeTally } from "./tally.worker.ts";
 
 interface CheckedRequest extends Pick<CheckedResponse, "arrivedAt"> {
   readonly requestId: string;

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/units.ts";
-import { PurgeCheck, type ReportedPurge } from "../../../edge/self-check/purge-check.ts";
+import { PurgeCheck, type ReportedPurge } from "../../../edge/observe/purge-check.ts";
 
 const purge = (id: string, severity: "soft" | "hard", scope: ReportedPurge["scopes"][number], state = "complete") =>
   ({ id, state, severity, scopes: [scope] }) as const;
