@@ -65,7 +65,7 @@ export const routeSchema = z.strictObject({
   key: keySchema.prefault({}),
   /**
    * `key`: a shared fill has only the parts of a request that are in the cache key or select variants. `all`: it has
-   * all but credentials, so only the origin's `Vary` keeps clients from getting each other's responses.
+   * all but `Authorization` and cookies, so only the origin's `Vary` keeps clients' responses apart.
    */
   forward: z.enum(["key", "all"]).default("key"),
   /**
