@@ -1,5 +1,9 @@
-// One request as `meridian tail` shows it, and the messages that carry it from the edge to the listener (README.md).
-// They pass through the meter of the region that answered, and contain no part of a response.
+// One request as `meridian tail` shows it, and the messages that carry it from the edge to the listener.
+// They pass through the meter of the region that answered, and contain no part of a response. An edge cannot be reached
+// from outside, so it learns of listeners from answers that it gets anyway, and reports in batches:
+//
+//   API --(/tail, every second)--> meter --(/watch, every five seconds)--> shards --(facts of each answer)--> edges
+//   edges --(/lines, at most once a second)--> meter --(answer to the next /tail)--> API --> listener
 
 import type { EpochMillis, Millis } from "../units.ts";
 

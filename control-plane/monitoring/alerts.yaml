@@ -1,7 +1,7 @@
-# Prometheus rules for Meridian: recorded series and alerts. README.md shows how Prometheus scrapes a deployment.
+# Prometheus rules for Meridian: recorded series and alerts. docs/monitoring.md shows how Prometheus scrapes a deployment.
 #
 # `page`: clients or purges suffer, so somebody should look at once. `ticket`: look within days. Each alert's section in ALERTS.md says
-# what it means, what clients notice and what to do. `runbook_url` is its path in this repository; README.md shows how to make it a link.
+# what it means, what clients notice and what to do. `runbook_url` is its path in this repository; the manual shows how to make it a link.
 
 groups:
   - name: meridian-recorded

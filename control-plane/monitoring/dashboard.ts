@@ -1,5 +1,6 @@
 // The Grafana dashboard: its panels, in the order in which somebody with a fault looks at them.
-// `write-dashboard.node.ts` writes it to grafana-dashboard.json. A test runs every query in a real Prometheus.
+// `write-dashboard.node.ts` writes it to grafana-dashboard.json. So queries share their parts here, and users import
+// the file without building anything. A test runs every query in a real Prometheus.
 
 import { BREAKER_STATES, METRICS } from "../../config/metrics/metric-catalogue.ts";
 import { bands, chart, DATA_SOURCE, figure, heading, type PlacelessPanel } from "./panels.ts";

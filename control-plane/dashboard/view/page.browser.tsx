@@ -1,4 +1,6 @@
-// The whole page: the sign-in card, or the header, the verdict and one view.
+// The whole page: the sign-in card, or the header, the verdict and one view. Views are functions of the state. The page
+// is redrawn every two seconds, and Preact's diff preserves focus, scroll position and half-typed text. A new view needs
+// a name in ../views.ts and a case here; test/scenario/dashboard-views.test.ts then checks its accessibility.
 
 import type { JSX } from "preact";
 import type { PageControls } from "../controls.ts";

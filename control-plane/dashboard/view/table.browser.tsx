@@ -1,5 +1,6 @@
 // A table for every list of the dashboard. On a telephone each row becomes a card whose cells carry their column's
-// name. That removes the elements' own meaning for screen readers, so the roles are explicit.
+// name. That removes the elements' own meaning for screen readers, so the roles are explicit. The linter's
+// rules against explicit roles are off for views, also because a status that contains headings must be a `div`.
 
 import type { ComponentChildren, JSX } from "preact";
 import type { PageAnswer } from "../model.ts";

@@ -47,14 +47,14 @@ test("every call that a document names exists", () => {
 test("other CDNs' calls are those that their page describes", () => {
   // `{zone}`, `{key}{.+}` and `*` stand for any text.
   const plain = (route: string): string => route.replaceAll(/(?:\{[^}]*\})+|\*/g, "...");
-  const page = textOf("control-plane/api/compat/README.md");
+  const page = textOf("docs/purging.md");
   const named = [...page.matchAll(/`((?:POST|PURGE) \/[^`]+)`/g)].map(([, call = ""]) => plain(call));
   const mounted = world.mounted.filter(isForeign).map(plain);
   expect(new Set(mounted)).toEqual(new Set(named.filter(isForeign)));
 });
 
 describe("the error codes", () => {
-  test("are all in the README, each with its status", () => {
+  test("are all in the manual, each with its status", () => {
     const rows = textOf("docs/api.md").matchAll(/^\| (\d{3}) \| (.+) \|$/gm);
     const listed = [...rows].flatMap(([, status, cell = ""]) =>
       // Explanations in parentheses may contain other names.
