@@ -145,7 +145,7 @@ export const routeSchema = z.strictObject({
   invalidation: z.enum(["region", "everywhere", "never"]).default("region"),
   /** Whether `Cache-Status` includes the cache key, for debugging which requests share entries. */
   showKey: z.boolean().default(false),
-  /** The only regions that may store or see these responses. A request that none of them can serve gets an error. */
+  /** The only regions that may store these responses. A request that none of them can serve gets an error. */
   residency: z.array(regionId).min(1).optional(),
   /**
    * Regions for clients of a country (ISO 3166 code) or continent (AF AN AS EU NA OC SA), before distance decides.

@@ -126,7 +126,7 @@ function ruleLines(rules: ApiExplanation["rules"]): [string, string][] {
     ["key", asText(rules.key)],
     ["ttl", asText(rules.ttl)],
   ];
-  if (rules.residency) lines.push(["residency", `${rules.residency.join(", ")} only these may store or see it`]);
+  if (rules.residency) lines.push(["residency", `${rules.residency.join(", ")} only these may store it`]);
   lines.push(["cut off", rules.whenCutOff]);
   return lines;
 }
