@@ -14,6 +14,7 @@ import type { Judge, JudgePorts } from "./judge.ts";
 import type { Trust } from "./purges/cut-off.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
 import type { Entry } from "./store/entry.ts";
+import type { HeldVariant } from "./store/shard-store.ts";
 
 /**
  * The result of a lookup. `fresh`, `stale`: answers at once; `expired`, `soft-purged`, `unproven` (without a lease),
@@ -46,22 +47,15 @@ export interface Inspection {
   readonly isInAnyCoding: boolean;
 }
 
-interface HeldVariant {
-  readonly names: readonly string[];
-  readonly variant: string;
-  readonly entry: Entry;
-  readonly tiers: StoredVariant["tiers"];
-}
-
 export function inspect(
   ports: JudgePorts & { readonly canonicalUrls: (url: string) => readonly string[] },
   judge: Judge,
   shardRequest: ShardRequest,
 ): Inspection {
-  const { knowledge, now, canonicalUrls } = ports;
+  const { store, knowledge, now, canonicalUrls } = ports;
   const { fields } = shardRequest.request;
-  const candidates = candidatesOf(ports, shardRequest);
-  const matches = ({ names, variant }: HeldVariant): boolean => variantKey(names, fields) === variant;
+  const candidates = store.variantsOf(shardRequest);
+  const matches = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, fields) === variant;
   const stored = candidates.map((candidate): StoredVariant => {
     const { response, body, segments, target, seen } = candidate.entry;
     const { status, terms } = response;
@@ -100,25 +94,6 @@ function whyWhole(judge: Judge, shardRequest: ShardRequest, own: Entry | undefin
   if (travel.kind === "private") return travel.reason;
   if (travel.kind !== "stored" && judge.passes(shardRequest, vary)) return "vary-withheld";
   return travel.kind === "scout" ? "scout" : undefined;
-}
-
-/** The variants in memory and on disk. */
-function candidatesOf({ name, entries, shelf }: JudgePorts, shardRequest: ShardRequest): HeldVariant[] {
-  const { key } = shardRequest;
-  const names = entries.varyOf(name, key);
-  const found = new Map<string, HeldVariant>();
-  for (const [variant, entry] of entries.variantsOf(name, key)) {
-    found.set(variant, { names: names ?? [], variant, entry, tiers: ["memory"] });
-  }
-  for (const { place, entry } of shelf?.variantsOf(shardRequest) ?? []) {
-    const { vary, variant } = place;
-    // A row that was stored under other selecting fields is never found.
-    if (names !== undefined && names.join() !== vary.join()) continue;
-    const known = found.get(variant);
-    if (known === undefined) found.set(variant, { names: vary, variant, entry, tiers: ["disk"] });
-    else found.set(variant, { ...known, tiers: ["memory", "disk"] });
-  }
-  return [...found.values()];
 }
 
 function lookupOf(judge: Judge, shardRequest: ShardRequest, entry: Entry): Lookup {

@@ -1,6 +1,6 @@
 // Whether a stored or just fetched response may answer a request now, by purges, leases, variants and RFC 9111. It is
 // checked at lookup and again at release, because purges may have arrived and the lease may have expired in between.
-// The only thing it changes is the store, from which it deletes invalidated entries.
+// It changes nothing itself; a lookup in the store deletes the invalidated entry that it finds.
 
 import { LIMITS } from "../../config/limits.ts";
 import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../config/units.ts";
@@ -17,25 +17,20 @@ import { SHARING_LIMITS } from "../sharing/limits.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { FillResult } from "./fill/flight.ts";
 import { answersFromPart } from "./fill/part-wanted.ts";
-import { SHARD_LIMITS } from "./limits.ts";
 import { isProvenByConfirmation, type Trust, trustOf } from "./purges/cut-off.ts";
 import type { Knowledge } from "./purges/purge-knowledge.ts";
 import { stampFor } from "./purges/stamp.ts";
 import type { Found } from "./request/lookup-result.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
-import type { Shelf } from "./shelf/shelf.ts";
-import type { EntryStore } from "./store/entries.ts";
 import type { Entry } from "./store/entry.ts";
 import type { Predictor } from "./store/predictor.ts";
+import type { ShardStore } from "./store/shard-store.ts";
 
 export interface JudgePorts {
-  readonly name: string;
-  readonly entries: EntryStore;
+  readonly store: ShardStore;
   readonly predictor: Predictor;
   readonly knowledge: Knowledge;
   readonly now: () => EpochMillis;
-  /** The second tier; absent if the configuration has none. */
-  readonly shelf?: Shelf | undefined;
 }
 
 /** How a request travels. `found` is an entry only if that may answer the request, now or after its revalidation. */
@@ -76,15 +71,13 @@ export class Judge {
 
   /** The plan for a request whose lookup finds `stored`. An explanation uses it without counting as a lookup. */
   planWith(shardRequest: ShardRequest, stored: Entry | undefined): Omit<TravelPlan, "found"> {
-    const { name, entries, predictor, knowledge, now } = this.#ports;
+    const { store, predictor, knowledge, now } = this.#ports;
     const { key, route, visitor, policy } = shardRequest;
     const prediction = predictor.predict(shardRequest, knowledge.purges, now());
     const vary = selectingNames(route, { known: [], named: prediction.vary, sent: [], isCoded: false });
     // A bucket has named Origin only in its response to a request that had one, which no fill has had yet.
     const isOtherVariant =
-      visitor.isCrossOrigin &&
-      learnable(route, vary).includes("origin") &&
-      !entries.varyOf(name, key)?.includes("origin");
+      visitor.isCrossOrigin && learnable(route, vary).includes("origin") && !store.varyOf(key)?.includes("origin");
     return { travel: decideTravel(visitor, isOtherVariant ? undefined : stored, prediction, policy), vary };
   }
 
@@ -95,40 +88,12 @@ export class Judge {
     return decideTravel(visitor, entry, predictor.predict(shardRequest, knowledge.purges, now()), policy);
   }
 
-  /** Looks up what is stored for a request, in memory and then on the shelf, from which it is put into memory. */
+  /** Looks up what is stored for a request, and how it may be used. */
   look(shardRequest: ShardRequest): Found {
-    const { name, entries, knowledge, shelf } = this.#ports;
-    const found = this.#lookInMemory(shardRequest);
-    const { fields } = shardRequest.request;
-    const shelved = found.kind === "miss" ? shelf?.find({ ...shardRequest, fields }, knowledge) : undefined;
-    if (shelved === undefined) return found;
-    const names = entries.varyOf(name, shardRequest.key);
-    // Since the row was written, a response has shown that the key varies by other fields.
-    if (names !== undefined && names.join() !== shelved.place.vary.join()) return found;
-    entries.put({ shard: name, ...shelved.place }, shelved.entry);
-    const restored = this.#lookInMemory(shardRequest);
-    return restored.kind === "entry" ? { ...restored, from: "shelf" } : restored;
-  }
-
-  /** An entry that a purge has invalidated is deleted. */
-  #lookInMemory(shardRequest: ShardRequest): Found {
-    const { name, entries, shelf } = this.#ports;
-    const names = entries.varyOf(name, shardRequest.key);
-    if (names === undefined) return { kind: "miss", reason: "uri-miss" };
-    const variant = variantKey(names, shardRequest.request.fields);
-    const item = entries.get(name, shardRequest.key, variant);
-    if (item === undefined) return { kind: "miss", reason: "vary-miss" };
-    const verdict = this.entryVerdict(item);
-    if (verdict !== "hard") {
-      item.uses += 1;
-      if (shelf !== undefined && (!item.isShelved || item.uses % SHARD_LIMITS.shelfUseNoted === 0)) {
-        const { key, url, policy } = shardRequest;
-        shelf.used({ key, url, vary: names, variant }, item, policy);
-      }
-      return { kind: "entry", entry: item, reuse: this.reuse(shardRequest, item, verdict), from: "memory" };
-    }
-    entries.delete(name, shardRequest.key, variant);
-    return { kind: "miss", reason: "uri-miss", uses: item.uses };
+    const found = this.#ports.store.lookUp(shardRequest);
+    if (found.kind === "miss") return found;
+    const { entry, verdict, from } = found;
+    return { kind: "entry", entry, reuse: this.reuse(shardRequest, entry, verdict), from };
   }
 
   /**
@@ -136,19 +101,12 @@ export class Judge {
    * known but not stored yet.
    */
   passes({ key, route, request }: ShardRequest, learned: readonly string[]): boolean {
-    const { name, entries } = this.#ports;
-    return passedFor(route, [...(entries.varyOf(name, key) ?? []), ...learned], request.fields).length > 0;
+    return passedFor(route, [...(this.#ports.store.varyOf(key) ?? []), ...learned], request.fields).length > 0;
   }
 
-  /**
-   * `PurgeSet.verdict` for a stored entry. It costs one comparison, unless purges have arrived since the last check.
-   */
+  /** Whether the known purges have invalidated an entry, or made it stale. */
   entryVerdict(entry: Entry): Verdict {
-    const { purges } = this.#ports.knowledge;
-    if (entry.checkedVersion === purges.version) return "alive";
-    const verdict = purges.verdict(entry.target, entry.seen);
-    if (verdict === "alive") entry.checkedVersion = purges.version;
-    return verdict;
+    return this.#ports.store.verdictOf(entry);
   }
 
   /** Whether and how a stored response may answer a request now. */

@@ -18,8 +18,7 @@ import type { Knowledge } from "./purges/purge-knowledge.ts";
 import { forgetInRegion, type RegionShards } from "./request/forget-in-region.ts";
 import { submitPurge } from "./request/send-change.worker.ts";
 import { ShardCore } from "./shard.ts";
-import type { Shelf } from "./shelf/shelf.ts";
-import type { EntryStore } from "./store/entries.ts";
+import type { ShardStore } from "./store/shard-store.ts";
 import type { OtherShards } from "./upstream/moved-keys.ts";
 import { UpstreamShell } from "./upstream/upstream.worker.ts";
 
@@ -28,10 +27,7 @@ export interface CommonParts {
   readonly env: Environment;
   readonly region: RegionId;
   readonly index: number;
-  /** The shard's name in the store. */
-  readonly name: string;
-  readonly entries: EntryStore;
-  readonly shelf: Shelf | undefined;
+  readonly store: ShardStore;
   readonly knowledge: Knowledge;
   readonly edges: EdgeLeases;
   readonly ring: OwnRing;
@@ -51,11 +47,13 @@ export interface VersionHandler {
 
 /** The parts for a version. `mayStore`: whether a response for this URL may be stored under it. */
 export function partsFor(common: CommonParts, config: Config, mayStore: (url: string) => boolean): VersionHandler {
-  const { env, region, index: _shard, ring, after, ask, notify, origins, connections, ...store } = common;
-  const tally = shardTally(region);
-  const upstream = new UpstreamShell(env, region, { ...store, config, tally, after, origins, connections });
+  const { env, region, ring, after, ask, notify, store, knowledge, edges, hold } = common;
+  const upstream = new UpstreamShell(env, region, { ...common, config, tally: shardTally(region) });
   const core = new ShardCore({
-    ...store,
+    store,
+    knowledge,
+    edges,
+    hold,
     config,
     mayStore,
     predictor,
@@ -63,7 +61,7 @@ export function partsFor(common: CommonParts, config: Config, mayStore: (url: st
     now,
     after,
     others: { ring, ask },
-    invalidate: (change) => forgetInRegion({ ring, knowledge: store.knowledge, after, notify }, change),
+    invalidate: (change) => forgetInRegion({ ring, knowledge, after, notify }, change),
     purgeEverywhere: (scopes, by) => submitPurge({ env, region, after }, scopes, by),
   });
   return { core, upstream };

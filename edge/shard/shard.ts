@@ -191,15 +191,14 @@ export class ShardCore {
 
   /**
    * Deletes everything stored that a change invalidates, and keeps current fills from storing it again. Returns what
-   * edges may still do with responses from before. Throws if the shelf's rows cannot be deleted.
+   * edges may still do with responses from before. Throws if the disk fails.
    */
   forget(change: Change): EdgesBefore {
-    const { entries, name, shelf, edges, now } = this.#ports;
+    const { store, edges, now } = this.#ports;
     this.#flights.invalidate(change);
-    if (change.groups.length > 0) entries.deleteWhere(name, (entry) => matchesGroup(change, entry));
-    for (const url of change.urls) entries.deleteUrl(name, url);
+    // Before the store, which may throw: the edges must learn of the change in any case.
     const edgesBefore = edges.change(change, now());
-    shelf?.forget(change);
+    store.forget(change, (entry) => matchesGroup(change, entry));
     // mutant: replicas-unnoticed
     const isRead = Math.abs(now() - this.#readAt) <= SHARD_LIMITS.justReadMillis;
     return isRead ? { ...edgesBefore, isRead } : edgesBefore;

@@ -55,6 +55,7 @@ import { type CommonParts, partsFor, type VersionHandler } from "./shard-parts.w
 import { deleteShelf, ShelfShell } from "./shelf/shelf.worker.ts";
 import { dryRun } from "./store/dry-run.ts";
 import type { EntryStore } from "./store/entries.ts";
+import { ShardStore } from "./store/shard-store.ts";
 
 export class Shard extends NodeObject {
   readonly #name: string;
@@ -99,13 +100,12 @@ export class Shard extends NodeObject {
     this.#shelf =
       config.shelfMiB > 0 ? new ShelfShell(ctx, config.shelfMiB, { now, after, hold, frequencies }) : undefined;
     if (this.#shelf === undefined) deleteShelf(ctx.storage);
+    const store = new ShardStore(this.#name, this.#entries, this.#knowledge, this.#shelf?.shelf);
     const common: CommonParts = {
       env,
       region,
       index,
-      name: this.#name,
-      entries: this.#entries,
-      shelf: this.#shelf?.shelf,
+      store,
       knowledge: this.#knowledge,
       edges: this.#shared.edges,
       ring,
@@ -126,10 +126,7 @@ export class Shard extends NodeObject {
       now,
       fetch: (id) => fetchVersion(env, region, after, id),
       make: (...version) => partsFor(common, ...version),
-      clear: () => {
-        this.#entries.deleteWhere(this.#name, () => true);
-        this.#shelf?.shelf.clear();
-      },
+      clear: () => store.clear(),
     });
   }
 

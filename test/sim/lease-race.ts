@@ -23,6 +23,7 @@ import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
 import { EntryStore } from "../../edge/shard/store/entries.ts";
 import { Predictor } from "../../edge/shard/store/predictor.ts";
+import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import type { TierRequest, UpstreamAnswer } from "../../edge/tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../../edge/tier/wire.ts";
 import { MemoryLog } from "../control-plane/hub/memory-log.ts";
@@ -101,9 +102,8 @@ class LeaseRace implements Case {
     );
     this.#shard = new ShardCore({
       predictor: new Predictor(),
-      name: "shard:enam:0",
       config: CONFIG,
-      entries: this.#entries,
+      store: new ShardStore("shard:enam:0", this.#entries, knowledge),
       knowledge,
       edges: new EdgeLeases("isolate"),
       upstream: () => this.#askOrigin(),

@@ -18,6 +18,7 @@ import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
 import { EntryStore } from "../../edge/shard/store/entries.ts";
 import { Predictor } from "../../edge/shard/store/predictor.ts";
+import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import { ShieldAsker } from "../../edge/shard/upstream/ask-shield.ts";
 import type { ShardReply, TierRequest, TierResponse, UpstreamAnswer, UpstreamRequest } from "../../edge/tier/tier.ts";
 import type { BehindResponse } from "../../edge/tier/wire.ts";
@@ -310,9 +311,8 @@ class Tier {
     });
     this.core = new ShardCore({
       predictor: new Predictor(),
-      name: `shard:${region}:0`,
       config: CONFIG,
-      entries: this.#entries,
+      store: new ShardStore(`shard:${region}:0`, this.#entries, this.knowledge),
       knowledge: this.knowledge,
       edges: new EdgeLeases(name),
       upstream: async (request) =>

@@ -26,6 +26,7 @@ import { Frequencies } from "../../edge/shard/shelf/frequencies.ts";
 import { Shelf } from "../../edge/shard/shelf/shelf.ts";
 import { EntryStore } from "../../edge/shard/store/entries.ts";
 import { Predictor } from "../../edge/shard/store/predictor.ts";
+import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import { ShieldAsker } from "../../edge/shard/upstream/ask-shield.ts";
 import type { ShardReply, TierRequest, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
 import type {
@@ -250,11 +251,11 @@ export class Instance {
     const around = this.#around;
     const { region, now } = site;
     const { entries, edges } = this.#isolate;
-    const store = { name: this.life.name, entries, shelf: this.shelf, edges };
+    const store = new ShardStore(this.life.name, entries, this.knowledge, this.shelf);
     const after = site.after(this.life);
     // No response is text, so nothing is encoded. The negotiation is still part of the chain, as in production.
     const negotiation = new Negotiation({
-      ...store,
+      store,
       config,
       knowledge: this.knowledge,
       origin: (request, route) => this.#askOrigin(request, route),
@@ -279,7 +280,8 @@ export class Instance {
     const ring = new OwnRing({ config, region, shard: index }, () => this.knowledge.ring);
     const core = new ShardCore({
       predictor: this.#isolate.predictor,
-      ...store,
+      store,
+      edges,
       hold: this.memory.hold,
       mayStore,
       others: { ring, ask: (shard, request) => this.#askOther(shard, request) },

@@ -9,12 +9,11 @@ import type { TierResponse } from "../../tier/tier.ts";
 import type { EdgeLeases } from "../purges/edge-leases.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { EntryStore } from "../store/entries.ts";
 import type { Entry } from "../store/entry.ts";
+import type { ShardStore } from "../store/shard-store.ts";
 
 export interface CopyPorts {
-  readonly name: string;
-  readonly entries: EntryStore;
+  readonly store: ShardStore;
   readonly knowledge: Knowledge;
   readonly edges: EdgeLeases;
   readonly now: () => EpochMillis;
@@ -22,7 +21,7 @@ export interface CopyPorts {
 
 /** The response from `entry`. If the edge may copy it, it includes what the edge must know. */
 export function withCopy(
-  { name, entries, knowledge, edges, now }: CopyPorts,
+  { store, knowledge, edges, now }: CopyPorts,
   { request, leaseState, key }: ShardRequest,
   entry: Entry,
   answer: TierResponse,
@@ -33,7 +32,7 @@ export function withCopy(
   if (!isWhole || entry.uses < 2) return answer;
   const { purges } = knowledge;
   if (purges.verdict(entry.target, entry.seen) !== "alive" || !edges.permitCopy(entry.target.url, now())) return answer;
-  const copy = { vary: entries.varyOf(name, key) ?? [], terms: entry.response.terms };
+  const copy = { vary: store.varyOf(key) ?? [], terms: entry.response.terms };
   // No purge that is known here invalidates the response, so the copy may carry all of them (stamp.ts).
   return { ...answer, facts: { ...answer.facts, copy, seen: join(entry.seen, purges.vector) } };
 }

@@ -235,9 +235,9 @@ export class Negotiation {
 
   /** The fields of the stored response that the request wants confirmed, if the origin sent that response plain. */
   #confirmedBy({ request, key }: CodingRequest): Fields | undefined {
-    const { entries, name } = this.#ports;
+    const { store } = this.#ports;
     const tag = request.fields.get("if-none-match");
-    const item = entries.get(name, key, variantKey(entries.varyOf(name, key) ?? [], request.fields));
+    const item = store.atHand(key, variantKey(store.varyOf(key) ?? [], request.fields));
     if (item?.kind !== "entry" || plainFacts(item.response.fields) === undefined) return undefined;
     return tag === item.response.fields.get("etag") ? item.response.fields : undefined;
   }

@@ -17,13 +17,11 @@ import { evaluateConditions, notModifiedFields } from "../../http/validate.ts";
 import { variantKey } from "../../http/vary.ts";
 import type { CacheKey, UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
-import type { EntryStore } from "../store/entries.ts";
 import type { Entry } from "../store/entry.ts";
+import type { ShardStore } from "../store/shard-store.ts";
 
 export interface SiblingPorts {
-  /** Name of the shard, under which the isolate's store lists its entries. */
-  readonly name: string;
-  readonly entries: EntryStore;
+  readonly store: ShardStore;
   readonly knowledge: Pick<Knowledge, "purges" | "leaseLeft">;
   readonly now: () => EpochMillis;
   /** Encodes a body; `length` in bytes, if known. Undefined when all encoders are active. */
@@ -51,7 +49,7 @@ export function answerFromSibling(ports: SiblingPorts, wanted: CodingRequest): U
   if (sibling === undefined) return undefined;
   // The sibling was made without a field that this fill sends.
   const { selecting = [], fields: sent } = wanted.request;
-  const names = ports.entries.varyOf(ports.name, wanted.key) ?? [];
+  const names = ports.store.varyOf(wanted.key) ?? [];
   if (selecting.some((name) => sent.has(name) && !names.includes(name))) return undefined;
   const { response, seen, body } = sibling;
   const { fields, terms } = response;
@@ -118,11 +116,10 @@ export function inForm<Sent extends Pick<UpstreamRequest, "fields">>(request: Se
 /** The stored response that is cheapest to serve in this coding: in the same coding, else plain, else one to decode. */
 export function siblingOf(
   {
-    name,
-    entries,
+    store,
     knowledge,
     now,
-  }: Pick<SiblingPorts, "name" | "entries" | "now"> & {
+  }: Pick<SiblingPorts, "store" | "now"> & {
     readonly knowledge: Pick<Knowledge, "purges">;
   },
   wanted: Pick<CodingRequest, "policy" | "key" | "coding"> & {
@@ -130,11 +127,11 @@ export function siblingOf(
   },
 ): Entry | undefined {
   const { request, policy, key, coding } = wanted;
-  const names = entries.varyOf(name, key);
+  const names = store.varyOf(key);
   if (names === undefined || !names.includes("accept-encoding")) return undefined;
   const usable: Entry[] = [];
   for (const form of ACCEPTED_FORMS) {
-    const item = entries.get(name, key, variantKey(names, inForm(request, form).fields));
+    const item = store.atHand(key, variantKey(names, inForm(request, form).fields));
     if (item?.kind !== "entry" || !plainFacts(item.response.fields)?.shared) continue;
     const verdict = knowledge.purges.verdict(item.target, item.seen);
     const reuse = decideReuse(item.response, request, now(), { verdict, mayServeStale: false, policy });

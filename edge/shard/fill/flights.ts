@@ -105,7 +105,7 @@ export class Flights {
     { confirm, sharing, learned = [], how = {} }: JoinOptions,
   ): JoinedFlight | undefined {
     const shardRequest = sharing === "shared" ? withoutUnsent(asked) : asked;
-    const stored = this.#ports.entries.varyOf(this.#ports.name, shardRequest.key) ?? [];
+    const stored = this.#ports.store.varyOf(shardRequest.key) ?? [];
     const names = this.#learn(shardRequest.key, [...stored, ...learned]);
     const key = keyToJoin(shardRequest, sharing, names);
     const known = key === undefined ? undefined : this.#inFlight.find(key);

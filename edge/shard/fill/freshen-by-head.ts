@@ -19,25 +19,22 @@ import { bornAtOfAnswer } from "./origin-answer.ts";
 
 /** Applies an answer to HEAD, if it is for all clients, to the stored response of its variant. */
 export function applyHead(
-  ports: Pick<FillPorts, "name" | "entries" | "knowledge" | "now" | "shelf">,
+  ports: Pick<FillPorts, "store" | "knowledge" | "now">,
   shardRequest: ShardRequest,
   { answer, seen, vary }: FillResult & { kind: "relay" },
 ): void {
-  const { name, entries, knowledge, now, shelf } = ports;
-  const names = entries.varyOf(name, shardRequest.key);
+  const { store, knowledge, now } = ports;
+  const names = store.varyOf(shardRequest.key);
   // An answer for this client alone says nothing about what others get.
   if (names === undefined || shardRequest.personal || vary !== undefined) return;
   const variant = variantKey(names, shardRequest.request.fields);
-  const entry = entries.get(name, shardRequest.key, variant);
+  const entry = store.atHand(shardRequest.key, variant);
   if (entry?.kind !== "entry" || knowledge.purges.verdict(entry.target, entry.seen) === "hard") return;
   const bornAt = bornAtOfAnswer(answer);
   // A response fetched by a GET since then is newer than this.
   if (bornAt < entry.response.terms.bornAt) return;
-  const place = { shard: name, key: shardRequest.key, url: shardRequest.url, vary: names, variant };
-  const put = (changed: Partial<Entry>): void => {
-    shelf?.outdate(place);
-    entries.put(place, { ...entry, checkedVersion: -1, isShelved: false, ...changed });
-  };
+  const place = { key: shardRequest.key, url: shardRequest.url, vary: names, variant };
+  const put = (changed: Partial<Entry>): void => store.update(place, { ...entry, ...changed });
   const { response } = entry;
 
   switch (headSays(response, answer)) {
@@ -56,8 +53,7 @@ export function applyHead(
       );
       // The new fields may forbid storing it, or move it to another variant.
       if (decision.kind === "refuse" || !isAmong(varyOf(fields), names)) {
-        shelf?.outdate(place);
-        entries.delete(name, shardRequest.key, variant);
+        store.delete(place);
       } else {
         const target = purgeTarget(shardRequest.url, tagsOf(fields));
         put({ response: { ...response, fields, terms: decision.terms }, seen, target, storedAt: now() });

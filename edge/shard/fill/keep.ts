@@ -28,10 +28,9 @@ import { isSettling } from "../purges/settling.ts";
 import { inheritedUses } from "../request/demand.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
-import type { Shelf } from "../shelf/shelf.ts";
-import type { EntryStore, ItemPlace } from "../store/entries.ts";
 import { type Entry, isHead } from "../store/entry.ts";
 import type { Predictor } from "../store/predictor.ts";
+import type { ShardStore } from "../store/shard-store.ts";
 import type { FillResult, Flight } from "./flight.ts";
 import type { PartWanted } from "./part-wanted.ts";
 import { type SentFor, selection } from "./selection.ts";
@@ -57,12 +56,8 @@ export interface Fill extends SentFor, CacheKey, Pick<ShardRequest, "whole" | "v
 
 export interface FillPorts {
   readonly config: Config;
-  /** Name of the shard, under which the isolate's store lists its entries. */
-  readonly name: string;
-  readonly entries: EntryStore;
+  readonly store: ShardStore;
   readonly predictor: Predictor;
-  /** The second tier; absent if the configuration has none. */
-  readonly shelf?: Shelf | undefined;
   readonly knowledge: Knowledge;
   readonly upstream: Upstream;
   readonly now: () => EpochMillis;
@@ -101,10 +96,9 @@ export async function relay(
   const isForAll = fill.request.method === "GET" && fill.own === undefined && !fill.personal && !passes;
   // mutant: error-deletes-stored
   if (isForAll && !isShareable && !isOriginError(answer.status) && !fill.flight.invalidated) {
-    const stored = ports.entries.varyOf(ports.name, fill.key) ?? vary;
-    const place = placeOf(ports, fill, { vary: stored, variant: variantKey(stored, fill.request.fields) });
-    ports.entries.delete(place.shard, place.key, place.variant);
-    ports.shelf?.outdate(place);
+    const stored = ports.store.varyOf(fill.key) ?? vary;
+    const { key, url, request } = fill;
+    ports.store.delete({ key, url, vary: stored, variant: variantKey(stored, request.fields) });
   }
   const { withheld } = fill;
   if (passes && withheld)
@@ -127,9 +121,9 @@ export async function relay(
  * Whether a response is an origin's error, and its key has a response that is not. Such an error is never stored, even
  * with a lifetime: it would replace that response, or all variants if it has another `Vary`.
  */
-export function wouldReplaceByError({ name, entries, knowledge }: FillPorts, fill: Fill, status: number): boolean {
+export function wouldReplaceByError({ store, knowledge }: FillPorts, fill: Fill, status: number): boolean {
   if (!isOriginError(status)) return false;
-  const stored = [fill.confirm ?? [], [...entries.variantsOf(name, fill.key)].map(([, entry]) => entry)].flat();
+  const stored = [fill.confirm ?? [], store.allAtHand(fill.key)].flat();
   return stored.some(
     ({ response, target, seen }) =>
       !isOriginError(response.status) && knowledge.purges.verdict(target, seen) !== "hard",
@@ -197,12 +191,6 @@ export function keepInSegments(
 export const sourceOf = (ports: FillPorts, { route }: Fill, body: Body & { kind: "stream" }): ByteSource =>
   received(body, route.origin, ports);
 
-const placeOf = (
-  { name }: FillPorts,
-  { key, url }: Fill,
-  selected: { readonly vary: readonly string[]; readonly variant: string },
-): ItemPlace => ({ shard: name, key, url, ...selected });
-
 export type Listing = ReturnType<typeof listing>;
 
 /** The entry that a response becomes, and how to store it; `form` has its total length, or the place of its body. */
@@ -241,10 +229,8 @@ export function listing(
     if (ports.mayStore?.(fill.request.context.url) === false || wouldReplaceByError(ports, fill, response.status))
       return;
     if (settling || fill.flight.invalidated || ports.knowledge.purges.verdict(target, entry.seen) === "hard") return;
-    const stored = { ...entry, body };
     const { policy, request, key, url } = fill;
-    ports.shelf?.stored({ key, url, vary, variant }, stored, { policy, tier: request.context.tier });
-    ports.entries.put(placeOf(ports, fill, { vary, variant }), stored);
+    ports.store.put({ key, url, vary, variant }, { ...entry, body }, { policy, tier: request.context.tier });
   };
   return { entry, vary, variant, settling, withheld: fill.withheld, store };
 }

@@ -19,8 +19,8 @@ import { CONTENT_FIELDS } from "../../request/content.ts";
 import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseFacts } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { EntryStore } from "../store/entries.ts";
 import type { Entry } from "../store/entry.ts";
+import type { ShardStore } from "../store/shard-store.ts";
 import type { FillResult } from "./flight.ts";
 import { type PartWanted, partToAsk } from "./part-wanted.ts";
 
@@ -42,11 +42,6 @@ interface FillQuestion extends SentFor {
   readonly route: Route;
   readonly key: string;
   readonly personal: boolean;
-}
-
-interface Store {
-  readonly name: string;
-  readonly entries: EntryStore;
 }
 
 /** The fields sent to the origin for a request whose URL varies by `vary`. */
@@ -123,13 +118,13 @@ export function ownByVary(
  * its own `Vary`, by the fields sent to the origin, and by the fields that the next tier selected it by.
  */
 export function selection(
-  { name, entries }: Store,
+  { store }: { readonly store: ShardStore },
   { route, key, request, selecting = [], own, personal }: FillQuestion,
   { fields, facts }: Pick<UpstreamAnswer, "fields" | "facts">,
 ): { readonly vary: readonly string[]; readonly variant: string; readonly passes: boolean } {
   const vary = varyOf(fields);
   const names = selectingNames(route, {
-    known: entries.varyOf(name, key) ?? [],
+    known: store.varyOf(key) ?? [],
     named: [...(vary.kind === "fields" ? vary.names : []), ...(facts?.selectedBy ?? [])],
     sent: selecting,
     isCoded: fields.has("content-encoding"),
@@ -144,12 +139,12 @@ export function selection(
  * origin.
  */
 export function selectionFacts(
-  { name, entries }: Store,
+  { store }: { readonly store: ShardStore },
   { key, request }: ShardRequest,
   result?: FillResult & { readonly kind: "kept" | "relay" },
 ): Pick<ResponseFacts, "selectedBy" | "withheld"> {
   const withheld = result?.withheld;
   if (request.context.tier !== "shield") return { withheld };
-  const selectedBy = result?.vary ?? entries.varyOf(name, key) ?? [];
+  const selectedBy = result?.vary ?? store.varyOf(key) ?? [];
   return { withheld, selectedBy: selectedBy.length === 0 ? undefined : selectedBy };
 }

@@ -77,7 +77,7 @@ export class EdgeLeases {
     this.#count += 1;
   }
 
-  /** A change by an unsafe method. Call it after the shard's own entries were invalidated. */
+  /** A change by an unsafe method. The shard must delete its own entries in the same turn of the event loop. */
   change(change: Change, now: EpochMillis): EdgesBefore {
     this.#changes.push(change);
     this.#count += 1;

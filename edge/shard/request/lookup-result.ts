@@ -4,14 +4,11 @@ import { type Millis, millis } from "../../../config/units.ts";
 import type { Outcome } from "../../http/cache-status.ts";
 import type { Reuse } from "../../http/reuse.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
-import type { Entry } from "../store/entry.ts";
+import type { Hit, Miss } from "../store/shard-store.ts";
 import type { ShardRequest } from "./shard-request.ts";
 
 /** What is stored for a request, and how it may be used. */
-export type Found =
-  | { readonly kind: "entry"; readonly entry: Entry; readonly reuse: Reuse; readonly from: "memory" | "shelf" }
-  /** `uses`: how often the purged response was used. */
-  | { readonly kind: "miss"; readonly reason: "uri-miss" | "vary-miss"; readonly uses?: number };
+export type Found = (Hit & { readonly reuse: Reuse }) | Miss;
 
 /** Why a request was forwarded to the next tier, as `Cache-Status` names it. */
 export type ForwardReason = "uri-miss" | "vary-miss" | "stale" | "request" | "partial" | "collapsed";

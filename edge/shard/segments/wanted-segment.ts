@@ -14,14 +14,11 @@ import type { CacheKey, TierRequest, Upstream, UpstreamAnswer } from "../../tier
 import type { SegmentAsked } from "../../tier/wire.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import { impersonal, type ShardRequest } from "../request/shard-request.ts";
-import type { Shelf } from "../shelf/shelf.ts";
-import type { EntryStore } from "../store/entries.ts";
+import type { ShardStore } from "../store/shard-store.ts";
 
 export interface SegmentPorts {
-  readonly name: string;
   readonly config: Config;
-  readonly entries: EntryStore;
-  readonly shelf?: Shelf | undefined;
+  readonly store: ShardStore;
   readonly knowledge: Knowledge;
   readonly upstream: Upstream;
   readonly now: () => EpochMillis;

@@ -4,7 +4,7 @@
 import { sharesOf } from "../../../config/memory-budget.ts";
 import type { Tally } from "../../../config/metrics/tally.ts";
 import type { Environment } from "../../../config/node/environment.worker.ts";
-import { nodesOf, parseObjectName } from "../../../config/node/nodes.worker.ts";
+import { nodesOf } from "../../../config/node/nodes.worker.ts";
 import { now } from "../../../config/node/timers.worker.ts";
 import { originGroup } from "../../../config/schema/origin-group.ts";
 import type { Config, Origin, Route } from "../../../config/schema/schema.ts";
@@ -30,16 +30,16 @@ import { SHARD_LIMITS } from "../limits.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import { rankOf } from "../request/demand.ts";
 import { withBudget } from "../request/shard-request.ts";
-import type { EntryStore } from "../store/entries.ts";
+import type { ShardStore } from "../store/shard-store.ts";
 import { askOrigin, isForWhole, noteTransition } from "./ask-origin.worker.ts";
 import { ShieldAsker } from "./ask-shield.ts";
 import { reportLostFields, reportTags } from "./field-news.worker.ts";
 
 /** What the shell needs of its shard. */
 interface ShardParts {
-  /** The shard's name in the store. */
-  readonly name: string;
-  readonly entries: EntryStore;
+  /** The shard's index in its region. */
+  readonly index: number;
+  readonly store: ShardStore;
   readonly config: Config;
   readonly knowledge: Knowledge;
   readonly tally: Tally;
@@ -71,18 +71,19 @@ export class UpstreamShell {
   readonly #after: After;
 
   constructor(env: Environment, region: RegionId, of: ShardParts) {
-    const { config, knowledge, tally, after, origins, connections, ...store } = of;
+    const { config, knowledge, tally, after, origins, connections, index, store, hold } = of;
     this.#env = env;
     this.#region = region;
     this.#config = config;
     this.#origins = origins;
     this.#connections = connections;
     this.#tally = tally;
-    this.#shard = parseObjectName(store.name).index;
+    this.#shard = index;
     this.#after = after;
     const origin = (request: UpstreamRequest, route: Route) => this.#askOrigin(request, route);
     this.#negotiation = new Negotiation({
-      ...store,
+      store,
+      hold,
       ...codersWith(of, sharesOf(config.memoryMiB).encoders),
       config,
       knowledge,

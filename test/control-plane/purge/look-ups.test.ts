@@ -15,6 +15,7 @@ import { Knowledge } from "../../../edge/shard/purges/purge-knowledge.ts";
 import { EntryStore } from "../../../edge/shard/store/entries.ts";
 import type { Entry } from "../../../edge/shard/store/entry.ts";
 import { Predictor } from "../../../edge/shard/store/predictor.ts";
+import { ShardStore } from "../../../edge/shard/store/shard-store.ts";
 
 const HUBS = ["weur.aaaa", "enam.bbbb", "oc.cccc"] as const;
 const ROOMY = { records: 1_000_000, bytes: 1024 * MiB };
@@ -92,9 +93,8 @@ function judgeOf(purges: PurgeSet): Judge {
   const now = () => epochMillis(0);
   const knowledge = new Knowledge(() => Promise.reject(new Error("nobody asks")), now, new IsolateKnowledge(purges));
   return new Judge({
-    name: "shard:weur:0",
     predictor: new Predictor(),
-    entries: new EntryStore(bytes(1_000)),
+    store: new ShardStore("shard:weur:0", new EntryStore(bytes(1_000)), knowledge),
     knowledge,
     now,
   });

@@ -21,7 +21,7 @@ const URL_A = "http://site.test/a";
 function begin() {
   const world = new ShardWorld();
   const { config, entries, knowledge } = world;
-  const judge = new Judge({ name: SHARD, predictor: new Predictor(), entries, knowledge, now: () => world.now });
+  const judge = new Judge({ predictor: new Predictor(), store: world.store, knowledge, now: () => world.now });
   const asked = (fields: Record<string, string> = {}, over: Partial<ShardRequest> = {}): ShardRequest => {
     const context = {
       v: 1,

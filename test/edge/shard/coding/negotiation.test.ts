@@ -26,9 +26,8 @@ class World extends ShardWorld {
   constructor(config: ConfigInput = CONFIG) {
     super(config);
     this.negotiation = new Negotiation({
-      name: "shard:weur:0",
       config: this.config,
-      entries: this.entries,
+      store: this.store,
       knowledge: this.knowledge,
       origin: this.asking,
       now: () => this.now,

@@ -18,8 +18,7 @@ function begin() {
   const world = new ShardWorld();
   const flights = new Flights({
     config: world.config,
-    name: "shard:weur:0",
-    entries: world.entries,
+    store: world.store,
     predictor: new Predictor(),
     knowledge: world.knowledge,
     upstream: (request) => world.upstream(request),

@@ -1,0 +1,216 @@
+// What one shard has stored: its part of the isolate's memory, and its shelf on disk if the configuration has one. Only
+// this file moves entries between the two. Invariant: an entry that is replaced or deleted here is gone from both, so
+// that the disk never brings back an older response. A purge deletes no rows, because the shelf checks each row that it
+// reads. What is "at hand" is in memory: asking for it never reads the disk. Freshness is decided elsewhere.
+
+import type { StoredVariant } from "../../../config/explanation.ts";
+import type { Verdict } from "../../../control-plane/purge/purge-set.ts";
+import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import type { Policy } from "../../http/terms.ts";
+import { variantKey } from "../../http/vary.ts";
+import type { Change, RequestContext } from "../../tier/wire.ts";
+import { SHARD_LIMITS } from "../limits.ts";
+import type { Knowledge } from "../purges/purge-knowledge.ts";
+import type { RowPlace } from "../shelf/row.ts";
+import type { Shelf, Sought } from "../shelf/shelf.ts";
+import type { EntryStore } from "./entries.ts";
+import type { Entry } from "./entry.ts";
+
+/** A request for a response. */
+interface Asked extends Pick<Sought, "key" | "url" | "policy"> {
+  readonly request: Pick<Sought, "fields">;
+}
+
+/** A request for a segment. */
+export interface SoughtSegment extends Sought {
+  readonly target: PurgeTarget;
+  /** Whether a stored segment has been kept for too long. */
+  readonly isTooOld: (segment: Entry) => boolean;
+}
+
+/** An entry that no purge has invalidated, and where a lookup found it. */
+export interface Hit {
+  readonly kind: "entry";
+  readonly entry: Entry;
+  readonly from: "memory" | "shelf";
+}
+
+export interface Miss {
+  readonly kind: "miss";
+  readonly reason: "uri-miss" | "vary-miss";
+  /** How often the purged response was used. */
+  readonly uses?: number;
+}
+
+/** A variant of a key, and the fields that select it. One that is only on disk has no body. */
+export interface HeldVariant extends Pick<RowPlace, "vary" | "variant">, Pick<StoredVariant, "tiers"> {
+  readonly entry: Entry;
+}
+
+export class ShardStore {
+  readonly #name: string;
+  readonly #memory: EntryStore;
+  readonly #knowledge: Pick<Knowledge, "purges">;
+  readonly #shelf: Shelf | undefined;
+
+  /** `name`: the shard's, under which the isolate's `memory` lists its entries. */
+  constructor(name: string, memory: EntryStore, knowledge: Pick<Knowledge, "purges">, shelf?: Shelf) {
+    this.#name = name;
+    this.#memory = memory;
+    this.#knowledge = knowledge;
+    this.#shelf = shelf;
+  }
+
+  /** The response for a request, which counts as a use. One from the disk is put into memory. */
+  lookUp(asked: Asked): (Hit & { readonly verdict: Verdict }) | Miss {
+    const found = this.#lookInMemory(asked, "memory");
+    if (found.kind === "entry") return found;
+    const { key, url, policy, request } = asked;
+    const shelved = this.#shelf?.find({ key, url, policy, fields: request.fields }, this.#knowledge);
+    if (shelved === undefined || !this.#isSelectable(shelved.place)) return found;
+    this.#putInMemory(shelved.place, shelved.entry);
+    return this.#lookInMemory(asked, "shelf");
+  }
+
+  /** An entry that a purge has invalidated is deleted. */
+  #lookInMemory({ key, url, policy, request }: Asked, from: Hit["from"]): ReturnType<ShardStore["lookUp"]> {
+    const vary = this.varyOf(key);
+    if (vary === undefined) return { kind: "miss", reason: "uri-miss" };
+    const variant = variantKey(vary, request.fields);
+    const entry = this.atHand(key, variant);
+    if (entry === undefined) return { kind: "miss", reason: "vary-miss" };
+    const verdict = this.verdictOf(entry);
+    if (verdict === "hard") {
+      this.#memory.delete(this.#name, key, variant);
+      return { kind: "miss", reason: "uri-miss", uses: entry.uses };
+    }
+    entry.uses += 1;
+    if (!entry.isShelved || entry.uses % SHARD_LIMITS.shelfUseNoted === 0) {
+      this.#shelf?.used({ key, url, vary, variant }, entry, policy);
+    }
+    return { kind: "entry", entry, verdict, from };
+  }
+
+  /** False if a response has shown, since the row was written, that the key varies by other fields. */
+  #isSelectable({ key, vary }: RowPlace): boolean {
+    return (this.varyOf(key) ?? vary).join() === vary.join();
+  }
+
+  /** A segment, which counts as a use. One from the disk is returned even if memory has no room for it. */
+  lookUpSegment(sought: SoughtSegment): Entry | undefined {
+    const inMemory = this.#segmentInMemory(sought);
+    if (inMemory !== undefined) {
+      this.#shelf?.used(placeOfSegment(sought), inMemory, sought.policy);
+      return inMemory;
+    }
+    const shelved = this.#shelf?.find(sought, this.#knowledge);
+    if (shelved === undefined || sought.isTooOld(shelved.entry)) return undefined;
+    this.#putInMemory(shelved.place, shelved.entry);
+    return shelved.entry;
+  }
+
+  /** Whether a segment is stored. Its body is not read from the disk. */
+  hasSegment(sought: SoughtSegment): boolean {
+    return this.#segmentInMemory(sought) !== undefined || this.#shelf?.has(sought, this.#knowledge) === true;
+  }
+
+  #segmentInMemory({ key, target, isTooOld }: SoughtSegment): Entry | undefined {
+    const entry = this.atHand(key, "");
+    if (entry === undefined) return undefined;
+    // After a soft purge the head was revalidated with this entity tag, so only hard purges count.
+    if (this.#knowledge.purges.verdict(target, entry.seen) !== "hard" && !isTooOld(entry)) return entry;
+    this.#memory.delete(this.#name, key, "");
+    return undefined;
+  }
+
+  /** `PurgeSet.verdict` for an entry. It costs one comparison, unless purges have arrived since the last check. */
+  verdictOf(entry: Entry): Verdict {
+    const { purges } = this.#knowledge;
+    if (entry.checkedVersion === purges.version) return "alive";
+    const verdict = purges.verdict(entry.target, entry.seen);
+    if (verdict === "alive") entry.checkedVersion = purges.version;
+    return verdict;
+  }
+
+  /** Which request fields select a variant of this key; undefined if none is at hand. */
+  varyOf(key: string): readonly string[] | undefined {
+    return this.#memory.varyOf(this.#name, key);
+  }
+
+  /** The entry of a variant, purged or not. It becomes less likely to be evicted. */
+  atHand(key: string, variant: string): Entry | undefined {
+    return this.#memory.get(this.#name, key, variant);
+  }
+
+  /** The entries of all variants of a key, purged or not. Reading them is not a use. */
+  allAtHand(key: string): Entry[] {
+    return [...this.#memory.variantsOf(this.#name, key)].map(([, entry]) => entry);
+  }
+
+  /** The variants of a key in memory and on disk, purged or not. Reading them is not a use. */
+  variantsOf(asked: Pick<Sought, "key" | "url" | "policy">): HeldVariant[] {
+    const vary = this.varyOf(asked.key) ?? [];
+    const found = new Map<string, HeldVariant>();
+    for (const [variant, entry] of this.#memory.variantsOf(this.#name, asked.key)) {
+      found.set(variant, { vary, variant, entry, tiers: ["memory"] });
+    }
+    for (const { place, entry } of this.#shelf?.variantsOf(asked) ?? []) {
+      if (!this.#isSelectable(place)) continue;
+      const { variant } = place;
+      const known = found.get(variant);
+      if (known === undefined) found.set(variant, { vary: place.vary, variant, entry, tiers: ["disk"] });
+      else found.set(variant, { ...known, tiers: ["memory", "disk"] });
+    }
+    return [...found.values()];
+  }
+
+  /** Stores what was fetched. `Shelf.stored` decides whether it is written to disk before its next use. */
+  put(
+    place: RowPlace,
+    entry: Entry,
+    fetched: { readonly policy: Policy; readonly tier: RequestContext["tier"] },
+  ): void {
+    this.#shelf?.stored(place, entry, fetched);
+    this.#putInMemory(place, entry);
+  }
+
+  /** Stores a changed form of the entry in this place. It is written to disk at its next use. */
+  update(place: RowPlace, entry: Entry): void {
+    this.#shelf?.outdate(place);
+    this.#putInMemory(place, { ...entry, checkedVersion: -1, isShelved: false });
+  }
+
+  #putInMemory({ key, url, vary, variant }: RowPlace, entry: Entry): void {
+    this.#memory.put({ shard: this.#name, key, url, vary, variant }, entry);
+  }
+
+  /** Deletes one variant. Never throws. */
+  delete(place: RowPlace): void {
+    this.#memory.delete(this.#name, place.key, place.variant);
+    this.#shelf?.outdate(place);
+  }
+
+  /**
+   * Deletes what a change by an unsafe method invalidates: everything under its URLs and, if it names groups, their
+   * members. Throws if the rows cannot be deleted; memory has lost the entries by then.
+   */
+  forget(change: Change, isMember: (entry: Entry) => boolean): void {
+    if (change.groups.length > 0) this.#memory.deleteWhere(this.#name, isMember);
+    for (const url of change.urls) this.#memory.deleteUrl(this.#name, url);
+    this.#shelf?.forget(change);
+  }
+
+  /** Deletes everything. */
+  clear(): void {
+    this.#memory.deleteWhere(this.#name, () => true);
+    this.#shelf?.clear();
+  }
+}
+
+/** A segment has a key of its own, and no variants. */
+export const placeOfSegment = ({ key, url }: Pick<Sought, "key" | "url">): RowPlace => ({
+  key,
+  url,
+  vary: [],
+  variant: "",
+});
