@@ -1,24 +1,27 @@
 // The control API's client: turns every response into a checked value or a named failure. It never prints, and never
 // throws for a network or server fault. It calls routes by their declarations, so that requests and responses have the
 // routes' types, and responses are checked by the routes' schemas. Unknown fields are accepted, since a newer
-// deployment may add them (nothing is renamed or removed within /v1). It follows no redirect: the secrets are for the
-// API's address only.
+// deployment may add them (nothing is renamed or removed within /v1).
 
 import { lookup } from "node:dns";
 import type { LookupFunction } from "node:net";
-import { Agent, type Dispatcher, request } from "undici";
+import { Agent, request } from "undici";
 import type { z } from "zod";
 import { upgradeAnswer } from "../../config/legacy/outputs.ts";
 import { parseJson } from "../../config/parse-json.ts";
 import { readShape } from "../../config/read-shape.ts";
-import { type AnswerOf, type ApiRoute, addressOf, type Given, type LineOf, schemaOf } from "../api/route.ts";
+import { type AnswerOf, type ApiRoute, type Given, type LineOf, schemaOf } from "../api/route.ts";
 import { problemSchema } from "../api/schemas.ts";
+import type { ServiceToken, ServiceTokenNames } from "../client/cloudflare-access.ts";
 import {
-  diversionOf,
-  type ServiceToken,
-  type ServiceTokenNames,
-  serviceTokenFields,
-} from "../client/cloudflare-access.ts";
+  type ApiCall,
+  type ApiEndpoint,
+  type CallFailure,
+  callApi,
+  followApi,
+  type ReceivedResponse,
+  type SentRequest,
+} from "../client/transport.web.ts";
 import type { CommandFailure } from "./failure.ts";
 import { CLI_LIMITS } from "./limits.ts";
 
@@ -34,7 +37,7 @@ export interface FailedAnswer {
 export interface AskOptions<Value> {
   /** Narrows the route's answers to the one that this call expects. By default all are accepted. */
   readonly as?: z.ZodType<Value>;
-  /** Timeout for the response's head; `CLI_LIMITS.cliTimeoutMillis` by default. */
+  /** Timeout for the answer; `CLI_LIMITS.cliTimeoutMillis` by default. */
   readonly timeoutMillis?: number;
 }
 
@@ -53,36 +56,29 @@ export const ACCESS_VARIABLES: ServiceTokenNames = {
 
 export class ApiClient {
   readonly api: string;
-  readonly #token: string | undefined;
-  readonly #access: ServiceToken | undefined;
-  readonly #dispatcher: Dispatcher;
+  readonly #endpoint: ApiEndpoint;
+  // The transport has the timeouts for answers.
+  readonly #dispatcher = new Agent({
+    connect: { timeout: CLI_LIMITS.cliConnectMillis, lookup: lookUp },
+    keepAliveTimeout: 1000,
+    headersTimeout: 0,
+    bodyTimeout: 0,
+  });
 
   /** `api` is scheme, host and port. Without a token or a service token, only public routes answer. */
   constructor(api: string, token: string | undefined, access?: ServiceToken) {
     this.api = api;
-    this.#token = token;
-    this.#access = access;
-    this.#dispatcher = new Agent({
-      connect: { timeout: CLI_LIMITS.cliConnectMillis, lookup: lookUp },
-      keepAliveTimeout: 1000,
-    });
+    this.#endpoint = { api, token, access: { ...access, names: ACCESS_VARIABLES }, fetch: this.#fetch };
   }
 
   async ask<R extends ApiRoute, Value extends AnswerOf<R> = AnswerOf<R>>(
     route: R,
     given: Given<R>,
-    { as, timeoutMillis }: AskOptions<Value> = {},
+    { as, timeoutMillis = CLI_LIMITS.cliTimeoutMillis }: AskOptions<Value> = {},
   ): Promise<ApiAnswer<Value>> {
-    let response: Dispatcher.ResponseData;
-    let text: string;
-    try {
-      response = await this.#send(route, given, timeoutMillis);
-      text = await response.body.text();
-    } catch (error) {
-      return failed({ kind: "unreachable", api: this.api, ...causeOf(error) });
-    }
-    const { statusCode: status } = response;
-    if (!isSuccess(status)) return failed(this.#refusal(route, response, text));
+    const outcome = await callApi(this.#endpoint, callOf(route, given, timeoutMillis));
+    if (outcome.kind !== "answer") return failed(this.#failure(route, outcome));
+    const { status, text } = outcome;
     const schema = as ?? (schemaOf(route, status) as z.ZodType<Value> | undefined);
     const value = schema && readAs(schema, upgradeAnswer(route.path, parseJson(text)));
     if (value === undefined) return failed({ kind: "not-the-api", api: this.api, path: route.path, status });
@@ -99,71 +95,57 @@ export class ApiClient {
     timeoutMillis: number,
     onLine: (line: LineOf<R>) => "more" | "enough",
   ): Promise<CommandFailure | undefined> {
-    try {
-      const response = await this.#send(route, given, timeoutMillis);
-      const { statusCode: status } = response;
-      if (!isSuccess(status)) return this.#refusal(route, response, await response.body.text());
-      // Leaving before the end aborts the answer, which the stream reports as an error although nothing went wrong.
-      response.body.on("error", () => undefined);
-      for await (const line of linesOf(response.body)) {
-        const value = readAs(route.line, parseJson(line));
-        if (value === undefined) return { kind: "not-the-api", api: this.api, path: route.path, status };
-        if (onLine(value.data as LineOf<R>) === "enough") break;
+    let foreign: CommandFailure | undefined;
+    const failure = await followApi(this.#endpoint, callOf(route, given, timeoutMillis), (lines, status) => {
+      for (const line of lines) {
+        const value = readAs(route.line, line);
+        if (value === undefined) foreign = { kind: "not-the-api", api: this.api, path: route.path, status };
+        if (value === undefined || onLine(value.data as LineOf<R>) === "enough") return "enough";
       }
-      return undefined;
-    } catch (error) {
-      return { kind: "unreachable", api: this.api, ...causeOf(error) };
-    }
+      return "more";
+    });
+    return failure ? this.#failure(route, failure) : foreign;
   }
 
   /** Closes the connections, so that the process can end. */
   close = (): Promise<void> => this.#dispatcher.close();
 
-  #send<R extends ApiRoute>(
-    { method, path }: R,
-    { body, query, parameters }: Given<R>,
-    timeout: number = CLI_LIMITS.cliTimeoutMillis,
-  ): Promise<Dispatcher.ResponseData> {
-    return request(addressOf(this.api, path, parameters, query), {
-      method: method === "get" ? "GET" : "POST",
-      headers: {
-        accept: "application/json, application/jsonl, application/problem+json",
-        // Nothing is decoded here. The doctor's probes also compare this value with what the Worker sees.
-        "accept-encoding": "identity",
-        ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
-        ...serviceTokenFields(this.#access),
-        ...(body === undefined ? {} : { "content-type": "application/json" }),
-      },
-      body: body && JSON.stringify(body),
+  /** Not Node's `fetch`, which refuses some ports, adds a browser's fields, and hides the codes of faults. */
+  #fetch = async (url: string, { redirect: _never, ...sent }: SentRequest): Promise<ReceivedResponse> => {
+    const { statusCode, headers, body } = await request(url, {
+      ...sent,
+      // Nothing is decoded here. The doctor's probes also compare this value with what the Worker sees.
+      headers: { ...sent.headers, "accept-encoding": "identity" },
       dispatcher: this.#dispatcher,
-      headersTimeout: timeout,
-      bodyTimeout: timeout,
     });
-  }
+    // Leaving before the end aborts the answer, which the stream reports as an error although nothing went wrong.
+    body.on("error", () => undefined);
+    return {
+      status: statusCode,
+      headers: { get: (name) => headers[name]?.toString() ?? null },
+      text: () => body.text(),
+      get body() {
+        return ReadableStream.from(body);
+      },
+    };
+  };
 
-  #refusal({ path }: ApiRoute, { statusCode: status, headers }: Dispatcher.ResponseData, text: string): CommandFailure {
-    const problem = readAs(problemSchema, parseJson(text))?.data;
-    if (problem) return { kind: "problem", problem, tokenGiven: this.#token !== undefined };
-    const { api } = this;
-    const field = (name: string): string | undefined => headers[name]?.toString();
-    const diversion = diversionOf({ api, status, field }, this.#access, ACCESS_VARIABLES);
+  #failure({ path }: ApiRoute, failure: CallFailure): CommandFailure {
+    const { api, token } = this.#endpoint;
+    if (failure.kind === "unreachable") return { kind: "unreachable", api, ...causeOf(failure.cause) };
+    const { status, json, diversion } = failure;
+    const problem = readAs(problemSchema, json)?.data;
+    if (problem) return { kind: "problem", problem, tokenGiven: token !== undefined };
     return diversion === undefined ? { kind: "not-the-api", api, path, status } : { kind: "diverted", ...diversion };
   }
 }
 
-/** A stream's lines, as soon as each is whole. */
-async function* linesOf(body: AsyncIterable<Buffer>): AsyncGenerator<string> {
-  const decoder = new TextDecoder();
-  let rest = "";
-  for await (const chunk of body) {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
-    rest = lines.pop() ?? "";
-    yield* lines;
-  }
-  if (rest !== "") yield rest;
-}
-
-const isSuccess = (status: number): boolean => status >= 200 && status < 300;
+const callOf = <R extends ApiRoute>({ method, path }: R, given: Given<R>, timeoutMillis: number): ApiCall => ({
+  ...given,
+  method: method === "get" ? "GET" : "POST",
+  path,
+  timeoutMillis,
+});
 
 const failed = (failure: CommandFailure): FailedAnswer => ({ kind: "failed", failure });
 
@@ -181,6 +163,7 @@ export function readAs<Schema extends z.ZodType>(
 
 function causeOf(error: unknown): { readonly code: string; readonly detail: string } {
   if (!(error instanceof Error)) throw error;
+  if (error.name === "TimeoutError") return { code: "UND_ERR_HEADERS_TIMEOUT", detail: error.message };
   const code = "code" in error && typeof error.code === "string" ? error.code : error.name;
   // When all of several addresses refuse, the combined error has no message of its own.
   return { code, detail: error.message || code };

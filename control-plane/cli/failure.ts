@@ -5,6 +5,7 @@ import type { z } from "zod";
 import { connectionFault } from "../../config/connection-faults.ts";
 import type { problemSchema } from "../api/schemas.ts";
 import type { Diversion } from "../client/cloudflare-access.ts";
+import { furtherFaults } from "../client/error.ts";
 
 export type CommandFailure =
   /** No answer came. `code` is the system's or the HTTP client's (ECONNREFUSED, UND_ERR_HEADERS_TIMEOUT). */
@@ -77,9 +78,6 @@ function describeUnreachable(api: string, code: string, detail: string): string[
 
 function describeProblem({ problem, tokenGiven }: Extract<CommandFailure, { kind: "problem" }>): string[] {
   const summary = `${problem.title}: ${problem.detail}`;
-  // The detail often contains a single fault already.
-  const more = (problem.errors ?? []).filter(({ detail }) => !problem.detail.includes(detail));
-  const errors = more.map(({ pointer, detail }) => `  ${pointer === "" ? "the body" : pointer}: ${detail}`);
   if (problem.code === "not-found") return [summary, OLDER_RELEASE];
   switch (problem.status) {
     case 401:
@@ -103,7 +101,7 @@ function describeProblem({ problem, tokenGiven }: Extract<CommandFailure, { kind
     case 503:
       return [summary, "It is safe to try again; npx meridian status shows which regions answer."];
     default:
-      return [summary, ...errors];
+      return [summary, ...furtherFaults(problem)];
   }
 }
 

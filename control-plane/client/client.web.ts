@@ -1,11 +1,19 @@
 // The control API's client for other people's programs, in Node, Workers and browsers: the package `meridian-client`.
-// **Decided: failures are thrown.** A program that ignored a returned failure would continue as if the purge were
-// complete.
+// Failures are thrown: a program that ignored a returned failure would continue as if the purge were complete. A call
+// has several attempts. All calls are idempotent, so a repetition is always safe.
 
+import { parseJson } from "../../config/parse-json.ts";
 import type { ROUTES } from "../api/routes.ts";
 import type { PrefetchLine } from "../prefetch/lines.ts";
 import { PrefetchSum } from "../prefetch/result.ts";
-import { MeridianError } from "./error.ts";
+import {
+  faultOfServiceToken,
+  isTokenText,
+  OPTION_NAMES,
+  type ServiceToken,
+  type ServiceTokenNames,
+} from "./cloudflare-access.ts";
+import { MeridianError, problemError } from "./error.ts";
 import { CLIENT_LIMITS } from "./limits.ts";
 import type {
   DryRun,
@@ -13,17 +21,34 @@ import type {
   Explanation,
   PrefetchRequest,
   PrefetchResult,
+  Problem,
   PurgeRequest,
   Receipt,
   RegionList,
 } from "./messages.ts";
-import { type CallAnswer, type MeridianOptions, notTheApi, readAnswer, send } from "./transport.web.ts";
+import { type ApiCall, type CallAnswer, type CallFailure, callApi, jsonLinesOf } from "./transport.web.ts";
 
 export type * from "./messages.ts";
 export { nextPrefetchHeaders, purgeForNext } from "./next.ts";
 export { type NextHandlerOptions, nextCacheHandler } from "./next-handler.web.ts";
-export type { MeridianOptions };
 export { MeridianError };
+
+export interface MeridianOptions {
+  /** The control API's address: scheme, host and port. */
+  readonly api: string;
+  /**
+   * A token of the deployment, with the scopes that the calls need: `purge`, `prefetch`, `read`. It may be omitted if
+   * `controlAccess` grants them to the service token.
+   */
+  readonly token?: string;
+  /** A service token, if Cloudflare Access protects the control API. */
+  readonly access?: ServiceToken & {
+    /** What error messages call its parts, if your users know them by other names. */
+    readonly names?: ServiceTokenNames;
+  };
+  /** Used instead of the global `fetch`, for example a service binding's. */
+  readonly fetch?: typeof fetch;
+}
 
 /** The paths that it calls. A path that the API lacks does not compile. */
 const PATHS = {
@@ -85,11 +110,10 @@ export class MeridianClient {
     for (let body: PrefetchRequest | undefined = request; body !== undefined; ) {
       const timeoutMillis = CLIENT_LIMITS.clientPrefetchMillis;
       const isWhole = (text: string) => /"kind":"ended"[^\n]*\n$/.test(text);
-      const answer = await send(this.#options, { path: PATHS.prefetch, body, timeoutMillis, isWhole });
-      const lines = answer.text.trimEnd().split("\n");
+      const { status, text } = await send(this.#options, { path: PATHS.prefetch, body, timeoutMillis }, isWhole);
       let left: readonly string[] = [];
-      for (const text of lines) {
-        const line = this.#read<PrefetchLine>({ ...answer, text }, "kind");
+      for (const json of jsonLinesOf(text)) {
+        const line = this.#read<PrefetchLine>({ status, json }, "kind");
         sum.add(line);
         if (line.kind === "ended") left = line.left;
       }
@@ -111,13 +135,83 @@ export class MeridianClient {
     return this.#read<Explanation>(await send(this.#options, { path: PATHS.explain, query: request }), "rules");
   }
 
-  #read<Value>({ status, text }: CallAnswer, member: string & keyof Value): Value {
-    const value = readAnswer<Value>(text, member);
-    if (value === undefined) throw notTheApi(this.#options.api, status);
-    return value;
+  #read<Value>({ status, json }: ReadAnswer, member: string & keyof Value): Value {
+    if (!hasMember<Value>(json, member)) throw notTheApi(this.#options.api, status);
+    return json;
   }
 }
 
 /** `crypto.randomUUID` is missing on pages without TLS. */
 const randomKey = (): string =>
   Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+
+/** An answer of success, or one of its lines. */
+interface ReadAnswer {
+  readonly status: number;
+  readonly json: unknown;
+}
+
+/** Whether a JSON value is an object with this member, as every answer of its type is. */
+const hasMember = <Value>(json: unknown, member: string & keyof Value): json is Value =>
+  typeof json === "object" && json !== null && member in json;
+
+/** The statuses of faults that pass: a rate limit, and nodes that cannot be reached. */
+const PASSING: readonly number[] = [429, 502, 503, 504];
+
+/**
+ * Sends a call until it is answered. Throws `MeridianError` after the last attempt, or if another one would not help.
+ * `isWhole` says whether an answer has arrived in full, if its end can be recognized.
+ */
+async function send(
+  options: MeridianOptions,
+  call: Omit<ApiCall, "timeoutMillis"> & Partial<ApiCall>,
+  isWhole = (_text: string) => true,
+): Promise<CallAnswer & ReadAnswer> {
+  checkOptions(options);
+  for (let attempt = 1; ; attempt += 1) {
+    const outcome = await callApi(options, { timeoutMillis: CLIENT_LIMITS.clientAnswerMillis, ...call });
+    if (outcome.kind === "answer" && isWhole(outcome.text)) return { ...outcome, json: parseJson(outcome.text) };
+    const failure: CallFailure =
+      outcome.kind === "answer" ? { kind: "unreachable", cause: "the answer broke off" } : outcome;
+    const askedPause = failure.kind === "refused" ? failure.retryAfterMillis : 0;
+    const mayPass = failure.kind === "unreachable" || PASSING.includes(failure.status);
+    if (!mayPass || askedPause > CLIENT_LIMITS.clientRetryAfterMillis || attempt === CLIENT_LIMITS.clientAttempts)
+      throw errorOf(options.api, failure);
+    // Half of the pause is random, so that many clients do not return at once.
+    const ownPause = CLIENT_LIMITS.clientPauseMillis * 2 ** (attempt - 1) * (0.5 + Math.random() / 2);
+    await new Promise((resolve) => setTimeout(resolve, Math.max(askedPause, ownPause)));
+  }
+}
+
+/** Throws if nothing can be sent. In JavaScript, every option may be a variable that is not set. */
+function checkOptions({ api, token, access }: MeridianOptions): void {
+  if (!/^https?:\/\/./i.test(api)) {
+    const message = `api is "${api}", not the control API's address, such as https://cdn-control.example.com`;
+    throw new MeridianError("unreachable", message);
+  }
+  if (token?.trim() && !isTokenText(token.trim())) {
+    const message = "token contains characters that no token has: white space, or anything but visible ASCII";
+    throw new MeridianError("token-unknown", message);
+  }
+  const fault = faultOfServiceToken(access, access?.names ?? OPTION_NAMES);
+  if (fault !== undefined) throw new MeridianError("access-refused", fault);
+}
+
+function errorOf(api: string, failure: CallFailure): MeridianError {
+  if (failure.kind === "unreachable") return unreachable(api, failure.cause);
+  const { json, status, diversion } = failure;
+  if (hasMember<Problem>(json, "code")) return problemError(json);
+  if (diversion === undefined) return notTheApi(api, status);
+  return new MeridianError(diversion.code, `${diversion.summary} ${diversion.advice}`);
+}
+
+/** The error for an answer that is not the API's. */
+const notTheApi = (api: string, status: number): MeridianError =>
+  new MeridianError("not-the-api", `${api} answered with status ${status}, but it is not Meridian's control API`);
+
+function unreachable(api: string, cause: unknown): MeridianError {
+  // Node's `fetch` fails with "fetch failed", and has the reason in the cause.
+  const fault = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
+  const reason = fault instanceof Error ? fault.message || fault.name : String(fault);
+  return new MeridianError("unreachable", `No answer from ${api}: ${reason}`, { cause });
+}

@@ -11,6 +11,9 @@ export interface ServiceToken {
 /** What a program's user calls the two parts: variables, inputs or options. */
 export type ServiceTokenNames = { readonly [Part in keyof ServiceToken]: string };
 
+/** The parts as options of the published client. */
+export const OPTION_NAMES: ServiceTokenNames = { clientId: "access.clientId", clientSecret: "access.clientSecret" };
+
 /** Whether a text can be a token or a part of one. An HTTP client refuses others with an error that quotes them. */
 export const isTokenText = (text: string): boolean => /^[!-~]+$/.test(text);
 
@@ -26,7 +29,7 @@ export function faultOfServiceToken(token: ServiceToken | undefined, names: Serv
 }
 
 /** The request fields for a service token without a fault; none if it is empty. */
-export function serviceTokenFields(token: ServiceToken | undefined): Readonly<Record<string, string>> {
+export function serviceTokenFields(token: Partial<ServiceToken> | undefined): Readonly<Record<string, string>> {
   const [id, secret] = [token?.clientId?.trim(), token?.clientSecret?.trim()];
   return id && secret ? { "cf-access-client-id": id, "cf-access-client-secret": secret } : {};
 }
@@ -53,9 +56,14 @@ export interface Diversion {
  */
 export function diversionOf(
   { api, status, field }: ForeignAnswer,
-  sent: ServiceToken | undefined,
+  sent: Partial<ServiceToken> | undefined,
   names: ServiceTokenNames,
 ): Diversion | undefined {
+  // A browser hides redirects behind the status 0. Its page has the API's origin, so the address is right.
+  if (status === 0) {
+    const summary = "Your Cloudflare Access session has ended.";
+    return { code: "access-refused", summary, advice: "Reload the page to log in." };
+  }
   const location = status >= 300 && status < 400 ? field("location") : undefined;
   const target = location !== undefined && URL.canParse(location, api) ? new URL(location, api) : undefined;
   const isRefusal = status === 401 || status === 403;

@@ -33,12 +33,14 @@ export class MeridianError extends Error {
   }
 }
 
-/**
- * The API's problem as an error: its title and detail, and each fault that the detail does not name, with its location.
- */
-export function problemError(problem: Problem): MeridianError {
-  const faults = (problem.errors ?? [])
+/** A line for each fault that the problem's detail does not name, with its location. */
+export const furtherFaults = (problem: Problem): string[] =>
+  (problem.errors ?? [])
     .filter(({ detail }) => !problem.detail.includes(detail))
-    .map(({ pointer, detail }) => `\n  ${pointer || "the body"}: ${detail}`);
-  return new MeridianError(problem.code, `${problem.title}: ${problem.detail}${faults.join("")}`, { problem });
+    .map(({ pointer, detail }) => `  ${pointer || "the body"}: ${detail}`);
+
+/** The API's problem as an error. */
+export function problemError(problem: Problem): MeridianError {
+  const lines = [`${problem.title}: ${problem.detail}`, ...furtherFaults(problem)];
+  return new MeridianError(problem.code, lines.join("\n"), { problem });
 }

@@ -1,9 +1,11 @@
-// The control API's client: every outcome is a value, a valid answer or a problem. It never throws and never retries;
-// `app.browser.ts` decides when to repeat a request. The token is sent in the `Authorization` field only. Without a
-// token, the browser's cookie of Cloudflare Access authenticates the person.
+// The control API's client: every outcome is a value, a valid answer or a problem. It never throws, and repeats only
+// the live tail; `app.browser.ts` decides when to repeat other requests. The token is sent in the `Authorization` field
+// only. Without a token, the browser's cookie of Cloudflare Access authenticates the person.
 
 import { NAVIGATION_LINES } from "../../config/browser-fields.ts";
+import { parseJson } from "../../config/parse-json.ts";
 import type { RegionId } from "../../config/world/regions.ts";
+import { type ApiEndpoint, callApi, followApi } from "../client/transport.web.ts";
 import { type AnswerName, faultIn, type Shapes } from "./check.ts";
 import type { ExplainForm } from "./explain-form.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
@@ -14,6 +16,7 @@ import {
   type PageAnswer,
   type PageExplanation,
   type PageProblem,
+  type PageTailEvent,
   type PageTokenList,
   type Purge,
   type PurgePage,
@@ -23,10 +26,10 @@ import {
   type TopLists,
 } from "./model.ts";
 import type { FormBody } from "./purge-form.ts";
+import type { TailFilters } from "./tail.ts";
 
 /** Filled in by the build. */
 declare const SHAPES: Shapes;
-export const SHAPES_OF_ANSWERS = SHAPES;
 
 export interface ControlApi {
   regions(): Promise<PageAnswer<RegionList>>;
@@ -42,13 +45,25 @@ export interface ControlApi {
   tokens(): Promise<PageAnswer<PageTokenList>>;
   /** Also asks every region what it has stored. */
   explain(form: Pick<ExplainForm, "url" | "from">): Promise<PageAnswer<PageExplanation>>;
-  /** The answer to `GET /v1/tail`, whose body has no end; `tail-stream.browser.ts` reads it. */
-  tail(query: Readonly<Record<string, string>>, signal: AbortSignal): Promise<Response>;
+  /** Follows the live tail until `signal` aborts. Resolves with a problem if it gives up. */
+  tail(filters: TailFilters, signal: AbortSignal, listener: TailListener): Promise<PageProblem | undefined>;
+}
+
+export interface TailListener {
+  /** Lines that arrived together. */
+  onEvents(events: readonly PageTailEvent[]): void;
+  /** The stream broke, and is requested again. */
+  onBreak(): void;
 }
 
 /** The API of this page's own origin, used with `token`, or with the browser's cookies alone. */
 export function controlApi(token?: string): ControlApi {
-  const ask = <Value>(path: string, name?: AnswerName, post?: object) => request<Value>(path, token, name, post);
+  const endpoint: ApiEndpoint = {
+    api: location.origin,
+    token,
+    fetch: (url, sent) => fetch(url, { ...sent, cache: "no-store" }),
+  };
+  const ask = <Value>(path: string, name?: AnswerName, body?: object) => request<Value>(endpoint, path, name, body);
   return {
     regions: () => ask("/v1/regions", "regions"),
     stats: () => ask("/v1/stats", "stats"),
@@ -65,7 +80,7 @@ export function controlApi(token?: string): ControlApi {
       const query = { url: url.trim(), from: from.trim(), live: "true", fields: NAVIGATION_LINES.join("\n") };
       return ask(`/v1/explain?${queryOf(query)}`, "explanation");
     },
-    tail: (query, signal) => fetch(`/v1/tail?${queryOf(query)}`, { ...options(token), signal }),
+    tail: (filters, signal, listener) => followTail(endpoint, filters, signal, listener),
   };
 }
 
@@ -73,44 +88,85 @@ export function controlApi(token?: string): ControlApi {
 const queryOf = (values: Readonly<Record<string, string>>): string =>
   new URLSearchParams(Object.entries(values).filter(([, value]) => value !== "")).toString();
 
-const options = (token: string | undefined, fields: Readonly<Record<string, string>> = {}): RequestInit => ({
-  headers: {
-    Accept: "application/json, application/problem+json",
-    ...(token !== undefined && { Authorization: `Bearer ${token}` }),
-    ...fields,
-  },
-  cache: "no-store",
-  credentials: "same-origin",
-  redirect: "manual",
-});
-
 /** `name` selects the expected answer; without one the answer's content is not used. */
 async function request<Value>(
+  endpoint: ApiEndpoint,
   path: string,
-  token: string | undefined,
   name?: AnswerName,
-  post?: object,
+  body?: object,
 ): Promise<PageAnswer<Value>> {
-  let status = 0;
-  try {
-    const response = await fetch(path, {
-      ...options(token, post && { "Content-Type": "application/json" }),
-      ...(post && { method: "POST", body: JSON.stringify(post) }),
-      signal: AbortSignal.timeout(DASHBOARD_LIMITS.dashboardAnswerMillis),
-    });
-    // The API never redirects: this is Cloudflare Access, which sends the person to its login page.
-    if (response.type === "opaqueredirect") return { kind: "problem", problem: SESSION_OVER };
-    status = response.status;
-    const body: unknown = await response.json();
-    if (!response.ok) return { kind: "problem", problem: problemOf(status, body) };
-    const fault = name && faultIn(body, name, SHAPES);
-    if (fault === undefined) return { kind: "value", value: body as Value };
-    return unreadable(status, `The answer to ${path} does not match this page's version (${fault}). Reload the page.`);
-  } catch (error) {
-    if (status === 0) return { kind: "problem", problem: { status, title: "No answer", errors: [] } };
-    return unreadable(status, `The answer to ${path} is not JSON (${(error as Error).name}).`);
-  }
+  const failed = (problem: PageProblem): PageAnswer<Value> => ({ kind: "problem", problem });
+  const outcome = await callApi(endpoint, { path, body, timeoutMillis: DASHBOARD_LIMITS.dashboardAnswerMillis });
+  if (outcome.kind === "unreachable") return failed(NO_ANSWER);
+  const { status } = outcome;
+  // The API never redirects: this is Cloudflare Access, which sends the person to its login page.
+  if (status === 0) return failed(SESSION_OVER);
+  const json = outcome.kind === "answer" ? parseJson(outcome.text) : outcome.json;
+  if (json === undefined) return failed(invalid(status, `The answer to ${path} is not JSON (SyntaxError).`));
+  if (outcome.kind === "refused") return failed(problemOf(status, json));
+  const fault = name && faultIn(json, name, SHAPES);
+  if (fault === undefined) return { kind: "value", value: json as Value };
+  return failed(
+    invalid(status, `The answer to ${path} does not match this page's version (${fault}). Reload the page.`),
+  );
 }
+
+/**
+ * The API ends the tail's stream after some minutes, and it is then continued where it ended. A broken stream is
+ * requested again a few times; requests made meanwhile are not shown.
+ */
+async function followTail(
+  endpoint: ApiEndpoint,
+  filters: TailFilters,
+  signal: AbortSignal,
+  listener: TailListener,
+): Promise<PageProblem | undefined> {
+  let after = "";
+  let failures = 0;
+  while (!signal.aborted) {
+    const query = { ...filters, after };
+    after = "";
+    const problem = await readTail(endpoint, query, signal, (events) => {
+      failures = 0;
+      for (const event of events) if (event.kind === "ended") after = event.after;
+      listener.onEvents(events);
+    });
+    if (signal.aborted) return undefined;
+    if (after !== "") continue;
+    failures += 1;
+    const mayPass = problem.status === 0 || problem.status >= 500;
+    if (!mayPass || failures > DASHBOARD_LIMITS.dashboardTailTries) return problem;
+    listener.onBreak();
+    await new Promise((resolve) => setTimeout(resolve, DASHBOARD_LIMITS.dashboardTailRetryMillis));
+  }
+  return undefined;
+}
+
+/** Reads one answer, and returns why there is no more of it. Silence counts as a broken connection. */
+async function readTail(
+  endpoint: ApiEndpoint,
+  query: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+  onEvents: TailListener["onEvents"],
+): Promise<PageProblem> {
+  let fault: string | undefined;
+  const onLines = (lines: readonly unknown[]) => {
+    if (lines.includes(undefined)) return "enough";
+    for (const line of lines) fault ??= faultIn(line, "tailLine", SHAPES);
+    if (fault !== undefined) return "enough";
+    onEvents(lines as readonly PageTailEvent[]);
+    return "more";
+  };
+  const call = { path: `/v1/tail?${queryOf(query)}`, timeoutMillis: DASHBOARD_LIMITS.dashboardTailSilenceMillis };
+  const failure = await followApi(endpoint, call, onLines, signal);
+  if (fault !== undefined)
+    return invalid(400, `A line does not match this page's version (${fault}). Reload the page.`);
+  return failure?.kind === "refused" && failure.json !== undefined
+    ? problemOf(failure.status, failure.json)
+    : NO_ANSWER;
+}
+
+const NO_ANSWER: PageProblem = { status: 0, title: "No answer", errors: [] };
 
 const SESSION_OVER: PageProblem = {
   status: 302,
@@ -119,7 +175,9 @@ const SESSION_OVER: PageProblem = {
   errors: [],
 };
 
-const unreadable = (status: number, detail: string): { readonly kind: "problem"; readonly problem: PageProblem } => ({
-  kind: "problem",
-  problem: { status, title: "The answer is invalid", detail, errors: [] },
+const invalid = (status: number, detail: string): PageProblem => ({
+  status,
+  title: "The answer is invalid",
+  detail,
+  errors: [],
 });

@@ -10,7 +10,6 @@ import { DASHBOARD_LIMITS } from "./limits.ts";
 import type { PageAnswer, PageProblem, ViewAnswers } from "./model.ts";
 import { bodyOf } from "./purge-form.ts";
 import { type Action, type PageState, reduce, SIGNED_OUT } from "./state.ts";
-import { followTail } from "./tail-stream.browser.ts";
 import { findToken, forgetToken, keepToken } from "./token.browser.ts";
 import { page } from "./view/page.browser.tsx";
 import { explain as explainProblem } from "./view/problem.browser.ts";
@@ -179,7 +178,7 @@ async function listen(): Promise<void> {
   listening = own;
   const connecting = () => dispatch({ kind: "tail-stream", stream: { kind: "connecting" } });
   connecting();
-  const problem = await followTail(api, state.tail.filters, own.signal, {
+  const problem = await api.tail(state.tail.filters, own.signal, {
     onEvents: (events) => own.signal.aborted || dispatch({ kind: "tail-events", events }),
     onBreak: connecting,
   });

@@ -1,4 +1,4 @@
-// The live tail as a value: its filters, whether it listens, and the latest requests. `tail-stream.browser.ts` reads
+// The live tail as a value: its filters, whether it listens, and the latest requests. `api-client.browser.ts` reads
 // the stream.
 
 import type { RegionId } from "../../config/world/regions.ts";

@@ -1,7 +1,9 @@
 // The API client: the answers that it accepts, its advice after failures, and the tokens that it sends. The most
 // important invariant: the local admin token never leaves this machine.
 
+import { once } from "node:events";
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Command } from "commander";
@@ -119,6 +121,18 @@ describe("a failure gives advice", () => {
     ["EPIPE", "broken (EPIPE)"],
   ])("after %s", (code, hint) => {
     expect(told({ kind: "unreachable", api: "http://h", code, detail: "broken" })).toContain(hint);
+  });
+
+  it("after a server's silence, to a call and to a stream", async () => {
+    const silent = createServer((socket) => socket.resume()).listen(0, "127.0.0.1");
+    await once(silent, "listening");
+    const client = new ApiClient(`http://127.0.0.1:${(silent.address() as AddressInfo).port}`, undefined);
+    const answer = await client.ask(route, {}, { timeoutMillis: 20 });
+    const broken = await client.follow(ROUTES.tail, { query: {} }, 20, () => "more");
+    await client.close();
+    silent.close();
+    expect(answer.kind === "failed" && told(answer.failure)).toContain("did not answer in time");
+    expect(broken && told(broken)).toContain("did not answer in time");
   });
 
   it("after 401, with and without a token", async () => {
