@@ -1,13 +1,13 @@
-// Derives alerts, most urgent first: regions that do not answer or are lost, errors, cut links, unapplied purges, open
-// breakers, hubs that disagree, origins behind a cache. Only current conditions: it has no memory beyond its input.
+// Derives alerts, most urgent first: the findings that `meridian status` shows too, and what only a page that watches
+// can know: errors, unapplied purges, failing origin requests, hubs that disagree for long. Only current conditions: it
+// has no memory beyond its input.
 
 import type { EpochMillis, Millis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
-import { coversAll, join, type Vector } from "../purge/vector.ts";
+import { findingsOf, type HealthFinding, regionsBehind } from "../api/observe/findings.ts";
 import { formatAgo, formatClock, formatCount, formatFor, formatPlural, formatRate, formatRatio } from "./format.ts";
 import {
   type CutLink,
-  healthOf,
   instantOf,
   type LostRegion,
   type Purge,
@@ -48,23 +48,15 @@ export interface AlertFacts {
   readonly hubsDifferSince?: EpochMillis;
 }
 
-/** Regions whose hub lacks an event that another answering hub has. */
-export function regionsBehind(regions: readonly Region[]): readonly RegionId[] {
-  const heard = regions.flatMap(({ id, hub }) => (hub ? [{ id, vector: hub.vector }] : []));
-  const all = heard.reduce<Vector>((known, { vector }) => join(known, vector), {});
-  return heard.filter(({ vector }) => !coversAll(vector, all)).map(({ id }) => id);
-}
-
 /** All alerts at `now`: `bad` before `warn`, each in the order of the regions or purges. */
 export function alertsOf(facts: AlertFacts, now: EpochMillis): readonly Alert[] {
+  const { reports, ...network } = facts;
   const alerts = [
-    ...regionAlerts(facts, now),
-    ...linkAlerts(facts.cutLinks, now),
+    ...findingsOf(network).map((finding) => alertOf(finding, now)),
     ...purgeAlerts(facts.purges, now),
-    ...breakerAlerts(facts.reports),
+    ...findingsOf({ reports }).map((finding) => alertOf(finding, now)),
     ...originAlerts(facts),
     ...errorAlerts(facts.series),
-    ...slowAlerts(facts.reports),
     ...failoverAlerts(facts),
     ...originCacheAlerts(facts),
   ];
@@ -74,7 +66,7 @@ export function alertsOf(facts: AlertFacts, now: EpochMillis): readonly Alert[] 
       id: "hubs-differ",
       severity: "warn",
       title: "Hubs disagree about purges",
-      detail: `Behind: ${behind.join(", ")}.`,
+      detail: `Behind: ${behind.map(({ id }) => id).join(", ")}.`,
       action: "Nothing: gossip repairs this with the next purge or request there.",
       since: facts.hubsDifferSince,
     });
@@ -87,31 +79,34 @@ export function alertsOf(facts: AlertFacts, now: EpochMillis): readonly Alert[] 
 
 const lasted = (since: EpochMillis, now: EpochMillis) => ((now - since) as Millis) >= UNAPPLIED_AFTER_MILLIS;
 
-function* regionAlerts({ regions, lostRegions, cutLinks }: AlertFacts, now: EpochMillis): Iterable<Alert> {
-  for (const region of regions) {
-    const { id, name, status, reason } = region;
-    const health = healthOf(region, lostRegions);
-    if (health === "lost") {
-      yield {
-        id: `lost:${id}`,
+function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
+  switch (finding.kind) {
+    case "lost": {
+      const { region, heardAt, heardBy } = finding;
+      const last =
+        heardAt === undefined ? "" : `; ${heardBy} last heard from it ${formatFor(instantOf(heardAt), now)} ago`;
+      return {
+        id: `lost:${region}`,
         severity: "bad",
-        title: `${id} is lost`,
-        detail: `No other region can reach it${lastHeard(lostRegions, id, now)}. Its clients are served by the next region.`,
+        title: `${region} is lost`,
+        detail: `No other region can reach it${last}. Its clients are served by the next region.`,
         action: DRAIN_IF_IT_LASTS,
-        ...sinceOf(lostRegions.find((lost) => lost.region === id)?.heardAt),
+        ...sinceOf(heardAt),
       };
-    } else if (health === "unreachable") {
-      // A region that others reach is healthy: the fault is the cut link to it.
-      if (cutLinks.some(({ to }) => to === id)) continue;
-      yield {
+    }
+    case "unreachable": {
+      const { id, name, reason = "it is unreachable" } = finding.region;
+      return {
         id: `unreachable:${id}`,
         severity: "bad",
         title: `${id} does not answer`,
-        detail: `${name}: ${(reason ?? "it is unreachable").replace(/\.$/, "")}. Its clients are served by the next region.`,
+        detail: `${name}: ${reason.replace(/\.$/, "")}. Its clients are served by the next region.`,
         action: DRAIN_IF_IT_LASTS,
       };
-    } else if (status === "joining") {
-      yield {
+    }
+    case "joining": {
+      const { id, reason } = finding.region;
+      return {
         id: `joining:${id}`,
         severity: "warn",
         title: `${id} accepts no purges yet`,
@@ -119,6 +114,39 @@ function* regionAlerts({ regions, lostRegions, cutLinks }: AlertFacts, now: Epoc
           reason ??
           "Its hub has a new log or other regions than before, and must hear other hubs before it takes part.",
         action: "Wait a moment. If this lasts, check that most of the other regions answer.",
+      };
+    }
+    case "cut": {
+      const { from, to, since } = finding;
+      return {
+        id: `cut:${from}>${to}`,
+        severity: "bad",
+        title: `The link ${from} → ${to} is cut`,
+        detail: `${to} has not answered ${from} for ${formatFor(instantOf(since), now)}. Requests from ${from} to ${to} fail.`,
+        action: `Nothing: other regions reach ${to}, and relay purges and requests until the link is back.`,
+        since: instantOf(since),
+      };
+    }
+    case "breaker": {
+      const { origin, shards } = finding;
+      const open = finding.regions.reduce((sum, { affected }) => sum + affected, 0);
+      const regions = finding.regions.map(({ region }) => region).join(", ");
+      return {
+        id: `breaker:${origin}`,
+        severity: "bad",
+        title: `The origin ${origin} fails`,
+        detail: `${open} of the ${formatPlural(shards, "shard")} that use it send it no requests (in ${regions}). The site's other origins answer, if it has any. If not, stored responses are served, and other requests get 503 at once.`,
+        action: `Check that ${origin} runs and answers. It is tried again every few seconds while requests arrive.`,
+      };
+    }
+    case "slow": {
+      const { origin, concurrency } = finding;
+      return {
+        id: `slow:${origin}`,
+        severity: "warn",
+        title: `The origin ${origin} is slow`,
+        detail: `It gets fewer requests at a time: down to ${formatRatio(concurrency)} of maxConcurrent. Others wait, popular objects first.`,
+        action: "Check the origin's load. It gets more requests as soon as it answers faster.",
       };
     }
   }
@@ -156,25 +184,6 @@ const RECENT_SPANS = 6;
 const sumOf = (spans: readonly Span[], field: "requests" | "errors"): number =>
   spans.reduce((sum, span) => sum + span[field], 0);
 
-/** Which region last heard from a lost one, and when, as the end of a sentence; empty if none did. */
-function lastHeard(lost: readonly LostRegion[], id: RegionId, now: EpochMillis): string {
-  const { heardAt, heardBy } = lost.find(({ region }) => region === id) ?? {};
-  return heardAt === undefined ? "" : `; ${heardBy} last heard from it ${formatFor(instantOf(heardAt), now)} ago`;
-}
-
-function* linkAlerts(links: readonly CutLink[], now: EpochMillis): Iterable<Alert> {
-  for (const { from, to, since } of links) {
-    yield {
-      id: `cut:${from}>${to}`,
-      severity: "bad",
-      title: `The link ${from} → ${to} is cut`,
-      detail: `${to} has not answered ${from} for ${formatFor(instantOf(since), now)}. Requests from ${from} to ${to} fail.`,
-      action: `Nothing: other regions reach ${to}, and relay purges and requests until the link is back.`,
-      since: instantOf(since),
-    };
-  }
-}
-
 /**
  * Purges that regions have not confirmed: one alert for all that miss the same regions, since a lost region has not
  * confirmed any.
@@ -202,41 +211,6 @@ function* purgeAlerts(purges: readonly Purge[], now: EpochMillis): Iterable<Aler
         (last === undefined ? "" : ` ${one ? "It is" : "All are"} complete by ${formatClock(last)} without them.`),
       action: "Nothing: purges are sent again until they are applied.",
       since: instantOf(group.map(({ purge: { acceptedAt } }) => acceptedAt).sort()[0] as string),
-    };
-  }
-}
-
-/** Origins with an open breaker. */
-function* breakerAlerts(reports: AlertFacts["reports"]): Iterable<Alert> {
-  const all = reports.flatMap(({ region, breakers }) => breakers.map((breaker) => ({ region, ...breaker })));
-  for (const [origin, own] of Map.groupBy(all, (breaker) => breaker.origin)) {
-    const open = own.filter(({ state }) => state !== "closed");
-    if (open.length === 0) continue;
-    const regions = [...new Set(open.map(({ region }) => region))].join(", ");
-    yield {
-      id: `breaker:${origin}`,
-      severity: "bad",
-      title: `The origin ${origin} fails`,
-      detail: `${open.length} of the ${formatPlural(own.length, "shard")} that use it send it no requests (in ${regions}). The site's other origins answer, if it has any. If not, stored responses are served, and other requests get 503 at once.`,
-      action: `Check that ${origin} runs and answers. It is tried again every few seconds while requests arrive.`,
-    };
-  }
-}
-
-/** Shards halve what they send at a time to an origin that is much slower than usual. */
-const SLOW_FROM = 0.5;
-
-function* slowAlerts(reports: AlertFacts["reports"]): Iterable<Alert> {
-  const all = reports.flatMap(({ breakers }) => breakers.filter(({ state }) => state === "closed"));
-  for (const [origin, own] of Map.groupBy(all, (breaker) => breaker.origin)) {
-    const least = Math.min(...own.map(({ concurrency }) => concurrency));
-    if (least > SLOW_FROM) continue;
-    yield {
-      id: `slow:${origin}`,
-      severity: "warn",
-      title: `The origin ${origin} is slow`,
-      detail: `It gets fewer requests at a time: down to ${formatRatio(least)} of maxConcurrent. Others wait, popular objects first.`,
-      action: "Check the origin's load. It gets more requests as soon as it answers faster.",
     };
   }
 }

@@ -3,7 +3,8 @@
 
 import type { EpochMillis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
-import { type Alert, alertsOf, regionsBehind } from "./alerts.ts";
+import { regionsBehind } from "../api/observe/findings.ts";
+import { type Alert, alertsOf } from "./alerts.ts";
 import { EMPTY_EXPLAIN, type ExplainForm } from "./explain-form.ts";
 import {
   type CutLink,

@@ -11,7 +11,7 @@ import { OLDER_RELEASE } from "../failure.ts";
 import { siteUrl } from "../local-run.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { explanationText } from "../text/explain-text.node.ts";
-import { linkLines } from "../text/status-text.node.ts";
+import { findingLines } from "../text/status-text.node.ts";
 import { tracedText } from "../text/traced-text.node.ts";
 
 interface ExplainOptions extends CommonOptions {
@@ -72,7 +72,7 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   if (options.live && answer.value.live === undefined) terminal.err(`--live was ignored. ${OLDER_RELEASE}`);
   const now = Date.now();
   terminal.out(options.json ? JSON.stringify(answer.value) : explanationText(answer.value, now, terminal));
-  const links = regions?.kind === "answer" ? linkLines(regions.value, now, terminal) : [];
+  const links = regions?.kind === "answer" ? findingLines(regions.value, now, terminal) : [];
   if (links.length > 0) terminal.out(["", ...links].join("\n"));
   terminal.exit(EXIT.done);
 }

@@ -3,6 +3,7 @@
 
 import type { z } from "zod";
 import { bytes, millis } from "../../../config/units.ts";
+import { findingsOf, type HealthFacts, regionsBehind } from "../../api/observe/findings.ts";
 import type { receiptPageSchema, regionListSchema, statsSchema } from "../../api/schemas.ts";
 import type { RegionStatus } from "../../local/admin.node.ts";
 import { type CommandFailure, describeFailure } from "../failure.ts";
@@ -65,8 +66,8 @@ export function statusText({ regions, stats, purges, local = [] }: Status, now: 
   const lines = [table, ""];
   for (const region of regions.regions) if (region.reason !== undefined) lines.push(`${region.id}: ${region.reason}`);
   for (const region of regions.regions) if (region.ring?.next ?? region.ring?.before) lines.push(ringText(region));
-  lines.push(...linkLines(regions, now, terminal), ...localLines(local, terminal));
-  if (traffic) lines.push(...breakerLines(traffic, terminal));
+  lines.push(...findingLines(regions, now, terminal), ...localLines(local, terminal));
+  lines.push(...findingLines({ reports: traffic?.regions }, now, terminal));
   lines.push(traffic ? totalText(traffic.total) : `No numbers: ${describeFailure(stats as CommandFailure).join(" ")}`);
   lines.push(agreementText(regions.regions), "");
   lines.push(
@@ -75,22 +76,35 @@ export function statusText({ regions, stats, purges, local = [] }: Status, now: 
   return lines.join("\n");
 }
 
-/** Lost regions and cut links, as seen by the hubs that answer. */
-export function linkLines(
-  { lostRegions = [], cutLinks = [] }: Status["regions"],
-  now: number,
-  { colours }: Terminal,
-): readonly string[] {
+/** Lost regions, cut links, open breakers and slow origins. */
+export function findingLines(facts: HealthFacts, now: number, { colours }: Terminal): readonly string[] {
   const age = (at: string): string => formatAge(millis(now - Date.parse(at)));
-  return [
-    ...lostRegions.map(({ region, heardAt, heardBy }) => {
-      const last = heardAt === undefined ? "" : `; ${heardBy} last heard from it ${age(heardAt)} ago`;
-      return colours.red(`${region} is lost: no other region can reach it${last}.`);
-    }),
-    ...cutLinks.map(({ from, to, since }) =>
-      colours.yellow(`The link ${from} -> ${to} is cut: ${to} has not answered ${from} for ${age(since)}.`),
-    ),
-  ];
+  return findingsOf(facts).flatMap((finding) => {
+    switch (finding.kind) {
+      case "lost": {
+        const { region, heardAt, heardBy } = finding;
+        const last = heardAt === undefined ? "" : `; ${heardBy} last heard from it ${age(heardAt)} ago`;
+        return colours.red(`${region} is lost: no other region can reach it${last}.`);
+      }
+      case "cut": {
+        const { from, to, since } = finding;
+        return colours.yellow(`The link ${from} -> ${to} is cut: ${to} has not answered ${from} for ${age(since)}.`);
+      }
+      case "breaker":
+      case "slow":
+        return finding.regions.map(({ region, affected, shards }) => {
+          const some = `${affected} of the ${shards} shards that use it`;
+          return finding.kind === "breaker"
+            ? colours.red(`${region}: the breaker before ${finding.origin} is open at ${some}.`)
+            : colours.yellow(
+                `${region}: ${finding.origin} is slower than usual, and gets fewer requests at a time from ${some}.`,
+              );
+        });
+      default:
+        // The table of regions shows which are unreachable or joining.
+        return [];
+    }
+  });
 }
 
 /** Processes that are not up, and cut links, which the regions themselves can only infer from silence. */
@@ -118,29 +132,6 @@ const totalText = (total: z.output<typeof statsSchema>["total"]): string =>
   `the origin answered ${formatCount(total.originRequests)} and failed ${formatCount(total.originFailures)}.` +
   (total.originFailovers === 0 ? "" : ` For ${formatCount(total.originFailovers)}, another origin answered.`);
 
-/** Origins with an open breaker, and slow ones that get fewer requests at a time. */
-function breakerLines({ regions }: z.output<typeof statsSchema>, { colours }: Terminal): readonly string[] {
-  return regions.flatMap(({ region, breakers }) => {
-    const origins = [...new Set(breakers.map(({ origin }) => origin))];
-    return origins.flatMap((origin) => {
-      const all = breakers.filter((breaker) => breaker.origin === origin);
-      const open = all.filter(({ state }) => state !== "closed").length;
-      const slowed = all.filter(({ concurrency }) => concurrency < 1).length;
-      const shards = `of the ${all.length} shards that use it`;
-      return [
-        ...(open === 0 ? [] : [colours.red(`${region}: the breaker before ${origin} is open at ${open} ${shards}.`)]),
-        ...(slowed === 0
-          ? []
-          : [
-              colours.yellow(
-                `${region}: ${origin} is slower than usual, and gets fewer requests at a time from ${slowed} ${shards}.`,
-              ),
-            ]),
-      ];
-    });
-  });
-}
-
 function stateText(region: ListedRegion, { colours }: Terminal): string {
   const drained = region.drained ? ", drained" : "";
   switch (region.status) {
@@ -155,17 +146,11 @@ function stateText(region: ListedRegion, { colours }: Terminal): string {
 
 /** Whether the hubs that answered have the same events, and which lack how many. */
 export function agreementText(regions: readonly ListedRegion[]): string {
-  const hubs = regions.flatMap((region) => (region.hub ? [{ id: region.id, vector: region.hub.vector }] : []));
+  const hubs = regions.filter(({ hub }) => hub);
   if (hubs.length === 0) return "No hub answered.";
-  const greatest = new Map<string, number>();
-  for (const { vector } of hubs) {
-    for (const [hub, counter] of Object.entries(vector)) greatest.set(hub, Math.max(greatest.get(hub) ?? 0, counter));
-  }
-  const behind = hubs.flatMap(({ id, vector }) => {
-    let missing = 0;
-    for (const [hub, counter] of greatest) missing += counter - (vector[hub] ?? 0);
-    return missing === 0 ? [] : [`${id} lacks ${missing} ${missing === 1 ? "event" : "events"}`];
-  });
+  const behind = regionsBehind(regions).map(
+    ({ id, lacks }) => `${id} lacks ${lacks} ${lacks === 1 ? "event" : "events"}`,
+  );
   if (behind.length > 0) return `The hubs do not have the same events yet: ${behind.join(", ")}.`;
   return hubs.length === 1 ? "One hub answered." : `The ${hubs.length} hubs that answered have the same events.`;
 }

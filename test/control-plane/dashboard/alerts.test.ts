@@ -3,12 +3,8 @@
 import { describe, expect, it } from "vitest";
 import { epochMillis } from "../../../config/units.ts";
 import { REGION_IDS, REGIONS, type RegionId } from "../../../config/world/regions.ts";
-import {
-  type AlertFacts,
-  alertsOf,
-  regionsBehind,
-  UNAPPLIED_AFTER_MILLIS,
-} from "../../../control-plane/dashboard/alerts.ts";
+import { regionsBehind } from "../../../control-plane/api/observe/findings.ts";
+import { type AlertFacts, alertsOf, UNAPPLIED_AFTER_MILLIS } from "../../../control-plane/dashboard/alerts.ts";
 import type { Purge, Region, RegionReport } from "../../../control-plane/dashboard/model.ts";
 import { spanOf } from "./samples.ts";
 
@@ -194,7 +190,10 @@ describe("the regions behind", () => {
   it("are those that lack another's events, even if each lacks some", () => {
     const weur = live("weur", { hub: hub({ "weur.aaaa": 3 }) });
     const enam = live("enam", { hub: hub({ "weur.aaaa": 2, "enam.bbbb": 1 }) });
-    expect(regionsBehind([weur, enam, down("afr")])).toEqual(["weur", "enam"]);
+    expect(regionsBehind([weur, enam, down("afr")])).toEqual([
+      { id: "weur", lacks: 1 },
+      { id: "enam", lacks: 1 },
+    ]);
     expect(regionsBehind([weur, weur])).toEqual([]);
     expect(regionsBehind([])).toEqual([]);
   });

@@ -1,0 +1,97 @@
+// Judges a deployment's health from the answers of `GET /v1/regions` and `GET /v1/stats`. The dashboard's alerts and
+// `meridian status` word the same findings, so they cannot disagree. It has no memory and reads no clock. Only types
+// are imported from the schemas, so the dashboard's page contains no schema library.
+
+import type { z } from "zod";
+import type { RegionId } from "../../../config/world/regions.ts";
+import { join, type Vector } from "../../purge/vector.ts";
+import type { regionListSchema, statsSchema } from "../schemas.ts";
+
+type RegionList = z.output<typeof regionListSchema>;
+type Region = RegionList["regions"][number];
+type LostRegion = NonNullable<RegionList["lostRegions"]>[number];
+type CutLink = NonNullable<RegionList["cutLinks"]>[number];
+type RegionReport = z.output<typeof statsSchema>["regions"][number];
+
+/** What is known. An absent part has no findings. */
+export interface HealthFacts {
+  readonly regions?: readonly Region[];
+  readonly lostRegions?: readonly LostRegion[] | undefined;
+  readonly cutLinks?: readonly CutLink[] | undefined;
+  readonly reports?: readonly RegionReport[] | undefined;
+}
+
+/** An origin's fault, as the shards that use it see it. */
+export interface OriginFinding {
+  /** `breaker`: shards send it no requests. `slow`: they send it fewer at a time. */
+  readonly kind: "breaker" | "slow";
+  readonly origin: string;
+  /** The shards that use it, in all regions. */
+  readonly shards: number;
+  /** The regions with the fault: how many of the shards that use it there are affected. */
+  readonly regions: readonly { readonly region: RegionId; readonly affected: number; readonly shards: number }[];
+  /** The least share of `maxConcurrent` that an affected shard sends. */
+  readonly concurrency: number;
+}
+
+export type HealthFinding =
+  | ({ readonly kind: "lost" } & LostRegion)
+  | { readonly kind: "unreachable" | "joining"; readonly region: Region }
+  | ({ readonly kind: "cut" } & CutLink)
+  | OriginFinding;
+
+/** All that is wrong: with regions, with links, then with origins. */
+export function findingsOf({
+  regions = [],
+  lostRegions = [],
+  cutLinks = [],
+  reports = [],
+}: HealthFacts): readonly HealthFinding[] {
+  const ofRegion = (region: Region): HealthFinding[] => {
+    const lost = lostRegions.find((one) => one.region === region.id);
+    if (lost) return [{ kind: "lost", ...lost }];
+    // A region that others reach is healthy: the fault is the cut link to it.
+    if (region.status === "unreachable" && cutLinks.some(({ to }) => to === region.id)) return [];
+    return region.status === "up" ? [] : [{ kind: region.status, region }];
+  };
+  const unlisted = lostRegions.filter(({ region }) => !regions.some(({ id }) => id === region));
+  return [
+    ...regions.flatMap(ofRegion),
+    ...unlisted.map((lost) => ({ kind: "lost" as const, ...lost })),
+    ...cutLinks.map((link) => ({ kind: "cut" as const, ...link })),
+    ...originFindings("breaker", reports, ({ state }) => state !== "closed"),
+    ...originFindings("slow", reports, ({ state, concurrency }) => state === "closed" && concurrency <= SLOW_FROM),
+  ];
+}
+
+/** Shards halve what they send at a time to an origin that is much slower than usual. */
+const SLOW_FROM = 0.5;
+
+function* originFindings(
+  kind: OriginFinding["kind"],
+  reports: readonly RegionReport[],
+  isAffected: (breaker: RegionReport["breakers"][number]) => boolean,
+): Iterable<OriginFinding> {
+  const all = reports.flatMap(({ region, breakers }) => breakers.map((breaker) => ({ region, ...breaker })));
+  for (const [origin, own] of Map.groupBy(all, (breaker) => breaker.origin)) {
+    const regions = [...Map.groupBy(own, ({ region }) => region)]
+      .map(([region, there]) => ({ region, affected: there.filter(isAffected).length, shards: there.length }))
+      .filter(({ affected }) => affected > 0);
+    if (regions.length === 0) continue;
+    const concurrency = Math.min(...own.filter(isAffected).map((breaker) => breaker.concurrency));
+    yield { kind, origin, shards: own.length, regions, concurrency };
+  }
+}
+
+/**
+ * The regions whose hub lacks events that another answering hub has, and how many. That is normal for a moment after
+ * each purge, so it is no finding.
+ */
+export function regionsBehind(
+  regions: readonly Region[],
+): readonly { readonly id: RegionId; readonly lacks: number }[] {
+  const heard = regions.flatMap(({ id, hub }) => (hub ? [{ id, vector: hub.vector }] : []));
+  const eventsIn = (vector: Vector): number => Object.values(vector).reduce((sum, counter) => sum + counter, 0);
+  const all = eventsIn(heard.reduce<Vector>((known, { vector }) => join(known, vector), {}));
+  return heard.map(({ id, vector }) => ({ id, lacks: all - eventsIn(vector) })).filter(({ lacks }) => lacks > 0);
+}
