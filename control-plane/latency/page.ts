@@ -1,5 +1,5 @@
-// The report as one self-contained HTML page: its content security policy forbids every request, and all foreign text
-// (names, errors, URLs) is escaped. Numbers are the report's own.
+// The report as one self-contained HTML page: its content security policy forbids every request and script, and all
+// foreign text (names, errors, URLs) is escaped. Numbers are the report's own.
 
 import { millis } from "../../config/units.ts";
 import { drawMap, type Outline, SPEED_BOUNDS } from "./map.ts";
@@ -11,20 +11,16 @@ import { escapeHtml, formatHits, formatMillis, formatTimings, median } from "./t
 /** The page's parts, besides the report. */
 export interface PageParts {
   readonly style: string;
-  /** Bundled JavaScript that draws the chart from the element `#report`. */
-  readonly script: string;
   readonly outline: Outline;
   /** The size of the box that `outline` was drawn for. */
   readonly map: { readonly width: number; readonly height: number };
 }
 
-const POLICY =
-  "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
+const POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
 
 /** The whole page. */
 export function drawPage(report: LatencyReport, parts: PageParts): string {
   const unplaced = report.places.filter((place) => place.place === undefined && place.from !== undefined);
-  const chartHeight = 70 + report.places.length * 58;
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -51,7 +47,7 @@ ${report.places.some((place) => place.place) ? mapSection(report, parts, unplace
     .join(
       "",
     )}<span class="parts"><i class="part-50"></i>to p50 <i class="part-90"></i>to p90 <i class="part-99"></i>to p99</span></p>
-<div class="chart" style="height:${chartHeight}px"><canvas id="chart" role="img" aria-label="The table below as bars"></canvas></div>
+${chart(report)}
 </section>
 <section>
 <h2>Numbers</h2>
@@ -61,9 +57,8 @@ ${report.places.some((place) => place.place) ? mapSection(report, parts, unplace
 ${report.notes.length === 0 ? "" : `<section><h2>Notes</h2><ul>${report.notes.map((note) => `<li>${escapeHtml(note)}</li>`).join("")}</ul></section>`}
 ${method(report)}
 </main>
-<footer>Drawn with Chart.js (MIT licence, Chart.js contributors); land from Natural Earth (public domain) by world-atlas. This page makes no requests.</footer>
+<footer>Land from Natural Earth (public domain) by world-atlas. This page makes no requests.</footer>
 <script type="application/json" id="report">${JSON.stringify(report, withoutTimes).replaceAll("<", "\\u003c")}</script>
-<script>${parts.script.replaceAll("</script", "<\\/script")}</script>
 </body>
 </html>
 `;
@@ -109,6 +104,36 @@ function mapSection(report: LatencyReport, parts: PageParts, unplaced: readonly 
 ${drawMap(parts.outline, report.places, parts.map.width, parts.map.height)}
 <p class="small">Each line goes from a place to the region that answered it; its colour is the place&rsquo;s warm p50.</p>${missing}
 </section>`;
+}
+
+/** For each place a bar for each kind of probe: solid up to p50, lighter up to p90, lightest up to p99. */
+function chart({ places }: LatencyReport): string {
+  const kinds = PROBE_KINDS.filter((kind) => places.some((place) => place.series[kind]?.timeToFirstByte));
+  const longest = Math.max(
+    1,
+    ...places.flatMap(({ series }) => kinds.map((kind) => series[kind]?.timeToFirstByte?.p99 ?? 0)),
+  );
+  // The axis has at most six round steps, whose labels fit a telephone.
+  const power = 10 ** Math.floor(Math.log10(longest / 6));
+  const step = power * ([1, 2, 5].find((factor) => 6 * factor * power >= longest) ?? 10);
+  const steps = Math.ceil(longest / step);
+  const bar = (kind: ProbeKind, times: Series["timeToFirstByte"]): string => {
+    if (!times) return `<div class="bar"></div>`;
+    const ends = (["p50", "p90", "p99"] as const).map((name) => ({ name, value: times[name] }));
+    const title = `${kind}: ${ends.map(({ name, value }) => `${name} ${formatMillis(value)}`).join(", ")} ms`;
+    const parts = ends.map(
+      ({ name, value }) =>
+        `<i class="${kind} ${name}" style="width:${((100 * value) / (steps * step)).toFixed(2)}%"></i>`,
+    );
+    return `<div class="bar" title="${title}">${parts.join("")}</div>`;
+  };
+  const rows = places.map(
+    ({ name, series }) =>
+      `<span>${escapeHtml(name)}</span><div class="bars">${kinds.map((kind) => bar(kind, series[kind]?.timeToFirstByte)).join("")}</div>`,
+  );
+  const ticks = Array.from({ length: steps + 1 }, (_, index) => `<span>${Number((index * step).toFixed(1))}</span>`);
+  return `<div class="chart" style="--steps:${steps}" role="img" aria-label="The table below as bars">${rows.join("")}
+<div class="axis">${ticks.join("")}</div><p class="small">time to first byte, milliseconds</p></div>`;
 }
 
 function table(report: LatencyReport): string {

@@ -51,7 +51,7 @@ async function expectFourJobs(project: Project, wranglerFile: string): Promise<v
   await project.serving(UP, async () => {
     await expectHitUntilPurge(project, "/products/7");
     expect(await project.run("npx meridian latency --html .meridian/report.html")).toContain("weur");
-    expect(project.read(".meridian/report.html")).toContain("<canvas");
+    expect(project.read(".meridian/report.html")).toContain('<div class="bar" title="warm: p50');
     expect(await textOf(CONTROL)).toContain("require-trusted-types-for");
     expect(await project.run("npx meridian config diff")).toContain("No differences");
     expect(await project.run("npx meridian doctor --json")).not.toMatch(/npm (?:start|run|ci)/);

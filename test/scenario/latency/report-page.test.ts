@@ -64,21 +64,17 @@ describe.skipIf(executablePath === undefined)("the report in a browser (skipped 
       page.on("console", (message) => message.type() === "error" && faults.push(message.text()));
       await page.goto(address, { waitUntil: "load" });
 
-      // The number of different colours in the chart. An empty canvas has one.
-      const colours = await page.locator("#chart").evaluate((canvas: unknown) => {
-        const chart = canvas as {
-          width: number;
-          height: number;
-          getContext(kind: "2d"): { getImageData(...box: number[]): { data: Uint8ClampedArray } };
-        };
-        const { data } = chart.getContext("2d").getImageData(0, 0, chart.width, chart.height);
-        const seen = new Set<number>();
-        for (let at = 0; at < data.length; at += 4)
-          if (data[at + 3] === 255)
-            seen.add(((data[at] ?? 0) << 16) | ((data[at + 1] ?? 0) << 8) | (data[at + 2] ?? 0));
-        return seen.size;
-      });
-      expect(colours).toBeGreaterThan(3);
+      // The first place's cold p50 is 100 ms, so its bar ends where the axis has a hundred.
+      const box = async (selector: string) =>
+        (await page.locator(selector).last().boundingBox()) ?? { x: NaN, width: NaN };
+      const [bar, end] = [await box(".bars:first-of-type .cold.p50"), await box(".axis span")];
+      const longest = Number(await page.locator(".axis span").last().textContent());
+      expect((bar.width / (end.x - bar.x)) * longest).toBeCloseTo(100, -1);
+      const colours = await page.evaluate(
+        `new Set([...document.querySelectorAll(".bar .p50")].map((part) => getComputedStyle(part).backgroundColor)).size`,
+      );
+      expect(colours).toBe(3);
+      expect(await page.locator(".bar[title]").count()).toBe(3 * report.places.length);
       expect(await page.locator("svg.map circle.place").count()).toBe(report.places.length);
       expect(await page.locator("svg.map path.arc").count()).toBe(report.places.length);
       expect(await page.locator("tbody tr").count()).toBe(3 * report.places.length);
