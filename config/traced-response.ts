@@ -24,32 +24,40 @@ export interface TracedResponse {
   readonly ageSeconds?: number;
 }
 
-/**
- * The last responses, in bounded memory. Server errors, client errors and the others each have their own list, so a
- * flood of refusals does not displace a rare 502.
- */
+/** The last responses, in bounded memory. Each kind has its own list, so a frequent kind does not displace a rare one. */
 export class RecentResponses {
-  readonly #lists: readonly [TracedResponse[], TracedResponse[], TracedResponse[]] = [[], [], []];
-  readonly #most: number;
+  readonly #lists: readonly { readonly most: number; readonly responses: TracedResponse[] }[];
+  readonly #kindOf: (response: TracedResponse) => number;
 
-  /** `most`: of each of the three kinds. */
-  constructor(most: number) {
-    this.#most = most;
+  /** `most`: the limit of each kind. `kindOf` returns an index into that. */
+  private constructor(most: readonly number[], kindOf: (response: TracedResponse) => number) {
+    this.#lists = most.map((most) => ({ most, responses: [] }));
+    this.#kindOf = kindOf;
+  }
+
+  /** For edges' responses: `most` server errors, client errors and others. A flood of refusals spares a rare 502. */
+  static byStatus(most: number): RecentResponses {
+    return new RecentResponses([most, most, most], ({ status }) => (status >= 500 ? 0 : status >= 400 ? 1 : 2));
+  }
+
+  /** For shards' responses. Hits are far more frequent than the others, and say less. */
+  static byOutcome(hits: number, others: number): RecentResponses {
+    return new RecentResponses([hits, others], ({ outcome }) => (outcome === "hit" ? 0 : 1));
   }
 
   add(response: TracedResponse): void {
-    const list = this.#lists[response.status >= 500 ? 0 : response.status >= 400 ? 1 : 2];
-    if (list.push(response) > this.#most) list.shift();
+    const list = this.#lists[this.#kindOf(response)];
+    if (list !== undefined && list.responses.push(response) > list.most) list.responses.shift();
   }
 
-  /** Removes and returns up to `most` of them: server errors first, then client errors. */
+  /** Removes and returns up to `most` of them, in the order of their kinds. */
   take(most: number): TracedResponse[] {
     const taken: TracedResponse[] = [];
-    for (const list of this.#lists) taken.push(...list.splice(0, most - taken.length));
+    for (const { responses } of this.#lists) taken.push(...responses.splice(0, most - taken.length));
     return taken;
   }
 
   find(requestId: string): TracedResponse[] {
-    return this.#lists.flat().filter((response) => response.requestId === requestId);
+    return this.#lists.flatMap(({ responses }) => responses.filter((response) => response.requestId === requestId));
   }
 }

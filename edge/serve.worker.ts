@@ -30,7 +30,6 @@ import { countForward } from "./http/max-forwards.ts";
 import { problem } from "./http/problem.ts";
 import { EDGE_LIMITS } from "./limits.ts";
 import { type AnsweredRequest, record } from "./observe/record.worker.ts";
-import { reportWithheld } from "./observe/withheld-news.worker.ts";
 import { REGION_FAILURES } from "./regions/region-failures.ts";
 import { askRegions, learnDrained } from "./regions/regions.worker.ts";
 import { type AdmittedRequest, type Arrival, admit, outcomeOf, type RefusedRequest, refused } from "./request/admit.ts";
@@ -296,13 +295,11 @@ function deliver(request: EdgeRequest, given: ClientAnswer): Response {
   const answeredAt = now();
   const fields = answerFields(given.fields, { facts, region, requestId, arrivedAt, now: answeredAt, regionTook });
   if (request.admitted.kind === "admitted") nameForClient(fields, request.received, request.admitted);
-  const withheld = facts?.withheld === undefined ? [] : reportWithheld(route, facts.withheld);
   const cacheStatus = fields.get("cache-status");
   if (status >= 500) logFailure(request, status, { route, region, cacheStatus });
   const bytes = lengthOf(given.body);
   const source = { fields: given.fields, facts, took: regionTook };
-  const response = { route, status, answered, bytes, inSegments: facts?.inSegments, withheld, given: source };
-  record(request, { answeredAt, response, cacheStatus, region: countedIn });
+  record(request, { answeredAt, region: countedIn, route, status, answered, bytes, cacheStatus, given: source });
   reportIfCacheable(request, given);
   if (given.upgrade !== undefined)
     return new Response(null, { status: 101, headers: headersOf(fields), webSocket: given.upgrade as WebSocket });
@@ -347,7 +344,16 @@ function answerHere(request: EdgeRequest, given: OwnAnswer): Response {
   const answeredAt = now();
   const fields = answerFields(given.fields, { region, requestId, arrivedAt, now: answeredAt });
   const page = acting && actAfterwards(acting.actions, { ...acting, status, fields, from, requestId });
-  const response = { route, status, answered: { outcome, by: "none" }, bytes: 0, code } as const;
-  record(request, { answeredAt, response, cacheStatus: fields.get("cache-status"), region });
+  const cacheStatus = fields.get("cache-status");
+  record(request, {
+    answeredAt,
+    region,
+    route,
+    status,
+    answered: { outcome, by: "none" },
+    bytes: 0,
+    cacheStatus,
+    code,
+  });
   return new Response(page ?? given.body, { status, headers: headersOf(fields) });
 }

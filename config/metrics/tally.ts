@@ -137,7 +137,7 @@ export class Tally {
   /** What was requested most since the last push. */
   readonly tops: Tops = {};
   /** Responses of edges that wait for a push. They cause none of their own. */
-  readonly responses = new RecentResponses(LIMITS.talliedResponses);
+  readonly responses = RecentResponses.byStatus(LIMITS.talliedResponses);
   readonly #counters = new Map<SeriesKey, number>();
   readonly #distributions = new Map<SeriesKey, { readonly buckets: number[]; sum: number }>();
   readonly #gauges = new Map<SeriesKey, number>();

@@ -77,7 +77,7 @@ export class Meter extends NodeObject {
   }
 
   get #responses(): RecentResponses {
-    const responses = edgeResponses.get(this.ctx.id.name) ?? new RecentResponses(METER_LIMITS.edgeResponses);
+    const responses = edgeResponses.get(this.ctx.id.name) ?? RecentResponses.byStatus(METER_LIMITS.edgeResponses);
     edgeResponses.set(this.ctx.id.name, responses);
     return responses;
   }

@@ -1,7 +1,8 @@
-// What work needs that a request causes, and that continues after its response.
+// Work that a request causes, and that continues after its response: what it needs, and a timer to gather it.
 
 import type { Environment } from "../../config/node/environment.worker.ts";
 import type { RegionId } from "../../config/world/regions.ts";
+import { EXPORT_LIMITS } from "./limits.ts";
 
 export interface Background {
   /** The region for which the request counts. */
@@ -9,4 +10,31 @@ export interface Background {
   readonly env: Environment;
   /** Keeps the invocation alive for it. */
   readonly waitUntil: (work: Promise<unknown>) => void;
+}
+
+/** One timer for everything that requests collect until it ends, instead of one for each request. */
+export class BatchTimer {
+  readonly #delay: number;
+  #endsAt = Number.NEGATIVE_INFINITY;
+
+  /** `delay` in milliseconds. */
+  constructor(delay: number) {
+    this.#delay = delay;
+  }
+
+  /**
+   * Calls `act` when the delay is over, as work of this request that its client does not wait for. Does nothing if the
+   * timer is running. `now`: milliseconds since 1970.
+   */
+  start(now: number, waitUntil: (work: Promise<unknown>) => void, act: () => unknown): void {
+    // The timer of a cancelled request never ends, so another one replaces it.
+    if (now < this.#endsAt + EXPORT_LIMITS.sharedTimerLateMillis) return;
+    this.#endsAt = now + this.#delay;
+    waitUntil(
+      new Promise((resolve) => setTimeout(resolve, this.#delay)).then(() => {
+        this.#endsAt = Number.NEGATIVE_INFINITY;
+        return act();
+      }),
+    );
+  }
 }

@@ -2,9 +2,6 @@
 // `Cache-Status` has as `detail`. The control API explains each word and says what to do
 // (config/causes.ts).
 
-import { EDGE_LIMITS } from "../limits.ts";
-import type { CountedResponse } from "./count.ts";
-
 /**
  * Undefined if the store has answered. `members`: of `Cache-Status`, the region's own last. `hasQuery`: whether the URL
  * in the cache key has a query. `isTooLarge`: whether the response is too large to be stored.
@@ -12,7 +9,7 @@ import type { CountedResponse } from "./count.ts";
 export function causeOf(
   { outcome, by }: { readonly outcome: string; readonly by: string },
   members: readonly string[],
-  { hasQuery, isTooLarge }: { readonly hasQuery: boolean; readonly isTooLarge: boolean },
+  { hasQuery, isTooLarge }: { readonly hasQuery: () => boolean; readonly isTooLarge: boolean },
 ): string | undefined {
   if (ANSWERED.has(outcome)) return undefined;
   const own = members.at(-1) ?? "";
@@ -28,20 +25,7 @@ export function causeOf(
   if (by === "shield") return "at-shield";
   if (isTooLarge) return "too-large";
   const reason = /;fwd=([\w-]+)/.exec(member)?.[1] ?? "other";
-  return reason === "uri-miss" ? (hasQuery ? "query" : "new") : reason;
-}
-
-/**
- * The cause for an answered request: why it is our own answer, or why the region's store did not answer. `hasQuery` is
- * called only if it did not.
- */
-export function causeOfCounted(
-  { answered, given, bytes = 0, inSegments, code }: Omit<CountedResponse, "took">,
-  hasQuery: () => boolean,
-): string | undefined {
-  if (code !== undefined || answered === undefined || ANSWERED.has(answered.outcome)) return code;
-  const isTooLarge = !inSegments && bytes > EDGE_LIMITS.entryBytes;
-  return causeOf(answered, given?.facts?.cacheStatus ?? [], { hasQuery: hasQuery(), isTooLarge });
+  return reason === "uri-miss" ? (hasQuery() ? "query" : "new") : reason;
 }
 
 const detailOf = (member: string): string | undefined => /;detail="?([\w-]+)/.exec(member)?.[1];

@@ -1,37 +1,19 @@
-// What requests add to the metrics. tally.worker.ts sends the numbers.
+// What requests add to a tally: the metrics, and the lists of `meridian top`. tally.worker.ts sends it.
 
 import type { Tally } from "../../config/metrics/tally.ts";
-import { type Millis, toSeconds } from "../../config/units.ts";
-import type { Fields } from "../http/fields.ts";
+import { addTop, type TopList, type Tops } from "../../config/metrics/tops.ts";
+import { toSeconds } from "../../config/units.ts";
+import { tagsOf } from "../http/tags.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import type { Answered, ResponseFacts } from "../tier/wire.ts";
-
-export interface CountedResponse {
-  readonly route: string;
-  readonly status: number;
-  readonly answered: { readonly outcome: Answered["outcome"]; readonly by: Answered["by"] } | undefined;
-  /** The body's length, if it was known in advance. */
-  readonly bytes: number | undefined;
-  /** Why it is our own answer: the code of a refusal or an error, `redirect` or `preflight`. */
-  readonly code?: string;
-  /** The answer of a shard or an origin; absent if it is our own. */
-  readonly given?: {
-    readonly fields: Fields;
-    readonly facts?: ResponseFacts | undefined;
-    /** From sending the request to the region or origin until the response's header. */
-    readonly took: Millis;
-  };
-  /** The shard counts the origin of its bytes itself. */
-  readonly inSegments?: true | undefined;
-  /** From the request's arrival to the response's header. */
-  readonly took: Millis;
-  /** Withheld request fields that the origin varies by, under the names by which they are counted. */
-  readonly withheld?: readonly string[];
-}
+import type { Answered } from "../tier/wire.ts";
+import { keyedUrl, type RecordedResponse, type RequestRecord } from "./record.ts";
+import type { Sampler } from "./sampler.ts";
 
 /** Requests that differ only in their bytes. */
 interface RequestGroup {
-  readonly like: Pick<CountedResponse, "route" | "status" | "answered" | "inSegments">;
+  readonly like: Pick<RecordedResponse, "route" | "status" | "answered">;
+  /** The shard counts the origin of their bytes itself. */
+  readonly inSegments: boolean;
   requests: number;
   bytes: number;
 }
@@ -49,18 +31,19 @@ export class RequestSums {
   }
 
   /** Counts a request. Its bytes are counted only if the length is announced. */
-  add({ route, status, answered, bytes = 0, inSegments, took, withheld = [] }: CountedResponse): void {
+  add({ response, took }: RequestRecord): void {
+    const { route, status, answered, bytes = 0, given } = response;
+    const inSegments = given?.facts?.inSegments === true;
     const name = `${answered?.outcome} ${answered?.by} ${status} ${inSegments} ${route}`;
     let group = this.#groups.get(name);
     if (group === undefined) {
       if (this.#groups.size >= EDGE_LIMITS.requestGroups) this.flush();
-      group = { like: { route, status, answered, inSegments }, requests: 0, bytes: 0 };
+      group = { like: { route, status, answered }, inSegments, requests: 0, bytes: 0 };
       this.#groups.set(name, group);
     }
     group.requests += 1;
     group.bytes += bytes;
     this.#tally.observe("meridian_time_to_first_byte_seconds", { tier: answered?.by ?? "none" }, toSeconds(took));
-    for (const field of withheld) this.#tally.count("meridian_vary_withheld_total", { route, field });
   }
 
   /** Moves everything to the tally. Call it before the tally is sent. */
@@ -70,8 +53,8 @@ export class RequestSums {
   }
 }
 
-function count(tally: Tally, { like, requests, bytes }: RequestGroup): void {
-  const { route, status, answered, inSegments } = like;
+function count(tally: Tally, { like, inSegments, requests, bytes }: RequestGroup): void {
+  const { route, status, answered } = like;
   const tier = answered?.by ?? "none";
   const outcome = answered?.outcome ?? "error";
   const statusClass = `${Math.floor(status / 100)}xx` as "2xx";
@@ -97,5 +80,54 @@ function sourceOf(outcome: Answered["outcome"]): "stored" | "fetched" | undefine
     case "refused":
     case "error":
       return undefined;
+  }
+}
+
+/**
+ * Counts a request under its URL, tags and route, with the cause if it missed the cache. Only requests in the sample
+ * are counted, and only if a cache or an origin has answered them.
+ */
+export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): void {
+  const { admitted } = record.request;
+  const { given } = record.response;
+  if (admitted.kind === "refused" || given === undefined) return;
+  const requests = sampler.weigh(record);
+  if (requests === 0) return;
+  const keyed = keyedUrl(admitted);
+  const query = keyed.indexOf("?");
+  const cause = record.cause();
+  const counts = { requests, causes: cause === undefined ? {} : { [cause]: requests }, before: 0 };
+  const add = (list: TopList, name: string): void => addTop(tops, list, name, counts, EDGE_LIMITS.topNames);
+  add("urls", keyed);
+  add("routes", admitted.route.name);
+  if (cause !== undefined) add("missed", query < 0 ? keyed : keyed.slice(0, query));
+  for (const tag of tagsOf(given.fields).slice(0, EDGE_LIMITS.topTags)) add("tags", tag);
+}
+
+/** The name under which all further withheld fields of a route are counted. */
+const OTHER_FIELDS = "other";
+
+/**
+ * The request fields that were withheld from origins that vary by them, by route, as far as one isolate has seen.
+ * Origins name the fields, so their number is limited, which also limits the metric's labels.
+ */
+export class WithheldFields {
+  readonly #seen = new Map<string, Set<string>>();
+
+  /** Counts the fields of one request, and returns the names that are new to this isolate. */
+  count(tally: Tally, route: string, fields: readonly string[]): readonly string[] {
+    const seen = this.#seen.get(route) ?? new Set();
+    this.#seen.set(route, seen);
+    const news: string[] = [];
+    const counted = new Set<string>();
+    for (const field of fields) {
+      const label = seen.has(field) || seen.size < EDGE_LIMITS.withheldFields ? field : OTHER_FIELDS;
+      counted.add(label);
+      if (seen.has(label)) continue;
+      seen.add(label);
+      news.push(label);
+    }
+    for (const field of counted) tally.count("meridian_vary_withheld_total", { route, field });
+    return news;
   }
 }

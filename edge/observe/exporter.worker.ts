@@ -1,21 +1,26 @@
-// Sends what an isolate has collected about requests: every few seconds, and at once if that is enough for a batch. No
-// request waits for it. A batch that fails is sent again after a pause, so a receiver may get it twice. Only a
-// request starts a timer: after the last one, nothing is repeated.
+// Sends an isolate's request log to a URL or an R2 bucket, and its traces to a collector of OpenTelemetry (OTLP/HTTP):
+// every few seconds, and at once if there is enough for a batch. No request waits for it. A batch that fails is sent
+// again after a pause, so a receiver may get it twice; a batch of the log has the same `Meridian-Log-Batch` each time.
+// Only a request starts a timer: after the last one, nothing is repeated.
 
 import { LIMITS } from "../../config/limits.ts";
 import { log } from "../../config/log.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import { boundAs, type Environment } from "../../config/node/environment.worker.ts";
+import { after, within } from "../../config/node/timers.worker.ts";
+import type { RequestLogSettings } from "../../config/schema/request-log-schema.ts";
+import type { TracesSettings } from "../../config/schema/traces-schema.ts";
 import { Backoff } from "../../config/telemetry/backoff.ts";
-import type { Delivery } from "../../config/telemetry/post.worker.ts";
+import { OTLP } from "../../config/telemetry/otlp.ts";
+import { type Delivery, gzip, post } from "../../config/telemetry/post.worker.ts";
 import type { RegionId } from "../../config/world/regions.ts";
-import type { Background } from "./background.worker.ts";
+import { type Background, BatchTimer } from "./background.worker.ts";
 import { BatchBuffer, type LineBatch } from "./batch-buffer.ts";
-import { BatchTimer } from "./batch-timer.worker.ts";
 import { EXPORT_LIMITS } from "./limits.ts";
+import { exportRequest } from "./spans.ts";
 import { edgeTally } from "./tally.worker.ts";
 
 /** What is exported, and how a batch gets to its receiver. */
-export interface ExportKind<Settings> {
+interface ExportKind<Settings> {
   /** As the log calls it. */
   readonly name: string;
   readonly metric: "meridian_log_lines_total" | "meridian_traces_total";
@@ -100,4 +105,47 @@ export class Exporter<Settings> {
   #count(region: RegionId, delivery: "sent" | "dropped", lines: number): void {
     if (lines > 0) edgeTally(region).count(this.#kind.metric, { delivery }, lines);
   }
+}
+
+/** Takes the spans of one request as a line (spans.ts). */
+export const traceExporter = new Exporter<TracesSettings>({
+  name: "traces",
+  metric: "meridian_traces_total",
+  deliver: ({ lines }, settings, env) =>
+    post(settings, exportRequest(lines), { "content-type": "application/json" }, { env, protocol: OTLP, after }),
+});
+
+/** Takes the lines of log-entry.ts. */
+export const logExporter = new Exporter<RequestLogSettings>({
+  name: "the request log",
+  metric: "meridian_log_lines_total",
+  deliver: deliverLog,
+});
+
+const LOG_TYPE = "application/x-ndjson";
+/** After other errors, such as 413, the same batch would fail again and hold up all later ones. */
+const RETRIED = [408, 429, 500, 502, 503, 504];
+
+async function deliverLog(
+  { id, at, lines }: LineBatch,
+  { to, secretHeader }: RequestLogSettings,
+  env: Environment,
+): Promise<Delivery> {
+  const text = lines.join("");
+  if (typeof to === "string") {
+    const fields = { "content-type": LOG_TYPE, "meridian-log-batch": id };
+    return post({ to, secretHeader }, text, fields, { env, protocol: { retried: RETRIED }, after });
+  }
+  const bucket = boundAs(env, to.bucket) as R2Bucket | undefined;
+  if (bucket === undefined) throw new Error(`wrangler.toml has no R2 bucket with the binding ${to.bucket}`);
+  // The key is the same each time, so a repeated delivery replaces the object instead of adding its lines again.
+  const [day, time] = new Date(at).toISOString().split("T");
+  const key = `${day}/${time?.replaceAll(":", "-")}-${id}.ndjson.gz`;
+  const put = bucket.put(key, gzip(text), { httpMetadata: { contentType: LOG_TYPE, contentEncoding: "gzip" } });
+  // A put cannot be aborted.
+  await within(after, LIMITS.exportSendMillis, (signal) => {
+    const late = new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
+    return Promise.race([put, late]);
+  });
+  return { kind: "sent" };
 }

@@ -1,25 +1,20 @@
-// One line of the request log (config/schema/request-log-schema.ts).
+// One line of the request log (config/schema/request-log-schema.ts). It describes the response's header: `took` is the
+// time until then, and `bytes` the announced length. Counting the bytes would pass every body through the script.
 
 import type { LogField, RequestLogSettings } from "../../config/schema/request-log-schema.ts";
 import { withoutSignature } from "../../config/spelling/signed-url.ts";
-import type { TailLine } from "../../config/tail/line.ts";
 import type { EpochMillis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
-import type { CountedResponse } from "./count.ts";
-
-/** What a line is made of. `header` reads a field of the client's request. */
-export interface LoggedRequest {
-  readonly line: TailLine;
-  readonly region: RegionId;
-  readonly counted: Omit<CountedResponse, "took">;
-  readonly cacheStatus: string | undefined;
-  readonly header: (name: string) => string | undefined;
-}
+import type { RequestRecord } from "./record.ts";
 
 /** The line, with the fields that the configuration names, in its order; unknown ones are absent. */
-export function logEntry({ fields }: Pick<RequestLogSettings, "fields">, request: LoggedRequest): string {
+export function logEntry(
+  { fields }: Pick<RequestLogSettings, "fields">,
+  record: RequestRecord,
+  region: RegionId,
+): string {
   const entry: Partial<Record<LogField, string | number | undefined>> = {};
-  for (const field of fields) entry[field] = READERS[field](request);
+  for (const field of fields) entry[field] = READERS[field](record, region);
   return `${JSON.stringify(entry)}\n`;
 }
 
@@ -36,24 +31,24 @@ function timeOf(at: EpochMillis): string {
 /** Longer texts of clients would fill the log. */
 const MOST = 512;
 
-const READERS: Readonly<Record<LogField, (request: LoggedRequest) => string | number | undefined>> = {
+const READERS: Readonly<Record<LogField, (record: RequestRecord, region: RegionId) => string | number | undefined>> = {
   time: ({ line }) => timeOf(line.at),
   requestId: ({ line }) => line.requestId,
-  region: ({ region }) => region,
+  region: (_, region) => region,
   method: ({ line }) => line.method,
   host: ({ line }) => line.host,
   path: ({ line }) => line.path,
   status: ({ line }) => line.status,
   outcome: ({ line }) => line.outcome,
   cause: ({ line }) => line.cause,
-  by: ({ counted }) => counted.answered?.by ?? "none",
+  by: ({ response }) => response.answered?.by ?? "none",
   route: ({ line }) => line.route,
   took: ({ line }) => line.took,
   client: ({ line }) => line.client,
   country: ({ line }) => line.country,
-  cache: ({ cacheStatus }) => cacheStatus,
-  bytes: ({ counted }) => counted.bytes,
-  userAgent: ({ header }) => header("user-agent")?.slice(0, MOST),
+  cache: ({ response }) => response.cacheStatus,
+  bytes: ({ response }) => response.bytes,
+  userAgent: ({ request }) => request.received.fields.get("user-agent")?.slice(0, MOST),
   // A page with a signed URL is the referrer of all its pictures.
-  referer: ({ header }) => withoutSignature(header("referer") ?? "").slice(0, MOST) || undefined,
+  referer: ({ request }) => withoutSignature(request.received.fields.get("referer") ?? "").slice(0, MOST) || undefined,
 };

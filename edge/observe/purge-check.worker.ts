@@ -7,18 +7,14 @@ import { askNode } from "../../config/node/ask-node.worker.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
 import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
 import { after, now } from "../../config/node/timers.worker.ts";
-import type { EpochMillis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
+import { tagsOf } from "../http/tags.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { canonicalUrls } from "../request/cache-key.ts";
+import { cacheKey, canonicalUrls } from "../request/cache-key.ts";
 import type { Background } from "./background.worker.ts";
-import { type CheckedResponse, PurgeCheck, type ReportedPurge } from "./purge-check.ts";
+import { PurgeCheck, type ReportedPurge } from "./purge-check.ts";
+import type { RequestRecord } from "./record.ts";
 import { edgeTally } from "./tally.worker.ts";
-
-interface CheckedRequest extends Pick<CheckedResponse, "arrivedAt"> {
-  readonly requestId: string;
-  readonly answeredAt: EpochMillis;
-}
 
 interface RegionCheck {
   askedAt: number;
@@ -27,12 +23,11 @@ interface RegionCheck {
 
 const regions = new Map<RegionId, RegionCheck>();
 
-/** Checks a response if it is in the sample. `responseOf` is called only then. */
-export function selfCheck(
-  { requestId, arrivedAt, answeredAt }: CheckedRequest,
-  responseOf: () => Omit<CheckedResponse, "arrivedAt">,
-  { region, env, waitUntil }: Background,
-): void {
+/** Checks a cached response if it is one of the first after the hub's answer. */
+export function checkPurges({ request, response }: RequestRecord, { region, env, waitUntil }: Background): void {
+  const { requestId, arrivedAt, received, admitted } = request;
+  const { answeredAt, given } = response;
+  if (given?.facts?.seen === undefined || admitted.kind === "refused") return;
   let check = regions.get(region);
   if (check === undefined) {
     // Isolates that start together, as after a deploy, ask at different times.
@@ -40,13 +35,14 @@ export function selfCheck(
     regions.set(region, check);
   }
   if (check.purges?.isFor(arrivedAt)) {
-    const response = responseOf();
-    const verdict = check.purges.judge({ ...response, arrivedAt });
+    const { seen, answered } = given.facts;
+    const { url } = cacheKey({ url: admitted.url, fields: received.fields }, admitted.route);
+    const verdict = check.purges.judge({ url, tags: tagsOf(given.fields), seen, outcome: answered.outcome, arrivedAt });
     edgeTally(region).count("meridian_self_checks_total", { verdict });
     if (verdict === "outdated") {
       const counts = { requests: 1, causes: { "purge-ignored": 1 }, before: 0 };
-      addTop(edgeTally(region).tops, "outdated", response.url, counts, EDGE_LIMITS.topNames);
-      log("error", "a response ignored a complete purge", { requestId, region, url: response.url });
+      addTop(edgeTally(region).tops, "outdated", url, counts, EDGE_LIMITS.topNames);
+      log("error", "a response ignored a complete purge", { requestId, region, url });
     }
   }
   if (answeredAt - check.askedAt < EDGE_LIMITS.selfCheckMillis) return;

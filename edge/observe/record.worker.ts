@@ -1,131 +1,84 @@
 // Everything that happens with an answered request besides the answer: it is counted, shown to listeners, logged and,
-// in samples, traced and checked. No client waits for any of it. A request only leaves what it knows, and all requests
+// in samples, traced and checked. No client waits for any of it. A request only leaves its record, and all requests
 // of some milliseconds are recorded together. That takes a fraction of the time, because all of this code is then in
 // the processor's caches.
 
 import { log } from "../../config/log.worker.ts";
 import { MEASURING_AGENT } from "../../config/metrics/measuring-agent.ts";
 import { configOf, ownRegion } from "../../config/node/nodes.worker.ts";
+import { now } from "../../config/node/timers.worker.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import type { TailLine } from "../../config/tail/line.ts";
-import { type EpochMillis, millis } from "../../config/units.ts";
 import { regionsOf } from "../../config/world/places.ts";
 import type { RegionId } from "../../config/world/regions.ts";
-import type { Fields } from "../http/fields.ts";
-import { tagsOf } from "../http/tags.ts";
-import type { Admitted, RefusedRequest } from "../request/admit.ts";
-import { cacheKey } from "../request/cache-key.ts";
-import type { Background } from "./background.worker.ts";
-import { BatchTimer } from "./batch-timer.worker.ts";
-import type { CountedResponse } from "./count.ts";
+import { type Background, BatchTimer } from "./background.worker.ts";
+import { countTop, WithheldFields } from "./count.ts";
+import { logExporter, traceExporter } from "./exporter.worker.ts";
 import { EXPORT_LIMITS } from "./limits.ts";
-import { selfCheck } from "./purge-check.worker.ts";
-import { logRequest } from "./request-log.worker.ts";
-import { responseReport } from "./response-report.ts";
+import { logEntry } from "./log-entry.ts";
+import { checkPurges } from "./purge-check.worker.ts";
+import { type RecordedRequest, type RecordedResponse, RequestRecord } from "./record.ts";
+import { Sampler } from "./sampler.ts";
+import { spansOf } from "./spans.ts";
 import { showRequest } from "./tail.worker.ts";
-import { tailLine } from "./tail-line.ts";
 import { countRequest, edgeTally, pushWhenQuiet } from "./tally.worker.ts";
-import { countTop } from "./top.worker.ts";
-import { traceRequest } from "./traces.worker.ts";
-
-/** What is recorded of a request. It must hold no body, because it outlives the response. */
-interface RecordedRequest {
-  readonly requestId: string;
-  readonly arrivedAt: EpochMillis;
-  /** As the client sent it. */
-  readonly received: { readonly method: string; readonly url: string; readonly fields: Fields };
-  readonly admitted: Admitted | RefusedRequest;
-}
-
-/** What is recorded of its response. */
-interface RecordedResponse {
-  readonly answeredAt: EpochMillis;
-  readonly response: Omit<CountedResponse, "took">;
-  /** The field Cache-Status, as the client received it. */
-  readonly cacheStatus: string | undefined;
-  /**
-   * The region that answered. In production an edge belongs to no region, so requests that no region answered count for
-   * the first configured one.
-   */
-  readonly region: RegionId | undefined;
-}
 
 export interface AnsweredRequest extends RecordedRequest, Omit<Background, "region"> {}
 
 const timer = new BatchTimer(EXPORT_LIMITS.recordMillis);
-let waiting: (RecordedRequest & RecordedResponse)[] = [];
+const sampler = new Sampler();
+const withheldFields = new WithheldFields();
+let waiting: RequestRecord[] = [];
 
 /** Records a request in the background, a moment later. */
-export function record(
-  { env, waitUntil, requestId, arrivedAt, received, admitted }: AnsweredRequest,
-  { answeredAt, response, cacheStatus, region }: RecordedResponse,
-): void {
-  waiting.push({ requestId, arrivedAt, received, admitted, answeredAt, response, cacheStatus, region });
+export function record(request: AnsweredRequest, response: RecordedResponse): void {
+  const { env, waitUntil } = request;
+  waiting.push(new RequestRecord(request, response));
   const all = () => recordAll({ env, waitUntil });
-  timer.start(answeredAt, waitUntil, all);
+  timer.start(response.answeredAt, waitUntil, all);
   // Only if the request with the timer was cancelled.
   if (waiting.length >= EXPORT_LIMITS.recordedTogether) all();
 }
 
-function recordAll(background: Omit<Background, "region">): void {
-  const requests = waiting;
+function recordAll({ env, waitUntil }: Omit<Background, "region">): void {
+  const records = waiting;
   waiting = [];
-  const config = configOf(background.env);
-  for (const request of requests) {
+  const config = configOf(env);
+  for (const one of records) {
     try {
-      recordOne(request, config, background);
+      // In production an edge belongs to no region, so requests that no region answered count for the first one.
+      const region = one.response.region ?? regionsOf(config)[0];
+      if (region !== undefined) recordOne(one, config, { region, env, waitUntil });
     } catch (problem) {
-      log("error", "a request was not recorded", { requestId: request.requestId, problem: `${problem}` });
+      log("error", "a request was not recorded", { requestId: one.request.requestId, problem: `${problem}` });
     }
   }
 }
 
-function recordOne(
-  request: RecordedRequest & RecordedResponse,
-  config: Config,
-  { env, waitUntil }: Omit<Background, "region">,
-): void {
-  const { arrivedAt, answeredAt, requestId, received, admitted, response, cacheStatus } = request;
-  const region = request.region ?? regionsOf(config)[0];
-  if (region === undefined) return;
-  const counted = { ...response, took: millis(answeredAt - arrivedAt) };
-  if (ownRegion(env) === undefined || received.fields.get("user-agent") !== MEASURING_AGENT) {
-    countRequest(region, counted);
-    countTop(edgeTally(region), admitted, counted, answeredAt);
-    const report = responseReport(request, counted, region);
-    if (report !== undefined) edgeTally(region).responses.add(report);
-  }
-  const background = { region, env, waitUntil };
-  pushWhenQuiet(answeredAt, background);
-
-  let line: TailLine | undefined;
-  const lineOf = (): TailLine => {
-    line ??= tailLine(request, counted, config);
-    return line;
-  };
-  showRequest(lineOf, background);
-  const { given } = counted;
-  const { requestLog, traces } = config.telemetry;
-  if (requestLog !== undefined) {
-    const header = (name: string) => received.fields.get(name);
-    logRequest(requestLog, () => ({ line: lineOf(), counted, cacheStatus, header }), background);
-  }
+function recordOne(one: RequestRecord, { telemetry }: Config, background: Background): void {
+  const { region, env } = background;
+  if (ownRegion(env) === undefined || one.request.received.fields.get("user-agent") !== MEASURING_AGENT)
+    count(one, region);
+  pushWhenQuiet(one.response.answeredAt, background);
+  showRequest(one, background);
+  const { requestLog, traces } = telemetry;
+  if (requestLog !== undefined && sampler.isLogged(one, requestLog.percent))
+    logExporter.add(logEntry(requestLog, one, region), requestLog, background);
   if (traces !== undefined) {
-    const traceOf = () => {
-      const asked = given?.facts && { took: given.took, timings: given.facts.timings };
-      const scheme = received.url.slice(0, received.url.indexOf(":"));
-      return { line: lineOf(), scheme, cacheStatus, asked };
-    };
-    traceRequest(traces, { requestId, incoming: received.fields.get("traceparent") }, traceOf, background);
+    const context = sampler.trace(one, traces.percent, now());
+    if (context !== undefined) traceExporter.add(spansOf(one, context, region), traces, background);
   }
-  if (given?.facts?.seen !== undefined && admitted.kind === "admitted") {
-    const { seen, answered } = given.facts;
-    const responseOf = () => ({
-      url: cacheKey({ url: admitted.url, fields: received.fields }, admitted.route).url,
-      tags: tagsOf(given.fields),
-      seen,
-      outcome: answered.outcome,
-    });
-    selfCheck(request, responseOf, background);
-  }
+  checkPurges(one, background);
+}
+
+/** Adds a request to everything that travels to the region's meter. */
+function count(one: RequestRecord, region: RegionId): void {
+  const tally = edgeTally(region);
+  countRequest(region, one);
+  countTop(tally.tops, one, sampler);
+  const report = one.reportFor(region);
+  if (report !== undefined) tally.responses.add(report);
+  const { route, given } = one.response;
+  if (given?.facts?.withheld === undefined) return;
+  const news = withheldFields.count(tally, route, given.facts.withheld);
+  if (news.length > 0) log("warn", "an origin varies on fields that it is not sent", { route, varyWithheld: news });
 }

@@ -1,41 +1,98 @@
-// Chooses the requests that are counted in detail: all of them while there are few, and a random share under load. The
-// share of a second follows from the requests in the second before. Of a sudden burst only the first requests are
-// counted.
+// Chooses the requests that are looked at in detail, so that this costs the same however many there are. All choices
+// follow from one random number, the draw in the request's id (edge/request/trace.ts). The samples therefore overlap:
+// of the requests that Meridian itself chose to trace, the log has every one, unless its percentage is the smaller.
 
+import type { TailLine } from "../../config/tail/line.ts";
+import { type Bucket, takeFrom } from "../../config/token-bucket.ts";
 import type { EpochMillis } from "../../config/units.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import { drawOf, type TraceContext, traceOf } from "../request/trace.ts";
+import type { RequestRecord } from "./record.ts";
 
-/** How many times the usual number of requests may be counted in one second. */
+/** How many times the usual number of requests may be counted for `meridian top` in one second. */
 const BURST = 4;
+const CLIENT_TRACES = { burst: EDGE_LIMITS.clientTracesBurst, perSecond: EDGE_LIMITS.clientTracesPerSecond };
 
+const isAmong = (share: number, { request }: RequestRecord): boolean => share >= 1 || drawOf(request.requestId) < share;
+
+/** An isolate's choice of requests. */
 export class Sampler {
-  readonly #perSecond: number;
-  readonly #random: () => number;
   #second = 0;
   #requests = 0;
   #counted = 0;
   #share = 1;
+  #clientTraces: Bucket | undefined;
 
-  /** `random` returns numbers from 0 up to, but not including, 1. */
-  constructor(perSecond: number, random: () => number) {
-    this.#perSecond = perSecond;
-    this.#random = random;
-  }
-
-  /** For how many requests this one stands; 0 if it is not counted. */
-  weigh(now: EpochMillis): number {
-    const second = Math.floor(now / 1_000);
+  /**
+   * For how many requests this one stands in `meridian top`; 0 if it is not counted. All are counted while there are
+   * few. The share of a second follows from the requests in the second before, so of a sudden burst only the first
+   * requests are counted.
+   */
+  weigh(record: RequestRecord): number {
+    const second = Math.floor(record.response.answeredAt / 1_000);
     if (second !== this.#second) {
       // A second without requests says that there are few again.
       const last = second === this.#second + 1 ? this.#requests : 0;
-      this.#share = Math.min(1, this.#perSecond / last);
+      this.#share = Math.min(1, EDGE_LIMITS.topRequests / last);
       this.#second = second;
       this.#requests = 0;
       this.#counted = 0;
     }
     this.#requests += 1;
-    const isChosen = this.#share === 1 || this.#random() < this.#share;
-    if (!isChosen || this.#counted >= BURST * this.#perSecond) return 0;
+    if (this.#counted >= BURST * EDGE_LIMITS.topRequests || !isAmong(this.#share, record)) return 0;
     this.#counted += 1;
     return 1 / this.#share;
+  }
+
+  /** Whether a request is in a log of `percent` of all requests. */
+  isLogged(record: RequestRecord, percent: number): boolean {
+    return isAmong(percent / 100, record);
+  }
+
+  /**
+   * A request's trace, if it is traced. A client's trace is continued if the client has sampled it, so any client can
+   * request traces, and a collector may charge for each. Their rate is therefore limited.
+   */
+  trace({ request }: RequestRecord, percent: number, now: EpochMillis): TraceContext | undefined {
+    const context = traceOf(request.received.fields.get("traceparent"), request.requestId, percent);
+    if ((context.flags & 1) === 0) return undefined;
+    if (context.parentId === undefined) return context;
+    const { kind, bucket } = takeFrom(this.#clientTraces, CLIENT_TRACES, now);
+    this.#clientTraces = bucket;
+    return kind === "taken" ? context : undefined;
+  }
+}
+
+/**
+ * The requests that `meridian tail` gets in one report. Each has the same chance, however many there are (reservoir
+ * sampling, Vitter 1985, algorithm R), and those that are left out are counted.
+ */
+export class LineSample {
+  #lines: TailLine[] = [];
+  #requests = 0;
+
+  /** Adds a request to a sample of at most `most`. */
+  add(line: TailLine, most: number): void {
+    this.#requests += 1;
+    if (this.#lines.length < most) {
+      this.#lines.push(line);
+      return;
+    }
+    const place = Math.floor(drawOf(line.requestId) * this.#requests);
+    if (place < most) this.#lines[place] = line;
+  }
+
+  /** Adds requests that cannot be shown any more. */
+  omit(requests: number): void {
+    this.#requests += requests;
+  }
+
+  /** The sample in the order of arrival, and the number of requests that are not in it. Begins a new one. */
+  take(): { readonly lines: readonly TailLine[]; readonly omitted: number } {
+    const lines = this.#lines.sort((a, b) => a.at - b.at);
+    const omitted = this.#requests - lines.length;
+    this.#lines = [];
+    this.#requests = 0;
+    return { lines, omitted };
   }
 }

@@ -2,35 +2,19 @@
 // integers as strings, enums as numbers. Attributes follow the semantic conventions for HTTP servers; those without a
 // convention begin with `meridian.`.
 
-import type { TailLine } from "../../config/tail/line.ts";
 import { attributesOf, inNanoseconds } from "../../config/telemetry/otlp.ts";
-import type { Millis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { type SpanName, spanId, type TraceContext } from "../request/trace.ts";
-import { type Timings, timeSpent } from "../tier/wire.ts";
-
-/** What a trace is made of. */
-export interface RecordedTrace {
-  readonly context: TraceContext;
-  readonly line: TailLine;
-  readonly scheme: string;
-  readonly region: RegionId;
-  readonly cacheStatus: string | undefined;
-  /** Absent if no region and no origin was asked. */
-  readonly asked?: {
-    /** From sending the request until the response's header. */
-    readonly took: Millis;
-    /** Each tier's own time, without those behind it. */
-    readonly timings: Timings;
-  };
-}
+import { timeSpent } from "../tier/wire.ts";
+import type { RecordedResponse, RequestRecord } from "./record.ts";
 
 /** Values of the enums `SpanKind` and `StatusCode`. */
 const KIND = { internal: 1, server: 2, client: 3 } as const;
 const STATUS_ERROR = 2;
 
 /** The request's spans as JSON objects, separated by commas. */
-export function spansOf({ context, line, asked, ...request }: RecordedTrace): string {
+export function spansOf(record: RequestRecord, context: TraceContext, region: RegionId): string {
+  const { line, response } = record;
   const { requestId } = line;
   const spanOf = (name: SpanName, { at, took }: Period) => ({
     traceId: context.traceId,
@@ -43,10 +27,10 @@ export function spansOf({ context, line, asked, ...request }: RecordedTrace): st
     {
       ...spanOf("edge", parent),
       parentSpanId: context.parentId,
-      ...serverSpan({ line, ...request }),
+      ...serverSpan(record, region),
     },
   ];
-  for (const { name, took: whole } of asked === undefined ? [] : tiersOf(asked)) {
+  for (const { name, took: whole } of tiersOf(response)) {
     const took = Math.min(whole, parent.took);
     // Tiers report only how long they took. The rest of the parent's time is divided equally between before and after.
     const child = { name, at: parent.at + (parent.took - took) / 2, took };
@@ -69,11 +53,12 @@ interface Period {
   readonly took: number;
 }
 
-/** The tiers behind the edge, each with the time of those behind it. */
-function tiersOf({ took, timings }: NonNullable<RecordedTrace["asked"]>): { name: SpanName; took: number }[] {
-  const { route: _route, ...behind } = timings;
+/** The tiers behind the edge, each with the time of those behind it. None if no region and no origin was asked. */
+function tiersOf({ given }: RecordedResponse): { name: SpanName; took: number }[] {
+  if (given?.facts === undefined) return [];
+  const { route: _route, ...behind } = given.facts.timings;
   let left: number = timeSpent(behind);
-  const tiers: { name: SpanName; took: number }[] = [{ name: "route", took }];
+  const tiers: { name: SpanName; took: number }[] = [{ name: "route", took: given.took }];
   for (const name of ["shard", "shield", "origin"] as const) {
     const own = behind[name];
     if (own === undefined) continue;
@@ -86,13 +71,15 @@ function tiersOf({ took, timings }: NonNullable<RecordedTrace["asked"]>): { name
 /** Methods that have a name in the conventions. Clients may invent others, which would fill the collector's indexes. */
 const METHODS: ReadonlySet<string> = new Set("CONNECT DELETE GET HEAD OPTIONS PATCH POST PUT TRACE".split(" "));
 
-function serverSpan({ line, scheme, region, cacheStatus }: Omit<RecordedTrace, "context" | "asked">) {
+function serverSpan({ line, request, response }: RequestRecord, region: RegionId) {
+  const { url } = request.received;
+  const { cacheStatus } = response;
   const { method, status, route } = line;
   const isKnown = METHODS.has(method);
   const attributes = attributesOf({
     "http.request.method": isKnown ? method : "_OTHER",
     "http.response.status_code": status,
-    "url.scheme": scheme,
+    "url.scheme": url.slice(0, url.indexOf(":")),
     // Without the query, which may say something about a person.
     "url.path": line.path.split("?")[0],
     "server.address": line.host.replace(/:\d+$/, ""),

@@ -8,12 +8,13 @@ import { isolateName } from "../../config/node/node-facts.worker.ts";
 import { nodesOf } from "../../config/node/nodes.worker.ts";
 import { after } from "../../config/node/timers.worker.ts";
 import { matchesFilter } from "../../config/tail/filter.ts";
-import type { TailLine, TailPace, TailReport, TailWatch } from "../../config/tail/line.ts";
+import type { TailPace, TailReport, TailWatch } from "../../config/tail/line.ts";
 import { millis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Background } from "./background.worker.ts";
-import { LineSample } from "./line-sample.ts";
+import type { RequestRecord } from "./record.ts";
+import { LineSample } from "./sampler.ts";
 
 interface Watched {
   until: number;
@@ -36,12 +37,12 @@ export function learnWatch(region: RegionId, watch: TailWatch | undefined): void
   if (watched !== undefined) Object.assign(watched, { until, filters: watch.filters });
   else {
     const pace = { pause: millis(EDGE_LIMITS.tailPauseMillis), lines: EDGE_LIMITS.tailLines };
-    regions.set(region, { until, filters: watch.filters, pace, sample: new LineSample(Math.random), sentAt: 0 });
+    regions.set(region, { until, filters: watch.filters, pace, sample: new LineSample(), sentAt: 0 });
   }
 }
 
-/** Reports a request if somebody listens. `lineOf` is called only then. */
-export function showRequest(lineOf: () => TailLine, { region, env, waitUntil }: Background): void {
+/** Reports a request if somebody listens. */
+export function showRequest(record: RequestRecord, { region, env, waitUntil }: Background): void {
   if (regions.size === 0) return;
   const watched = regions.get(region);
   if (watched === undefined) return;
@@ -50,7 +51,7 @@ export function showRequest(lineOf: () => TailLine, { region, env, waitUntil }: 
     regions.delete(region);
     return;
   }
-  const line = lineOf();
+  const { line } = record;
   if (!watched.filters.some((filter) => matchesFilter(filter, line))) return;
   watched.sample.add(line, watched.pace.lines);
   // If the request that planned a report was cancelled, the report is never sent.

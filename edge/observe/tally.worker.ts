@@ -17,7 +17,8 @@ import type { RegionId } from "../../config/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { COUNTS_FIELD } from "../tier/wire.ts";
 import type { Background } from "./background.worker.ts";
-import { type CountedResponse, RequestSums } from "./count.ts";
+import { RequestSums } from "./count.ts";
+import type { RequestRecord } from "./record.ts";
 import { learnWatch } from "./tail.worker.ts";
 
 const newTally = (region: RegionId): Tally => new Tally(crypto.randomUUID(), region);
@@ -58,8 +59,7 @@ const edgeCounts = (region: RegionId): EdgeCounts =>
 export const edgeTally = (region: RegionId): Tally => edgeCounts(region).tally;
 
 /** Counts a request that `region` answered. */
-export const countRequest = (region: RegionId, counted: CountedResponse): void =>
-  edgeCounts(region).requests.add(counted);
+export const countRequest = (region: RegionId, record: RequestRecord): void => edgeCounts(region).requests.add(record);
 
 /**
  * Adds the edge's counts to a request to a shard, at most once a second. Call `arrived` once the shard has answered.

@@ -1,6 +1,6 @@
 // The trace that a request belongs to (W3C Trace Context, level 1): the client's if it sent a valid one, else a new one
 // with the request's id. All identifiers and the choice of traced requests depend on the request id only. So each tier
-// and attempt sends the same field to the origin, and it names a span that traces/ reports.
+// and attempt sends the same field to the origin, and it names a span of edge/observe/spans.ts.
 
 import { hash32 } from "../../config/hash.ts";
 
@@ -26,7 +26,7 @@ const PATTERN = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(?:-.
 export function traceOf(incoming: string | null | undefined, requestId: string, percent = 100): TraceContext {
   const [, version, traceId, parentId, flags] = PATTERN.exec(incoming ?? "") ?? [];
   if (version === undefined || version === "ff" || isZero(traceId) || isZero(parentId)) {
-    return { traceId: requestId, flags: isChosen(requestId, percent) ? 1 : 0 };
+    return { traceId: requestId, flags: drawOf(requestId) < percent / 100 ? 1 : 0 };
   }
   return { traceId, parentId, flags: Number.parseInt(flags ?? "0", 16) & 3 };
 }
@@ -49,6 +49,5 @@ export const spanId = (requestId: string, name: SpanName): string =>
 
 const isZero = (hex: string | undefined): hex is undefined => hex === undefined || /^0+$/.test(hex);
 
-/** By the last 32 bits of the id, which are random. */
-const isChosen = (requestId: string, percent: number): boolean =>
-  Number.parseInt(requestId.slice(-8), 16) < (percent / 100) * 2 ** 32;
+/** A request's random number, from 0 up to, but not including, 1: the last 32 bits of its id. Samples use it. */
+export const drawOf = (requestId: string): number => Number.parseInt(requestId.slice(-8), 16) / 2 ** 32;

@@ -7,7 +7,7 @@ import { now } from "../../config/node/timers.worker.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { discard } from "../body/source.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { keyedUrl } from "../observe/note-top.ts";
+import { keyedUrl } from "../observe/record.ts";
 import { edgeTally } from "../observe/tally.worker.ts";
 import { askRegions } from "../regions/regions.worker.ts";
 import type { AdmittedRequest } from "../request/admit.ts";

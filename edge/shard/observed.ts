@@ -1,30 +1,19 @@
 // What people can see of the requests to a region's shards in this isolate: whether somebody listens, and the last
-// responses, which can be looked up by their request ids. Hits are far more frequent than other responses and say less,
-// so they have a place of their own and do not displace the others. No bodies and nothing about clients is kept.
+// responses, which can be looked up by their request ids. No bodies and nothing about clients is kept.
 
 import { LIMITS } from "../../config/limits.ts";
 import { ownCopy } from "../../config/own-copy.ts";
 import type { TailWatch } from "../../config/tail/line.ts";
-import type { TracedResponse } from "../../config/traced-response.ts";
+import { RecentResponses, type TracedResponse } from "../../config/traced-response.ts";
 import { addMillis, type EpochMillis, millis, toSeconds } from "../../config/units.ts";
 import { ageAt } from "../http/terms.ts";
 import { causeOf } from "../observe/cause.ts";
 import type { TierRequest, TierResponse } from "../tier/tier.ts";
 import { SHARD_LIMITS } from "./limits.ts";
 
-interface Released {
-  readonly at: EpochMillis;
-  readonly method: string;
-  readonly url: string;
-  readonly context: Pick<TierRequest["context"], "requestId" | "tier" | "route">;
-  readonly status: number;
-  readonly facts: Pick<TierResponse["facts"], "answered" | "cacheStatus" | "timings" | "bornAt">;
-}
-
 export class Observed {
   #watch: { readonly filters: TailWatch["filters"]; readonly until: EpochMillis } | undefined;
-  readonly #hits = new LastOf<Released>(SHARD_LIMITS.tracedHits);
-  readonly #others = new LastOf<Released>(SHARD_LIMITS.tracedOthers);
+  readonly #responses = RecentResponses.byOutcome(SHARD_LIMITS.tracedHits, SHARD_LIMITS.tracedOthers);
 
   listen({ filters, lasts }: TailWatch, now: EpochMillis): void {
     this.#watch = { filters, until: addMillis(now, lasts) };
@@ -41,16 +30,21 @@ export class Observed {
     const { status, facts } = response;
     const { requestId, tier, route, url, content } = context;
     const { answered, cacheStatus, timings, bornAt } = facts;
-    const list = answered.outcome === "hit" ? this.#hits : this.#others;
     // After a referral, the edge records the response that its client gets.
     if (facts.referred === undefined)
-      list.add({
+      this.#responses.add({
+        requestId,
         at: now,
+        tier,
         method: content?.method ?? method,
         url: short(url),
-        context: { requestId, tier, route },
+        route,
         status,
-        facts: { answered, cacheStatus, timings, bornAt },
+        outcome: answered.outcome,
+        by: answered.by,
+        cacheStatus,
+        timings,
+        ageSeconds: bornAt === undefined ? undefined : Math.floor(toSeconds(ageAt(now, bornAt))),
       });
     const watch = this.watch(now);
     return watch === undefined ? response : { ...response, facts: { ...facts, watch } };
@@ -58,33 +52,12 @@ export class Observed {
 
   /** The responses to the request of this id: several, if a shard of this isolate was also its shield. */
   find(requestId: string): TracedResponse[] {
-    return [...this.#hits.items, ...this.#others.items]
-      .filter(({ context }) => context.requestId === requestId)
-      .map(({ at, method, url, context, status, facts }) => {
-        const { answered, cacheStatus, timings, bornAt } = facts;
-        return {
-          ...context,
-          ...{ at, method, url, status, ...answered, cacheStatus: cacheStatus.map(short), timings },
-          cause: causeOf(answered, cacheStatus, { hasQuery: url.includes("?"), isTooLarge: false }),
-          ageSeconds: bornAt === undefined ? undefined : Math.floor(toSeconds(ageAt(at, bornAt))),
-        };
-      });
-  }
-}
-
-/** The last items of a sequence, in bounded memory. */
-class LastOf<Item> {
-  readonly items: Item[] = [];
-  readonly #most: number;
-  #next = 0;
-
-  constructor(most: number) {
-    this.#most = most;
-  }
-
-  add(item: Item): void {
-    this.items[this.#next] = item;
-    this.#next = (this.#next + 1) % this.#most;
+    // Few responses are ever looked up, so their causes are found only here.
+    return this.#responses.find(requestId).map((response) => {
+      const { url, cacheStatus } = response;
+      const cause = causeOf(response, cacheStatus, { hasQuery: () => url.includes("?"), isTooLarge: false });
+      return { ...response, cause, cacheStatus: cacheStatus.map(short) };
+    });
   }
 }
 

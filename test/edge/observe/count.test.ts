@@ -1,23 +1,22 @@
-// Requests are added up before they become series: nothing may be lost or counted twice on the way.
+// What requests add to a tally. They are added up before they become series: nothing may be lost or counted twice on
+// the way.
 
 import { expect, test } from "vitest";
 import { Tally } from "../../../config/metrics/tally.ts";
-import { millis } from "../../../config/units.ts";
+import type { Tops } from "../../../config/metrics/tops.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { type CountedResponse, RequestSums } from "../../../edge/observe/count.ts";
+import { countTop, RequestSums, WithheldFields } from "../../../edge/observe/count.ts";
+import type { RecordedResponse } from "../../../edge/observe/record.ts";
+import { Sampler } from "../../../edge/observe/sampler.ts";
+import { given, recorded } from "./recorded.ts";
 
-const HIT: CountedResponse = {
-  route: "pages",
-  status: 200,
-  answered: { outcome: "hit", by: "edge" },
-  bytes: 100,
-  took: millis(2),
-};
+const hit = (changes: Partial<RecordedResponse> = {}) =>
+  recorded({}, { route: "pages", answered: { outcome: "hit", by: "edge" }, bytes: 100, ...changes });
 
 test("requests of every kind are counted once, with their bytes and times", () => {
   const tally = new Tally("test", "weur");
   const requests = new RequestSums(tally);
-  for (const request of [HIT, { ...HIT, status: 206 }, HIT, { ...HIT, route: "images" }]) requests.add(request);
+  for (const request of [hit(), hit({ status: 206 }), hit(), hit({ route: "images" })]) requests.add(request);
   requests.flush();
   requests.flush();
   const { counters, distributions } = tally.takeDeltas()?.deltas ?? {};
@@ -36,11 +35,49 @@ test("more kinds of requests than are added up at once lose no count", () => {
   const tally = new Tally("test", "weur");
   const requests = new RequestSums(tally);
   const kinds = 2 * EDGE_LIMITS.requestGroups + 1;
-  for (let status = 200; status < 200 + kinds; status += 1) requests.add({ ...HIT, status });
+  for (let status = 200; status < 200 + kinds; status += 1) requests.add(hit({ status }));
   requests.flush();
   const counted = Object.entries(tally.takeDeltas()?.deltas.counters ?? {});
   const total = counted
     .filter(([key]) => key.startsWith("meridian_requests_total"))
     .reduce((sum, [, by]) => sum + by, 0);
   expect(total).toBe(kinds);
+});
+
+test("a request is counted under its URL in the key, its route and its tags, and a miss under its path", () => {
+  const sampler = new Sampler();
+  for (let request = 0; request < 5 * EDGE_LIMITS.topRequests; request += 1) sampler.weigh(hit());
+  const tops: Tops = {};
+  const request = { url: "http://shop.example/search?q=a&utm_source=x", arrivedAt: 1_000, requestId: "0" };
+  const missed = given({ cacheStatus: ["meridian-shard;fwd=uri-miss;stored"] }, { "cache-tag": "a,b" });
+  countTop(tops, recorded(request, missed), sampler);
+  const counts = { requests: 5, causes: { query: 5 }, before: 0 };
+  expect(tops).toEqual({
+    urls: { "http://shop.example/search?q=a": counts },
+    missed: { "http://shop.example/search": counts },
+    routes: { all: counts },
+    tags: { a: counts, b: counts },
+  });
+});
+
+test("a withheld field is new once per route, and counted every time", () => {
+  const [tally, withheld] = [new Tally("test", "weur"), new WithheldFields()];
+  expect(withheld.count(tally, "pages", ["next-url", "rsc"])).toEqual(["next-url", "rsc"]);
+  expect(withheld.count(tally, "pages", ["rsc"])).toEqual([]);
+  expect(withheld.count(tally, "images", ["rsc"])).toEqual(["rsc"]);
+  expect(tally.takeDeltas()?.deltas.counters).toEqual({
+    "meridian_vary_withheld_total|pages|next-url": 1,
+    "meridian_vary_withheld_total|pages|rsc": 2,
+    "meridian_vary_withheld_total|images|rsc": 1,
+  });
+});
+
+test("an origin that names more and more fields creates no more series", () => {
+  const [tally, withheld] = [new Tally("test", "weur"), new WithheldFields()];
+  const names = Array.from({ length: 3 * EDGE_LIMITS.withheldFields }, (_, index) => `x-${index}`);
+  expect(withheld.count(tally, "pages", names)).toEqual([...names.slice(0, EDGE_LIMITS.withheldFields), "other"]);
+  expect(withheld.count(tally, "pages", ["x-0", ...names.slice(-3)])).toEqual([]);
+  const { counters = {} } = tally.takeDeltas()?.deltas ?? {};
+  expect(Object.keys(counters)).toHaveLength(EDGE_LIMITS.withheldFields + 1);
+  expect(counters["meridian_vary_withheld_total|pages|other"]).toBe(2);
 });

@@ -1,30 +1,15 @@
 // What a line of the request log says, and what not.
 
 import { expect, test } from "vitest";
-import { epochMillis, millis } from "../../../config/units.ts";
 import { logEntry } from "../../../edge/observe/log-entry.ts";
+import { recorded } from "./recorded.ts";
 
 const entryWith = (fields: Readonly<Record<string, string>>) =>
   JSON.parse(
     logEntry(
       { fields: ["path", "userAgent", "referer"] },
-      {
-        line: {
-          at: epochMillis(1),
-          requestId: "r",
-          method: "GET",
-          host: "shop.example",
-          path: "/a.jpg",
-          status: 200,
-          outcome: "hit",
-          route: "all",
-          took: millis(1),
-        },
-        region: "weur",
-        counted: { route: "all", status: 200, answered: undefined, bytes: 0 },
-        cacheStatus: undefined,
-        header: (name) => fields[name],
-      },
+      recorded({ url: "https://shop.example/a.jpg", fields }),
+      "weur",
     ),
   );
 

@@ -7,20 +7,21 @@ import { epochMillis } from "../../../config/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EXPORT_LIMITS } from "../../../edge/observe/limits.ts";
+import { RequestRecord } from "../../../edge/observe/record.ts";
 import { record } from "../../../edge/observe/record.worker.ts";
-import { logRequest } from "../../../edge/observe/request-log.worker.ts";
-import { traceRequest } from "../../../edge/observe/traces.worker.ts";
 
 const LOG = "https://logs.example/ingest";
-const env = {
-  METER: { getByName: () => ({ fetch: async () => Response.json({ v: 1, sequence: 1 }) }) },
-  MERIDIAN_CONFIG: compiledText({
-    origins: { shop: { url: "https://origin.example" } },
-    regions: { weur: {} },
-    routes: [{ name: "all", origin: "shop" }],
-    telemetry: { requestLog: { to: LOG, fields: ["requestId", "host", "bytes"] } },
-  }),
-} as unknown as Environment;
+const envWith = (telemetry: object) =>
+  ({
+    METER: { getByName: () => ({ fetch: async () => Response.json({ v: 1, sequence: 1 }) }) },
+    MERIDIAN_CONFIG: compiledText({
+      origins: { shop: { url: "https://origin.example" } },
+      regions: { weur: {} },
+      routes: [{ name: "all", origin: "shop" }],
+      telemetry,
+    }),
+  }) as unknown as Environment;
+const LOGGING = envWith({ requestLog: { to: LOG, fields: ["requestId", "host", "bytes"] } });
 
 /** The lines that the receiver of the log got. */
 let logged: object[];
@@ -39,9 +40,10 @@ afterEach(async () => {
   await vi.runAllTimersAsync();
   vi.useRealTimers();
   vi.unstubAllGlobals();
+  vi.restoreAllMocks();
 });
 
-function answer(requestId: string): void {
+function answer(requestId: string, env = LOGGING): void {
   const now = epochMillis(Date.now());
   const waitUntil = (): void => {
     timers += 1;
@@ -53,7 +55,10 @@ function answer(requestId: string): void {
     { env, waitUntil, requestId, arrivedAt: now, received, admitted },
     {
       answeredAt: now,
-      response: { route: "all", status: 404, answered, bytes: 5 },
+      route: "all",
+      status: 404,
+      answered,
+      bytes: 5,
       cacheStatus: undefined,
       region: "weur",
     },
@@ -86,13 +91,15 @@ test("however many requests come before the timer ends, few wait", async () => {
   expect(logged).toHaveLength(EXPORT_LIMITS.recordedTogether);
 });
 
-test("nothing is built for a request that is in no sample", () => {
-  vi.spyOn(Math, "random").mockReturnValue(0.5);
-  const build = vi.fn<() => never>();
-  const occasion = { region: "weur", env, waitUntil: build } as const;
-  const settings = { to: LOG, percent: 1 };
-  logRequest({ ...settings, fields: ["path"] }, build, occasion);
-  traceRequest(settings, { requestId: "f".repeat(32), incoming: undefined }, build, occasion);
-  expect(build).not.toHaveBeenCalled();
-  vi.restoreAllMocks();
+test("nothing is built for a request that is in no sample", async () => {
+  // The timer of an earlier test may have been cancelled.
+  await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.recordMillis + EXPORT_LIMITS.sharedTimerLateMillis);
+  const line = vi.spyOn(RequestRecord.prototype, "line", "get");
+  const env = envWith({ requestLog: { to: LOG, percent: 1 }, traces: { to: "https://otel.example/", percent: 1 } });
+  answer("f".repeat(32), env);
+  await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.recordMillis);
+  expect(line).not.toHaveBeenCalled();
+  answer("1", env);
+  await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.recordMillis);
+  expect(line).toHaveBeenCalled();
 });

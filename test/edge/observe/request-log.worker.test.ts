@@ -4,9 +4,8 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import type { Environment } from "../../../config/node/environment.worker.ts";
 import { requestLogSchema } from "../../../config/schema/request-log-schema.ts";
-import { epochMillis, millis } from "../../../config/units.ts";
+import { logExporter } from "../../../edge/observe/exporter.worker.ts";
 import { EXPORT_LIMITS } from "../../../edge/observe/limits.ts";
-import { logRequest } from "../../../edge/observe/request-log.worker.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -15,11 +14,7 @@ test("a bucket that does not answer gets the same object again after a time", as
   const put = vi.fn((_key: string) => new Promise(() => undefined));
   const env = { LOGS: { put } } as unknown as Environment;
   const settings = requestLogSchema.parse({ to: { bucket: "LOGS" }, fields: ["path"] });
-  const log = (path: string) => {
-    const line = { at: epochMillis(0), took: millis(1), path } as never;
-    const requestOf = () => ({ line, counted: {} as never, cacheStatus: undefined, header: () => undefined });
-    logRequest(settings, requestOf, { region: "weur", env, waitUntil: () => undefined });
-  };
+  const log = (line: string) => logExporter.add(line, settings, { region: "weur", env, waitUntil: () => undefined });
   log("/a");
   await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.exportGatheredMillis + LIMITS.exportSendMillis);
   put.mockImplementation(async () => undefined);

@@ -1,24 +1,29 @@
 // The spans that a collector receives, in the encoding that OTLP demands.
 
 import { expect, test } from "vitest";
-import { epochMillis, millis } from "../../../config/units.ts";
-import { exportRequest, type RecordedTrace, spansOf } from "../../../edge/observe/spans.ts";
-import { spanId } from "../../../edge/request/trace.ts";
+import { epochMillis } from "../../../config/units.ts";
+import type { RecordedResponse } from "../../../edge/observe/record.ts";
+import { exportRequest, spansOf } from "../../../edge/observe/spans.ts";
+import { spanId, type TraceContext } from "../../../edge/request/trace.ts";
+import { given, recorded } from "./recorded.ts";
 
 const ID = "5f0c8a2be1d94c7fa3b6e2d81c0947aa";
 const START = 1_796_000_000_000;
 
-const request = (changes: Partial<RecordedTrace> = {}, line: Partial<RecordedTrace["line"]> = {}): RecordedTrace => ({
-  context: { traceId: ID, flags: 1 },
-  line: {
-    ...{ at: epochMillis(START), requestId: ID, method: "GET", host: "shop.example:8787", path: "/products/7?who=ann" },
-    ...{ status: 200, outcome: "miss", route: "pages", took: millis(100), ...line },
-  },
-  scheme: "https",
-  region: "apac",
-  cacheStatus: "meridian-shard;fwd=uri-miss",
-  ...changes,
-});
+/** The spans of a miss that took 100 milliseconds. */
+function traceOf(
+  response: Partial<RecordedResponse> = {},
+  { method = "GET", context = { traceId: ID, flags: 1 } }: { method?: string; context?: TraceContext } = {},
+): string {
+  const request = { requestId: ID, arrivedAt: START, method, url: "https://shop.example:8787/products/7?who=ann" };
+  const missed = {
+    answeredAt: epochMillis(START + 100),
+    route: "pages",
+    answered: { outcome: "miss", by: "origin" },
+    cacheStatus: "meridian-shard;fwd=uri-miss",
+  } as const;
+  return spansOf(recorded(request, { ...missed, ...response }), context, "apac");
+}
 
 interface Span {
   readonly name: string;
@@ -30,7 +35,7 @@ interface Span {
   readonly attributes: readonly { readonly key: string; readonly value: object }[];
   readonly status?: object;
 }
-const read = (trace: RecordedTrace): Span[] => JSON.parse(`[${spansOf(trace)}]`);
+const read = (trace: string): Span[] => JSON.parse(`[${trace}]`);
 const valuesOf = ([span]: Span[]) => Object.fromEntries((span?.attributes ?? []).map(({ key, value }) => [key, value]));
 
 test("a batch is one request of spans, whose server span has the attributes of the conventions", () => {
@@ -44,6 +49,7 @@ test("a batch is one request of spans, whose server span has the attributes of t
     "meridian.request_id": { stringValue: ID },
     "meridian.route": { stringValue: "pages" },
     "meridian.outcome": { stringValue: "miss" },
+    "meridian.cause": { stringValue: "other" },
     "meridian.region": { stringValue: "apac" },
   };
   const span = {
@@ -56,7 +62,7 @@ test("a batch is one request of spans, whose server span has the attributes of t
     attributes: Object.entries(attributes).map(([key, value]) => ({ key, value })),
   };
   const resource = { attributes: [{ key: "service.name", value: { stringValue: "meridian" } }] };
-  const trace = spansOf(request());
+  const trace = traceOf();
   expect(JSON.parse(exportRequest([trace, trace]))).toEqual({
     resourceSpans: [{ resource, scopeSpans: [{ scope: { name: "meridian" }, spans: [span, span] }] }],
   });
@@ -68,7 +74,7 @@ test.each([
   ["a bypass", 40, { origin: 40 }, ["route 30-70", "origin 30-70"]],
   ["clocks that disagree", 50, { shard: 30, origin: 90 }, ["route 25-75", "shard 25-75", "origin 25-75"]],
 ])("%s has a span for each tier, each in the middle of its parent", (_, took, timings, expected) => {
-  const [edge, ...tiers] = read(request({ asked: { took: millis(took), timings: timings as object } }));
+  const [edge, ...tiers] = read(traceOf(given({ timings: timings as object }, {}, took)));
   const since = (time: string): number => Math.round(Number(BigInt(time) / 1_000n - BigInt(START) * 1_000n) / 1_000);
   const shown = tiers.map((span) => `${span.name} ${since(span.startTimeUnixNano)}-${since(span.endTimeUnixNano)}`);
   expect(shown).toEqual(expected);
@@ -78,18 +84,18 @@ test.each([
 
 test("a client's trace is continued under its own span", () => {
   const context = { traceId: "0af7651916cd43dd8448eb211c80319c", parentId: "b7ad6b7169203331", flags: 1 };
-  expect(read(request({ context }))[0]).toMatchObject({ traceId: context.traceId, parentSpanId: context.parentId });
+  expect(read(traceOf({}, { context }))[0]).toMatchObject({ traceId: context.traceId, parentSpanId: context.parentId });
 });
 
 test.each([
   [404, undefined, undefined],
   [500, { code: 2 }, { stringValue: "500" }],
 ])("the status %d sets the span's status to %o", (status, expected, type) => {
-  const spans = read(request({}, { status }));
+  const spans = read(traceOf({ status }));
   expect([spans[0]?.status, valuesOf(spans)["error.type"]]).toEqual([expected, type]);
 });
 
 test("a method that clients invent is not a name in the collector", () => {
-  const spans = read(request({}, { method: "BREW" }));
+  const spans = read(traceOf({}, { method: "BREW" }));
   expect([spans[0]?.name, valuesOf(spans)["http.request.method"]]).toEqual(["HTTP pages", { stringValue: "_OTHER" }]);
 });

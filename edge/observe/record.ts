@@ -1,0 +1,148 @@
+// The record of an answered request. Counts, top, tail, the request log, traces, the self-check and the look-up by
+// request id all read this one. It outlives the response, so it holds no body. Whatever takes time to derive is derived
+// when a reader first needs it, and only once: a reader that is off costs nothing.
+// Signatures and clients' full addresses are not for every operator's eyes. URLs leave a record without their
+// signatures, and the configuration decides how much of an address is shown.
+
+import { LIMITS } from "../../config/limits.ts";
+import { ownCopy } from "../../config/own-copy.ts";
+import { pathStart } from "../../config/spelling/normal-url.ts";
+import { withoutSignature } from "../../config/spelling/signed-url.ts";
+import type { TailLine } from "../../config/tail/line.ts";
+import type { TracedResponse } from "../../config/traced-response.ts";
+import { type EpochMillis, type Millis, millis } from "../../config/units.ts";
+import { networkOf } from "../../config/world/ip-network.ts";
+import type { RegionId } from "../../config/world/regions.ts";
+import { Fields } from "../http/fields.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import type { Admitted, RefusedRequest } from "../request/admit.ts";
+import { cacheKey } from "../request/cache-key.ts";
+import type { Answered, ResponseFacts } from "../tier/wire.ts";
+import { causeOf } from "./cause.ts";
+
+export interface RecordedRequest {
+  readonly requestId: string;
+  readonly arrivedAt: EpochMillis;
+  /** As the client sent it. */
+  readonly received: { readonly method: string; readonly url: string; readonly fields: Fields };
+  readonly admitted: Admitted | RefusedRequest;
+}
+
+export interface RecordedResponse {
+  readonly answeredAt: EpochMillis;
+  /** The region that answered, if one did. */
+  readonly region: RegionId | undefined;
+  readonly route: string;
+  readonly status: number;
+  readonly answered: Answered | undefined;
+  /** The body's length, if it was known in advance. */
+  readonly bytes: number | undefined;
+  /** The field Cache-Status, as the client received it. */
+  readonly cacheStatus: string | undefined;
+  /** Why it is our own answer: the code of a refusal or an error, `redirect` or `preflight`. */
+  readonly code?: string;
+  /** The answer of a shard or an origin; absent if it is our own. */
+  readonly given?: {
+    readonly fields: Fields;
+    readonly facts?: ResponseFacts | undefined;
+    /** From sending the request to the region or origin until the response's header. */
+    readonly took: Millis;
+  };
+}
+
+/** A request and its response. */
+export class RequestRecord {
+  readonly request: RecordedRequest;
+  readonly response: RecordedResponse;
+  #line: TailLine | undefined;
+
+  /** Keeps only the recorded parts of `request`, which may have a body among its others. */
+  constructor({ requestId, arrivedAt, received, admitted }: RecordedRequest, response: RecordedResponse) {
+    this.request = { requestId, arrivedAt, received, admitted };
+    this.response = response;
+  }
+
+  /** From the request's arrival to the response's header. */
+  get took(): Millis {
+    return millis(this.response.answeredAt - this.request.arrivedAt);
+  }
+
+  /** Why it is our own answer, or why the region's store did not answer. Undefined if the store did. */
+  cause(): string | undefined {
+    const { admitted } = this.request;
+    const { answered, given, bytes = 0, code } = this.response;
+    if (code !== undefined || answered === undefined) return code;
+    return causeOf(answered, given?.facts?.cacheStatus ?? [], {
+      hasQuery: () => admitted.kind === "admitted" && keyedUrl(admitted).includes("?"),
+      isTooLarge: !given?.facts?.inSegments && bytes > EDGE_LIMITS.entryBytes,
+    });
+  }
+
+  /** What operators may see of the request: in `meridian tail`, in the request log and in traces. */
+  get line(): TailLine {
+    if (this.#line !== undefined) return this.#line;
+    const { arrivedAt, requestId, received, admitted } = this.request;
+    const { status, route, answered } = this.response;
+    const { method, url } = received;
+    const start = pathStart(url);
+    this.#line = {
+      at: arrivedAt,
+      requestId,
+      took: this.took,
+      method,
+      host: url.slice(url.indexOf("//") + 2, start).replace(/^.*@/, ""),
+      path: withoutSignature(url.slice(start)).slice(0, LIMITS.tailPathCharacters),
+      status,
+      route,
+      outcome: answered?.outcome ?? "error",
+      cause: this.cause(),
+      client: shownClient(admitted),
+      country: admitted.kind === "admitted" ? admitted.place.country : undefined,
+    };
+    return this.#line;
+  }
+
+  /**
+   * The response as the meter of `region` keeps it for a look-up by request id. An edge has no address at which it
+   * could be asked, so this report travels with the counts. There is none:
+   * - for responses of shards, which remember their own;
+   * - for hits from an edge's copies, which are the hottest path, and which Cache-Status explains;
+   * - if the route's residency excludes the region, or the request was refused before its route was known.
+   */
+  reportFor(region: RegionId): TracedResponse | undefined {
+    const { requestId, received, admitted } = this.request;
+    const { answeredAt, route, status, answered, given } = this.response;
+    if (answered === undefined || answered.outcome === "hit") return undefined;
+    if (admitted.kind === "refused" || admitted.route.residency?.includes(region) === false) return undefined;
+    const { cacheStatus = [], timings = {} } = given?.facts ?? {};
+    if (!cacheStatus.every((member) => member.startsWith("meridian-edge;"))) return undefined;
+    return {
+      requestId,
+      at: answeredAt,
+      tier: "edge",
+      method: received.method,
+      url: ownCopy(withoutSignature(admitted.url).slice(0, EDGE_LIMITS.reportedUrlCharacters)),
+      route,
+      status,
+      ...answered,
+      cause: this.cause(),
+      cacheStatus,
+      timings,
+    };
+  }
+}
+
+/** The parts of a key that come from them are not shown. */
+const NO_FIELDS = new Fields();
+
+/** The URL in a request's cache key. */
+export const keyedUrl = ({ url, route, place }: Admitted): string =>
+  cacheKey({ url, fields: NO_FIELDS, country: place.country }, route).url;
+
+function shownClient(admitted: Admitted | RefusedRequest): string | undefined {
+  if (admitted.kind === "refused" || admitted.route.residency !== undefined) return undefined;
+  const { address } = admitted.client;
+  const { tailClients } = admitted.config;
+  if (address === undefined || tailClients === "none") return undefined;
+  return tailClients === "full" ? address : networkOf(address);
+}

@@ -1,0 +1,54 @@
+// Records of requests as an edge leaves them, for the tests of their readers.
+
+import type { Config } from "../../../config/schema/schema.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { epochMillis, millis } from "../../../config/units.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import { type RecordedResponse, RequestRecord } from "../../../edge/observe/record.ts";
+import { admit } from "../../../edge/request/admit.ts";
+import type { ResponseFacts } from "../../../edge/tier/wire.ts";
+
+export interface SentRequest {
+  readonly requestId?: string;
+  readonly arrivedAt?: number;
+  readonly method?: string;
+  readonly url?: string;
+  readonly fields?: Readonly<Record<string, string>>;
+  readonly address?: string;
+  readonly tailClients?: Config["tailClients"];
+}
+
+const checked = validate({
+  origins: { shop: { url: "http://origin.test" } },
+  regions: { weur: {}, apac: {} },
+  routes: [
+    { name: "eu", match: { paths: ["/eu/*"] }, origin: "shop", residency: ["weur"] },
+    { name: "all", origin: "shop", key: { query: { except: ["utm_*"] } } },
+  ],
+});
+if (checked.kind === "invalid") throw new Error(JSON.stringify(checked.errors));
+const CONFIG = checked.config;
+
+/** By default a GET from Germany that was answered with 200 after two milliseconds. `/eu/*` has residency in weur. */
+export function recorded(request: SentRequest = {}, response: Partial<RecordedResponse> = {}): RequestRecord {
+  const { requestId = "r", arrivedAt = 1, method = "GET", url = "https://shop.example/a" } = request;
+  const { address = "203.0.113.77", tailClients = CONFIG.tailClients } = request;
+  const received = { method, url, fields: Fields.from(Object.entries(request.fields ?? {})) };
+  const cf = { connectingIp: address, country: "DE" };
+  const place = { cf, assertedAddress: undefined, local: false, region: undefined, countryOf: () => undefined };
+  const admitted = admit({ ...received, ...place, config: { ...CONFIG, tailClients } });
+  const usual = { answeredAt: epochMillis(arrivedAt + 2), region: "weur", route: "all", status: 200 } as const;
+  return new RequestRecord(
+    { requestId, arrivedAt: epochMillis(arrivedAt), received, admitted },
+    { ...usual, answered: undefined, bytes: undefined, cacheStatus: undefined, ...response },
+  );
+}
+
+/** The parts of a response that came from a shard or an origin; by default a miss. */
+export function given(more: Partial<ResponseFacts>, fields: Readonly<Record<string, string>> = {}, took = 1) {
+  const facts = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus: [], timings: {}, ...more } as const;
+  return {
+    answered: facts.answered,
+    given: { fields: Fields.from(Object.entries(fields)), facts, took: millis(took) },
+  };
+}
