@@ -5,7 +5,6 @@
 
 import { LIMITS } from "../limits.ts";
 import { setLatest } from "../set-latest.ts";
-import type { TailWatch } from "../tail/line.ts";
 import { RecentResponses, type TracedResponse } from "../traced-response.ts";
 import type { EpochMillis } from "../units.ts";
 import type { RegionId } from "../world/regions.ts";
@@ -21,6 +20,7 @@ import {
   metricOf,
   TIME_BUCKETS,
 } from "./metric-catalogue.ts";
+import type { TailWatch } from "./tail.ts";
 import { mergeTops, type Tops, takeTops } from "./tops.ts";
 
 /** One metric with one set of label values: the name, then the values in the catalogue's order, separated by `|`. */

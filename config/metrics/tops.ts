@@ -18,7 +18,7 @@ export interface TopCounts {
 /**
  * `urls`: the most requested ones, as they are in cache keys. `missed`: URLs without their queries, only their misses.
  * `tags` and `routes`: by name. `outdated`: URLs of responses that self-checks found to be older than the origin's, or
- * than a purge (edge/self-check).
+ * than a purge.
  */
 const TOP_LISTS = ["urls", "missed", "tags", "routes", "outdated"] as const;
 export type TopList = (typeof TOP_LISTS)[number];

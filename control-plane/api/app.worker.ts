@@ -17,6 +17,7 @@ import { mountFastly } from "./compat/fastly.worker.ts";
 import { mountDiagnosis } from "./observe/diagnosis.worker.ts";
 import { mountObservation } from "./observe/observe.worker.ts";
 import { mountRegions } from "./observe/regions.worker.ts";
+import { mountTail } from "./observe/tail.worker.ts";
 import { mountRequests } from "./observe/traced.worker.ts";
 import { mountPage } from "./page/page.worker.ts";
 import { mountReference } from "./page/reference.worker.ts";
@@ -27,7 +28,6 @@ import { mountPurges } from "./purges/purges.worker.ts";
 import { TagWarning } from "./purges/tag-warning.worker.ts";
 import { mountRollout } from "./rollout/rollout.worker.ts";
 import { type ControlApp, type ControlEnv, type Mount, problemResponse } from "./route.worker.ts";
-import { mountTail } from "./tail/tail.worker.ts";
 
 const SAMPLED = { burst: AUDIT_LIMITS.refusalBurst, perSecond: 1 / AUDIT_LIMITS.refusalSeconds };
 

@@ -12,6 +12,7 @@ import { API_LIMITS } from "./limits.ts";
 import { diagnosisSchema, probesRequestSchema, probesSchema } from "./observe/diagnosis.ts";
 import { explanationSchema } from "./observe/explanation.ts";
 import { shardsBodySchema } from "./observe/ring-schemas.ts";
+import { tailLineSchema, tailQuerySchema } from "./observe/tail.ts";
 import { topsSchema } from "./observe/top.ts";
 import { tracedRequestSchema } from "./observe/traced.ts";
 import { purgeBodySchema } from "./purges/purge-body.ts";
@@ -27,8 +28,6 @@ import {
   regionSchema,
   statsSchema,
 } from "./schemas.ts";
-import { tailLineSchema } from "./tail/lines.ts";
-import { tailQuerySchema } from "./tail/query.ts";
 
 const oneRegion = {
   parameters: z.object({ id: z.enum(REGION_IDS).meta({ example: "weur" }) }),

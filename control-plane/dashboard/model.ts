@@ -6,10 +6,10 @@ import type { z } from "zod";
 import { type EpochMillis, epochMillis } from "../../config/units.ts";
 import type { auditSchema, tokenListSchema } from "../api/access/access-routes.ts";
 import type { explanationSchema } from "../api/observe/explanation.ts";
+import type { tailLineSchema } from "../api/observe/tail.ts";
 import type { topsSchema } from "../api/observe/top.ts";
 import type { configStateSchema } from "../api/rollout/schemas.ts";
 import type { dryRunSchema, receiptPageSchema, receiptSchema, regionListSchema, statsSchema } from "../api/schemas.ts";
-import type { tailLineSchema } from "../api/tail/lines.ts";
 
 /** `GET /v1/regions`. */
 export type RegionList = z.output<typeof regionListSchema>;

@@ -4,10 +4,10 @@
 import * as z from "zod";
 import { auditSchema, tokenListSchema } from "../api/access/access-routes.ts";
 import { explanationSchema } from "../api/observe/explanation.ts";
+import { tailLineSchema } from "../api/observe/tail.ts";
 import { topsSchema } from "../api/observe/top.ts";
 import { configStateSchema } from "../api/rollout/schemas.ts";
 import { dryRunSchema, receiptPageSchema, receiptSchema, regionListSchema, statsSchema } from "../api/schemas.ts";
-import { tailLineSchema } from "../api/tail/lines.ts";
 import type { Shape, Shapes } from "./check.ts";
 
 const CHECKED = new Set(

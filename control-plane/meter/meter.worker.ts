@@ -7,6 +7,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { collectMillis } from "../../config/metrics/pace.worker.ts";
+import type { TailRequest, TailWatch } from "../../config/metrics/tail.ts";
 import type { MeterAcknowledgement, MeterPush, PushId } from "../../config/metrics/tally.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
 import { answerFacts, isolateName } from "../../config/node/node-facts.worker.ts";
@@ -15,7 +16,6 @@ import { configOf, nodesOf, parseObjectName } from "../../config/node/nodes.work
 import { objectTimers, within } from "../../config/node/timers.worker.ts";
 import { METER_DATABASE } from "../../config/stored/databases.ts";
 import { migrateDatabase } from "../../config/stored/migrate-database.ts";
-import type { TailRequest, TailWatch } from "../../config/tail/line.ts";
 import { RecentResponses } from "../../config/traced-response.ts";
 import { epochMillis } from "../../config/units.ts";
 import { shardCount } from "../../config/world/places.ts";

@@ -2,8 +2,6 @@
 // decides how much each edge may report, by the number of isolates that do. Everything is bounded, and what is dropped
 // is counted.
 
-import { setLatest } from "../../config/set-latest.ts";
-import { matchesFilter } from "../../config/tail/filter.ts";
 import type {
   TailAnswer,
   TailFilter,
@@ -12,7 +10,9 @@ import type {
   TailReport,
   TailRequest,
   TailWatch,
-} from "../../config/tail/line.ts";
+} from "../../config/metrics/tail.ts";
+import { matchesFilter } from "../../config/metrics/tail.ts";
+import { setLatest } from "../../config/set-latest.ts";
 import { type EpochMillis, millis } from "../../config/units.ts";
 import { METER_LIMITS } from "./limits.ts";
 

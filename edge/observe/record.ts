@@ -5,10 +5,10 @@
 // signatures, and the configuration decides how much of an address is shown.
 
 import { LIMITS } from "../../config/limits.ts";
+import type { TailLine } from "../../config/metrics/tail.ts";
 import { ownCopy } from "../../config/own-copy.ts";
 import { pathStart } from "../../config/spelling/normal-url.ts";
 import { withoutSignature } from "../../config/spelling/signed-url.ts";
-import type { TailLine } from "../../config/tail/line.ts";
 import type { TracedResponse } from "../../config/traced-response.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/units.ts";
 import { networkOf } from "../../config/world/ip-network.ts";

@@ -2,7 +2,7 @@
 // follow from one random number, the draw in the request's id (edge/request/trace.ts). The samples therefore overlap:
 // of the requests that Meridian itself chose to trace, the log has every one, unless its percentage is the smaller.
 
-import type { TailLine } from "../../config/tail/line.ts";
+import type { TailLine } from "../../config/metrics/tail.ts";
 import { type Bucket, takeFrom } from "../../config/token-bucket.ts";
 import type { EpochMillis } from "../../config/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";

@@ -2,8 +2,8 @@
 // responses, which can be looked up by their request ids. No bodies and nothing about clients is kept.
 
 import { LIMITS } from "../../config/limits.ts";
+import type { TailWatch } from "../../config/metrics/tail.ts";
 import { ownCopy } from "../../config/own-copy.ts";
-import type { TailWatch } from "../../config/tail/line.ts";
 import { RecentResponses, type TracedResponse } from "../../config/traced-response.ts";
 import { addMillis, type EpochMillis, millis, toSeconds } from "../../config/units.ts";
 import { ageAt } from "../http/terms.ts";

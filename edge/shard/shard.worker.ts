@@ -8,6 +8,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { log } from "../../config/log.worker.ts";
+import type { TailWatch } from "../../config/metrics/tail.ts";
 import type { MeterPush } from "../../config/metrics/tally.ts";
 import { NODE_URL } from "../../config/node/ask-node.worker.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
@@ -18,7 +19,6 @@ import { now, objectTimers } from "../../config/node/timers.worker.ts";
 import { partsOfUrl } from "../../config/spelling/normal-url.ts";
 import { SHARD_DATABASE } from "../../config/stored/databases.ts";
 import { migrateDatabase } from "../../config/stored/migrate-database.ts";
-import type { TailWatch } from "../../config/tail/line.ts";
 import { millis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";

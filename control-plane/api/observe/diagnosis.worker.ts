@@ -14,7 +14,7 @@ import { jsonResponse, type Mount, mount, problemResponse } from "../route.worke
 import { ROUTES } from "../routes.ts";
 import { readAs } from "../shaped-body.worker.ts";
 import { type DiagnosedNode, diagnosisSchema, probesRequestSchema, probesSchema } from "./diagnosis.ts";
-import { shardsInForce } from "./shards-in-force.worker.ts";
+import { shardsInForce } from "./regions.worker.ts";
 
 /** Mounts /v1/diagnosis and its probes. */
 export function mountDiagnosis(on: Mount): void {

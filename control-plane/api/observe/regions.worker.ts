@@ -2,9 +2,9 @@
 // Drains come from one hub, the own region's if it answers; others learn of them by gossip within moments.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { millis } from "../../../config/units.ts";
+import { type Millis, millis } from "../../../config/units.ts";
 import { configOfVersion } from "../../../config/version/settings.ts";
-import { regionsOf, weightsOf } from "../../../config/world/places.ts";
+import { regionsOf, shardCount, weightsOf } from "../../../config/world/places.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
 import type { DrainCommand, HubState, ShardsCommand } from "../../hub/commands.ts";
 import type { Requested } from "../../purge/event.ts";
@@ -105,4 +105,12 @@ async function decide(
     ...regionView(ports.config, id, reportOf(own), drained),
     ...(await more(drained)),
   });
+}
+
+/** How many shards a region has, by its hub. The configured number if the hub does not answer within `timeout`. */
+export async function shardsInForce(ports: ControlPorts, region: RegionId, timeout: Millis): Promise<number> {
+  const hub = { node: ports.hub(region), region };
+  const state = await ask<HubState>(ports, hub, { path: "/state" }, timeout);
+  const ring = state.kind === "answer" ? state.body.ring : undefined;
+  return ring?.weights.length ?? shardCount(ports.config, region);
 }

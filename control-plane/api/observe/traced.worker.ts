@@ -10,7 +10,7 @@ import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
-import { shardsInForce } from "./shards-in-force.worker.ts";
+import { shardsInForce } from "./regions.worker.ts";
 import { type FoundResponse, tracedRequest, tracedRequestSchema } from "./traced.ts";
 
 /** Mounts /v1/requests/{id}. */

@@ -2,7 +2,7 @@
 // length on the right.
 
 import { millis } from "../../../config/units.ts";
-import type { TailEvent } from "../../api/tail/lines.ts";
+import type { TailEvent } from "../../api/observe/tail.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatCount, formatDuration } from "./measures.ts";
 

@@ -1,7 +1,7 @@
 // Which requests are counted for `meridian top`, logged, traced and shown to listeners.
 
 import { describe, expect, test } from "vitest";
-import type { TailLine } from "../../../config/tail/line.ts";
+import type { TailLine } from "../../../config/metrics/tail.ts";
 import { epochMillis } from "../../../config/units.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { RequestRecord } from "../../../edge/observe/record.ts";

@@ -1,7 +1,7 @@
 // GET /v1/tail: requests as they happen, one JSON object per line. The stream ends after some minutes, because the
 // platform bounds what one request may do, and a client continues with another one.
 
-import type { TailAnswer } from "../../../config/tail/line.ts";
+import type { TailAnswer } from "../../../config/metrics/tail.ts";
 import { millis } from "../../../config/units.ts";
 import { regionsOf } from "../../../config/world/places.ts";
 import { limitsOf } from "../access/token-limits.ts";
@@ -12,9 +12,8 @@ import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";
 import { type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
-import { type FollowPorts, follow } from "./follow.ts";
-import type { TailEvent } from "./lines.ts";
-import { readTailQuery } from "./query.ts";
+import type { TailEvent } from "./tail.ts";
+import { type FollowPorts, follow, readTailQuery } from "./tail.ts";
 
 /** Mounts /v1/tail. */
 export function mountTail(on: Mount): void {

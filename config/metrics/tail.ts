@@ -1,6 +1,5 @@
-// One request as `meridian tail` shows it, and the messages that carry it from the edge to the listener.
-// They pass through the meter of the region that answered, and contain no part of a response. An edge cannot be reached
-// from outside, so it learns of listeners from answers that it gets anyway, and reports in batches:
+// One request as `meridian tail` shows it, the listeners' filters, and the messages that carry both. They contain no
+// part of a response. An edge cannot be reached from outside, so it learns of listeners from answers that it gets anyway:
 //
 //   API --(/tail, every second)--> meter --(/watch, every five seconds)--> shards --(facts of each answer)--> edges
 //   edges --(/lines, at most once a second)--> meter --(answer to the next /tail)--> API --> listener
@@ -41,6 +40,30 @@ export interface TailFilter {
   /** The beginning of the path, with its query. */
   readonly path?: string;
 }
+
+/**
+ * Whether a request is one that the listener wants to see. Edges apply the filter before they choose a sample, so that
+ * rare requests are not lost among many.
+ */
+export function matchesFilter(
+  filter: TailFilter,
+  line: Omit<TailLine, "took" | "requestId" | "at" | "route">,
+): boolean {
+  const { status, method, outcome, host, path } = filter;
+  const code = `${line.status}`;
+  return (
+    (status === undefined || status.includes(code) || status.includes(`${code[0]}xx`)) &&
+    (method === undefined || method.includes(line.method)) &&
+    (outcome === undefined || outcome.includes(line.outcome)) &&
+    (host === undefined || host.some((wanted) => matchesHost(wanted, line.host))) &&
+    (path === undefined || line.path.startsWith(path))
+  );
+}
+
+const matchesHost = (wanted: string, host: string): boolean => {
+  const name = host.replace(/:[0-9]+$/, "");
+  return wanted.startsWith("*.") ? name.endsWith(wanted.slice(1)) : wanted === host || wanted === name;
+};
 
 /** What listeners of a region want to know. Meter -> shard, `POST /watch`; shard -> edge, in the facts of an answer. */
 export interface TailWatch {

@@ -1,8 +1,8 @@
 // Which requests match a listener's filter.
 
 import { expect, test } from "vitest";
-import { matchesFilter } from "../../../config/tail/filter.ts";
-import type { TailFilter } from "../../../config/tail/line.ts";
+import type { TailFilter } from "../../../config/metrics/tail.ts";
+import { matchesFilter } from "../../../config/metrics/tail.ts";
 
 const LINE = { method: "GET", host: "www.shop.example:8787", path: "/products/7?a=b", status: 404, outcome: "miss" };
 

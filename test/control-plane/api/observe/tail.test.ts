@@ -2,10 +2,10 @@
 
 import { expect, test } from "vitest";
 import { sha256 } from "../../../../config/digest.worker.ts";
-import type { TailLine } from "../../../../config/tail/line.ts";
+import type { TailLine } from "../../../../config/metrics/tail.ts";
 import { millis } from "../../../../config/units.ts";
 import type { RegionId } from "../../../../config/world/regions.ts";
-import { tailLineSchema } from "../../../../control-plane/api/tail/lines.ts";
+import { tailLineSchema } from "../../../../control-plane/api/observe/tail.ts";
 import { jsonLines } from "../../../fixtures/json-lines.ts";
 import { Deployment, REGIONS_OF_TEST, TOKENS } from "../deployment.ts";
 

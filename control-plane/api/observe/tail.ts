@@ -1,0 +1,223 @@
+// `GET /v1/tail`: its query, the lines of its answer, and how it follows the requests of all regions for one listener.
+// Each region's meter is asked by itself, so that a silent one delays no other. While the listener does not read, no
+// meter is asked, and what it misses is counted.
+
+import * as z from "zod";
+import { explainCause } from "../../../config/causes.ts";
+import { LIMITS } from "../../../config/limits.ts";
+import { LABEL_VALUES } from "../../../config/metrics/metric-catalogue.ts";
+import type { TailAnswer, TailFilter, TailPosition, TailRequest } from "../../../config/metrics/tail.ts";
+import { parseJson } from "../../../config/parse-json.ts";
+import { readShape } from "../../../config/read-shape.ts";
+import { type EpochMillis, type Millis, millis } from "../../../config/units.ts";
+import { isRegionId, REGION_IDS, type RegionId } from "../../../config/world/regions.ts";
+import type { TokenRecord } from "../access/access.ts";
+import { hostAllowed, isLimited } from "../access/token-limits.ts";
+import { API_LIMITS } from "../limits.ts";
+import { instant } from "../purges/receipts.ts";
+
+const outcomes: readonly string[] = LABEL_VALUES.outcome;
+
+/** A list whose items all match; `expected` completes "must be". */
+const listOf = (isItem: (item: string) => boolean, expected: string) =>
+  z
+    .string()
+    .max(LIMITS.hostCharacters * 4)
+    .refine((text) => text.split(",").every(isItem), `must be ${expected}, separated by commas`)
+    .optional();
+
+/**
+ * Which requests a listener wants, and where an earlier stream ended. Lists are separated by commas. Hosts and paths are
+ * spelled as edges see them, in ASCII. That matters beyond matching: filters travel in a header field of shards'
+ * answers, and a field with other characters would make every answer fail.
+ */
+export const tailQuerySchema = z.object({
+  status: listOf((item) => /^[1-5](?:[0-9]{2}|xx)$/.test(item), "statuses such as 404 or 5xx").meta({
+    example: "404,5xx",
+  }),
+  method: listOf((item) => /^[A-Z]{1,16}$/.test(item), "methods in upper case").meta({ example: "GET" }),
+  outcome: listOf((item) => outcomes.includes(item), `of ${outcomes.join(" ")}`).meta({ example: "miss,bypass" }),
+  host: listOf((item) => spelledHost(item) !== undefined, "hosts, or *. and a name").meta({ example: "shop.example" }),
+  path: z
+    .string()
+    .max(LIMITS.tailPathCharacters)
+    .startsWith("/")
+    .optional()
+    .meta({ description: "The beginning of the path", example: "/products/" }),
+  region: listOf(isRegionId, `of ${REGION_IDS.join(" ")}`).meta({ description: "All by default", example: "weur" }),
+  after: z
+    .string()
+    .max(2_048)
+    .refine((text) => readPositions(text) !== undefined, "not the end of an earlier answer")
+    .optional()
+    .meta({ description: "`after` of an earlier answer's last line, to continue there" }),
+});
+
+/** What a listener wants. */
+interface TailWish {
+  readonly filter: TailFilter;
+  readonly regions: readonly RegionId[];
+  readonly after: Positions;
+}
+
+/** Where to continue, by region. */
+type Positions = Partial<Record<RegionId, TailPosition>>;
+
+/**
+ * Reads a valid query. Undefined if it names a host that the token may not see; a token limited to hosts sees only
+ * theirs.
+ */
+export function readTailQuery(
+  query: z.output<typeof tailQuerySchema>,
+  token: TokenRecord,
+  regions: readonly RegionId[],
+): TailWish | undefined {
+  const list = (text: string | undefined) => text?.split(",");
+  const { status, method, outcome, path } = query;
+  // Lines are selected by host: a token that is limited to prefixes or tags alone sees none.
+  const hosts = isLimited(token) ? (token.hosts ?? []) : undefined;
+  const host = list(query.host)?.map((name) => spelledHost(name) ?? name) ?? hosts;
+  const maySeeHost = (name: string): boolean => hosts === undefined || hostAllowed(hosts, name.replace(/:[0-9]+$/, ""));
+  if (hosts?.length === 0 || host?.every(maySeeHost) === false) return undefined;
+  const wanted = list(query.region);
+  return {
+    filter: {
+      status: list(status),
+      method: list(method),
+      outcome: list(outcome),
+      host,
+      path: path === undefined ? undefined : spelledPath(path),
+    },
+    regions: regions.filter((region) => wanted === undefined || wanted.includes(region)),
+    after: query.after === undefined ? {} : (readPositions(query.after) ?? {}),
+  };
+}
+
+/** `bücher.example:80` as `xn--bcher-kva.example`; undefined if it is no host. */
+function spelledHost(text: string): string | undefined {
+  const [, wildcard = "", name = ""] = /^(\*\.)?([^*/?#@\\\s]+)$/.exec(text) ?? [];
+  const url = `http://${name}/`;
+  return name !== "" && URL.canParse(url) ? `${wildcard}${new URL(url).host}` : undefined;
+}
+
+function spelledPath(text: string): string {
+  const { pathname, search } = new URL(`http://host${text}`);
+  return `${pathname}${search}`;
+}
+
+const positionsSchema = z.partialRecord(
+  z.enum(REGION_IDS),
+  z.object({ meter: z.string().max(64), lines: z.int().min(0), omitted: z.int().min(0) }),
+);
+
+/** Positions as a text for a URL. */
+const writePositions = (positions: Positions): string => JSON.stringify(positions);
+
+function readPositions(text: string): Positions | undefined {
+  const read = readShape(positionsSchema, parseJson(text));
+  return read.success ? read.data : undefined;
+}
+
+const region = z.enum(REGION_IDS);
+const count = z.int().min(0);
+
+/** The lines of the answer, one JSON object each. */
+export const tailLineSchema = z
+  .discriminatedUnion("kind", [
+    /** From now on requests are shown. Regions that do not answer are `silent`, and are asked again. */
+    z.object({ kind: z.literal("listening"), regions: z.array(region), silent: z.array(region) }),
+    z.object({
+      kind: z.literal("request"),
+      /** The region that answered. */
+      region,
+      at: z.iso.datetime(),
+      requestId: z.string(),
+      method: z.string(),
+      host: z.string(),
+      /** With its query, shortened. */
+      path: z.string(),
+      status: z.int(),
+      /** `hit`, `miss`, `bypass` and so on, as in the metrics. */
+      outcome: z.string(),
+      /** Why no store answered, or why it was refused; in words. */
+      cause: z.string().optional(),
+      route: z.string(),
+      /** Until the response's header. */
+      tookMillis: z.number().min(0),
+      /** The client's network, or its address if the configuration says so. */
+      client: z.string().optional(),
+      country: z.string().optional(),
+    }),
+    /**
+     * There were too many requests to show all. `omitted` of them match a listener's filter and are not shown; `shown`
+     * are, in the same time.
+     */
+    z.object({ kind: z.literal("omitted"), region, omitted: count, shown: count }),
+    /** A region's meter has stopped answering, or answers again. */
+    z.object({ kind: z.literal("region"), region, state: z.enum(["silent", "answers"]) }),
+    /** Nothing has happened for some seconds. */
+    z.object({ kind: z.literal("quiet") }),
+    /** The stream has lasted long enough. Request it again with `after` to continue. */
+    z.object({ kind: z.literal("ended"), after: z.string() }),
+  ])
+  .meta({ id: "TailLine", example: { kind: "omitted", region: "weur", omitted: 170, shown: 30 } });
+
+/** A line of the answer. */
+export type TailEvent = z.output<typeof tailLineSchema>;
+
+export interface FollowPorts {
+  /** Asks a region's meter; undefined if it does not answer in time. Never rejects. */
+  read(region: RegionId, request: TailRequest): Promise<TailAnswer | undefined>;
+  /** Sends a line to the listener, and waits until it can take another. */
+  send(line: TailEvent): Promise<"sent" | "disconnected">;
+  pause(time: Millis): Promise<void>;
+  now(): EpochMillis;
+}
+
+/** Sends lines until the listener disconnects or the time is up. `listener`: a name that no other listener has. */
+export async function follow(ports: FollowPorts, wish: TailWish, listener: string): Promise<void> {
+  const { filter, regions } = wish;
+  const until = ports.now() + API_LIMITS.tailMillis;
+  const positions: Positions = { ...wish.after };
+  const silent = new Set<RegionId>();
+  let isConnected = true;
+  let sentAt = ports.now();
+  const send = async (line: TailEvent): Promise<void> => {
+    sentAt = ports.now();
+    if (isConnected && (await ports.send(line)) === "disconnected") isConnected = false;
+  };
+
+  const read = async (region: RegionId): Promise<TailAnswer | undefined> => {
+    const answer = await ports.read(region, { v: 1, listener, filter, after: positions[region] });
+    if (answer !== undefined) positions[region] = answer.next;
+    return answer;
+  };
+  const show = async (region: RegionId, { lines, omitted }: TailAnswer): Promise<void> => {
+    for (const { at, took, cause: word, ...line } of [...lines].sort((a, b) => a.at - b.at)) {
+      const cause = word === undefined ? undefined : explainCause(word).text;
+      await send({ kind: "request", region, at: instant(at), ...line, cause, tookMillis: took });
+    }
+    if (omitted > 0) await send({ kind: "omitted", region, omitted, shown: lines.length });
+  };
+  const followRegion = async (region: RegionId): Promise<void> => {
+    while (isConnected && ports.now() < until) {
+      await ports.pause(millis(API_LIMITS.tailPauseMillis));
+      const answer = await read(region);
+      if (silent.has(region) !== (answer === undefined)) {
+        if (answer === undefined) silent.add(region);
+        else silent.delete(region);
+        await send({ kind: "region", region, state: answer === undefined ? "silent" : "answers" });
+      }
+      if (answer !== undefined) await show(region, answer);
+      // Only a write shows that a listener has disconnected.
+      if (ports.now() - sentAt >= API_LIMITS.tailQuietMillis) await send({ kind: "quiet" });
+    }
+  };
+
+  const first = await Promise.all(regions.map(async (region) => ({ region, answer: await read(region) })));
+  for (const { region, answer } of first) if (answer === undefined) silent.add(region);
+  await send({ kind: "listening", regions: [...regions], silent: [...silent] });
+  for (const { region, answer } of first) if (answer !== undefined) await show(region, answer);
+  await Promise.all(regions.map(followRegion));
+  await send({ kind: "ended", after: writePositions(positions) });
+}
