@@ -1,7 +1,6 @@
-// Limits that several areas share, and those of the configuration itself. Every other limit is in the `limits.ts` of
-// its folder, and docs/limits.md lists them all. Everything that can grow (a queue, map, body, retry, loop or
-// fan-out) has a limit, with its unit in its name and its reason next to it. Values that a user may want to change are
-// in the configuration instead.
+// Limits that several areas share, and those of the configuration itself. Everything that can grow (a queue, map,
+// body, retry, loop or fan-out) has a limit, with its unit in its name and its reason next to it. Values that a user
+// may want to change are in the configuration instead. docs/limits.md lists the limits that users can meet.
 
 import { KiB, MiB } from "./units.ts";
 

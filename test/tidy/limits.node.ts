@@ -1,8 +1,8 @@
-// Writes the page of all limits (`npm run limits`).
+// Writes the page of limits (`npm run limits`).
 
 import { writeFileSync } from "node:fs";
-import { LIMITS_PAGE, limitsOf, limitsPage } from "./limit-rules.ts";
-import { ROOT, readTree } from "./source-tree.ts";
+import { LIMITS_PAGE, limitsPage } from "./limits-page.ts";
+import { ROOT } from "./source-tree.ts";
 
-writeFileSync(ROOT + LIMITS_PAGE, limitsPage(limitsOf(readTree("limits.ts"))));
+writeFileSync(ROOT + LIMITS_PAGE, limitsPage());
 console.log(`${LIMITS_PAGE} is up to date.`);

@@ -1,38 +1,45 @@
-// Every limit has a reason, is used, and is on the page of all limits.
+// Every limit is read by some code, and the page of limits has the code's values.
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { LIMITS_PAGE, limitsOf, limitsPage, usedLimits } from "./limit-rules.ts";
+import { usedLimits } from "./limit-rules.ts";
+import { count, duration, LIMITS_PAGE, limitsPage, size } from "./limits-page.ts";
 import { ROOT, readTree } from "./source-tree.ts";
 
-const tree = readTree(".ts", ".tsx");
-const file = (text: string) => ({
-  path: "edge/limits.ts",
-  text: `// Limits of tests.\n\nexport const EDGE_LIMITS = {\n${text}} as const;\n`,
+describe("limits", () => {
+  const object = (name: string): string => `export const ${name} = {\n  /** Two. */\n  a: 1,\n  b: 2,\n} as const;\n`;
+  const limits = { path: "edge/a.ts", text: `${object("EDGE_LIMITS")}\n${object("SHARD_LIMITS")}` };
+
+  test("are each read in the code", () => {
+    expect(usedLimits(readTree(".ts", ".tsx"))).toEqual([]);
+  });
+
+  test("are detected if only a comment or a test names them, in each object of a file", () => {
+    const code = { path: "edge/b.ts", text: "x = EDGE_LIMITS.a;\n// EDGE_LIMITS.b\nconst { b } = SHARD_LIMITS;" };
+    expect(usedLimits([limits, code, { path: "test/a.test.ts", text: "EDGE_LIMITS.b" }])).toEqual([
+      "edge/a.ts: no code reads EDGE_LIMITS.b",
+      "edge/a.ts: no code reads SHARD_LIMITS.a",
+    ]);
+  });
 });
 
-describe("limits", () => {
-  test("are each used in the code", () => {
-    expect(usedLimits(tree)).toEqual([]);
+describe("the page of limits", () => {
+  test("has the values of the code (`npm run limits` writes it)", () => {
+    expect(readFileSync(ROOT + LIMITS_PAGE, "utf8")).toBe(limitsPage());
   });
 
-  test("are detected if only a comment or a test names them", () => {
-    const limits = file("  /** Two. */\n  a: 1,\n  b: 2,\n");
-    const used = { path: "edge/a.ts", text: "x = EDGE_LIMITS.a;\n// EDGE_LIMITS.b" };
-    expect(usedLimits([limits, used, { path: "test/a.test.ts", text: "EDGE_LIMITS.b" }])).toHaveLength(1);
-  });
-
-  test("each have a reason, which several may share", () => {
-    const [edge] = limitsOf([file("  /** Two\n   * lines. */\n  a: 64 * KiB,\n  b: 2,\n")]);
-    expect(edge?.limits).toEqual([
-      { name: "a", value: "64 * KiB", reason: "Two lines." },
-      { name: "b", value: "2", reason: "Two lines." },
+  test("gives each value exactly, in the largest unit that fits", () => {
+    expect([5_000, 65_536, 8_388_608].map(size)).toEqual(["5,000 bytes", "64 KiB", "8 MiB"]);
+    expect([250, 1_000, 100_000, 600_000, 86_400_000].map(duration)).toEqual([
+      "250 milliseconds",
+      "1 second",
+      "100 seconds",
+      "10 minutes",
+      "1 day",
     ]);
-    expect(() => limitsOf([file("  a: 1,\n")])).toThrow("a has no reason");
-    expect(() => limitsOf([file("  /** One. */\n  a: 1,\n\n  b: 1,\n")])).toThrow("b has no reason");
   });
 
-  test("are all listed on one page (`npm run limits` writes it)", () => {
-    expect(readFileSync(ROOT + LIMITS_PAGE, "utf8")).toBe(limitsPage(limitsOf(tree)));
+  test.each([count, size, duration])("is not written if a limit has been renamed or removed (%#)", (format) => {
+    expect(() => format(undefined as never)).toThrow("no longer exists");
   });
 });

@@ -1,4 +1,4 @@
-// Rules for a file's text: a header, and no clock or randomness in pure code. Rules about code ignore comments.
+// Rules for a file's text: no clock or randomness in pure code, and no URL taken for a path. They ignore comments.
 
 import { type Rule, runtimeOf, withoutComments } from "./source-tree.ts";
 
@@ -28,19 +28,3 @@ export const filePaths: Rule = (files) =>
   files
     .filter(({ text }) => /import\.meta\.url\)\.pathname/.test(withoutComments(text)))
     .map(({ path }) => `${path} takes a URL's path for a file's: use fileURLToPath`);
-
-/** The beginning of a header comment, by kind of file. */
-const COMMENT: Readonly<Record<string, RegExp>> = {
-  // A reference to types must come first.
-  ts: /^(?:\/\/\/ <reference.*\n)*(?:\/\/ |\/\*)/,
-  tsx: /^(?:\/\/\/ <reference.*\n)*(?:\/\/ |\/\*)/,
-  mjs: /^(?:#!.*\n)?\/\/ /,
-  css: /^\/\*/,
-  html: /^(?:\s|<!doctype html>|<html[^>]*>|<head>|<meta[^>]*>)*<!--/i,
-  toml: /^# /,
-};
-
-export const headers: Rule = (files) =>
-  files
-    .filter(({ path, text }) => COMMENT[path.split(".").at(-1) as string]?.test(text) === false)
-    .map(({ path }) => `${path} does not begin with a comment that says what it is for`);

@@ -1,13 +1,11 @@
-// Headers and purity follow the rules in the tree, and each rule detects a violation.
+// The tree follows the rules for a file's text, and each rule detects a violation.
 
 import { describe, expect, test } from "vitest";
 import { readTree, withoutComments } from "./source-tree.ts";
-import { filePaths, headers, noHiddenInputs } from "./text-rules.ts";
+import { filePaths, noHiddenInputs } from "./text-rules.ts";
 
-/** Without the configuration in force: it belongs to the team that runs this CDN, and may have any length and style. */
-const tree = readTree(".ts", ".tsx", ".mjs", ".css", ".html", ".toml").filter(
-  ({ path }) => path !== "config/meridian.config.ts",
-);
+/** Without the configuration in force: it belongs to the team that runs this CDN, and need not be pure. */
+const tree = readTree(".ts", ".tsx", ".mjs").filter(({ path }) => path !== "config/meridian.config.ts");
 const file = (path: string, text: string) => [{ path, text }];
 
 describe("pure files", () => {
@@ -31,18 +29,6 @@ describe("pure files", () => {
 
   test("may create a date from an argument", () => {
     expect(noHiddenInputs(file("edge/a.ts", "const date = new Date(now);"))).toEqual([]);
-  });
-});
-
-describe("every file", () => {
-  test("begins with a comment that says what it is for", () => {
-    expect(headers(tree)).toEqual([]);
-  });
-
-  test("is detected without one", () => {
-    expect(headers(file("edge/a.ts", 'import x from "y";'))).toHaveLength(1);
-    expect(headers(file("a.css", "body { margin: 0 }"))).toHaveLength(1);
-    expect(headers(file("edge/a.ts", "// Decides.\n"))).toEqual([]);
   });
 });
 

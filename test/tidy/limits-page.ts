@@ -1,0 +1,285 @@
+// The page of limits, docs/limits.md: those that a visitor, an origin or an operator can meet, by topic. Every value
+// is imported from the code. Limits of internal queues, tables and timers have their reasons beside their values only.
+
+import { TOKEN_LIMITS } from "../../config/json-web-token.worker.ts";
+import { LIMITS } from "../../config/limits.ts";
+import { KiB, MiB } from "../../config/units.ts";
+import { API_LIMITS } from "../../control-plane/api/limits.ts";
+import { AUDIT_LIMITS } from "../../control-plane/audit/limits.ts";
+import { CHAOS_LIMITS } from "../../control-plane/chaos/limits.ts";
+import { CLI_LIMITS } from "../../control-plane/cli/limits.ts";
+import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
+import { LATENCY_LIMITS } from "../../control-plane/latency/limits.ts";
+import { LOCAL_LIMITS } from "../../control-plane/local/limits.ts";
+import { METER_LIMITS } from "../../control-plane/meter/limits.ts";
+import { PREFETCH_LIMITS } from "../../control-plane/prefetch/limits.ts";
+import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
+import { ROLLOUT_LIMITS } from "../../control-plane/rollout/limits.ts";
+import { EDGE_LIMITS } from "../../edge/limits.ts";
+import { EXPORT_LIMITS } from "../../edge/observe/limits.ts";
+import { SHARD_LIMITS } from "../../edge/shard/limits.ts";
+import { ORIGIN_LIMITS } from "../../origin/limits.ts";
+
+/** The page that lists the limits. */
+export const LIMITS_PAGE = "docs/limits.md";
+
+/** `20,000`. Throws if the value is no number. */
+export function count(value: number): string {
+  if (!Number.isFinite(value)) throw new Error(`${LIMITS_PAGE} names a limit that no longer exists`);
+  return value.toLocaleString("en");
+}
+
+/** Bytes in the largest unit that is exact: `64 KiB`. */
+export function size(bytes: number): string {
+  if (bytes % MiB === 0) return `${count(bytes / MiB)} MiB`;
+  return bytes % KiB === 0 ? `${count(bytes / KiB)} KiB` : `${count(bytes)} bytes`;
+}
+
+const TIME_UNITS = { day: 86_400_000, hour: 3_600_000, minute: 60_000, second: 1_000 };
+
+/** Milliseconds in the largest unit that is exact: `10 minutes`. */
+export function duration(millis: number): string {
+  const [unit, length] = Object.entries(TIME_UNITS).find(([, each]) => millis % each === 0) ?? ["millisecond", 1];
+  return `${count(millis / length)} ${unit}${millis === length ? "" : "s"}`;
+}
+
+const seconds = (value: number): string => duration(value * 1_000);
+const characters = (value: number): string => `${count(value)} characters`;
+const rate = (burst: number, perSecond: number): string => `${count(burst)} at once, then ${count(perSecond)} a second`;
+
+type Row = readonly [what: string, limit: string, beyond: string];
+
+const TOPICS: Readonly<Record<string, readonly Row[]>> = {
+  Requests: [
+    ["URL", characters(LIMITS.urlCharacters), "414"],
+    ["Header fields together", size(EDGE_LIMITS.requestFieldBytes), "431"],
+    ["Wait for a response's header, with all retries", duration(LIMITS.requestBudgetMillis), "The request fails."],
+    [
+      "Beginning of an upload",
+      `${size(LIMITS.uploadHeadBytes)}, or all of it, within ${duration(LIMITS.uploadHeadMillis)}`,
+      "The upload is refused, and the origin is not asked.",
+    ],
+    [
+      "Rest of an upload",
+      `at least ${size(LIMITS.leastRateBytes)} in every ${duration(LIMITS.leastRateMillis)}`,
+      "The upload is aborted.",
+    ],
+    [
+      "Content of a QUERY or a `safePost`",
+      `${size(EDGE_LIMITS.keyedContentBytes)}, within ${duration(EDGE_LIMITS.keyedContentMillis)}`,
+      "The request bypasses the cache.",
+    ],
+    [
+      "A field that selects responses, or all key cookies together",
+      characters(EDGE_LIMITS.selectingCharacters),
+      "The request bypasses the cache.",
+    ],
+    ["`Accept` or `Accept-Language`", characters(EDGE_LIMITS.preferenceCharacters), "The field counts as absent."],
+    ["Ranges in `Range`", count(EDGE_LIMITS.ranges), "The field is ignored."],
+    [
+      "Pause of a client that does not read the body",
+      `${duration(ORIGIN_LIMITS.originReaderGoneMillis)}; ${duration(EDGE_LIMITS.stalledReaderMillis)} if it holds up other clients`,
+      "The response is aborted.",
+    ],
+  ],
+  "Responses and the cache": [
+    ["An origin's header fields together", size(ORIGIN_LIMITS.originHeaderBytes), "502"],
+    [
+      "Body that cannot be stored in [segments](caching.md)",
+      size(EDGE_LIMITS.entryBytes),
+      "It is forwarded, and not stored.",
+    ],
+    ["Body or segment on disk", size(SHARD_LIMITS.shelfBodyBytes), "It is stored in memory only."],
+    [
+      "Responses that a shard writes to disk",
+      rate(SHARD_LIMITS.shelfWriteBurst, SHARD_LIMITS.shelfWritesPerSecond),
+      "They are stored in memory only.",
+    ],
+    ["Body of which an edge keeps a copy", size(EDGE_LIMITS.copyBytes), "A shard answers each request."],
+    [
+      "Text that Meridian compresses",
+      `${size(EDGE_LIMITS.compressFromBytes)} to ${size(EDGE_LIMITS.compressToBytes)}`,
+      "It is served as the origin sent it.",
+    ],
+    ["Tags of a response", count(EDGE_LIMITS.tags), "The response is not stored, because a purge could miss it."],
+    ["Variants of a cache key", count(SHARD_LIMITS.variants), "The oldest is evicted."],
+    [
+      "Fields that `detectVary` adds for a URL",
+      count(EDGE_LIMITS.detectedFields),
+      "Requests with a further field go to the origin.",
+    ],
+    ["Groups in `Cache-Group-Invalidation`", count(EDGE_LIMITS.invalidatedGroups), "The field is ignored."],
+    [
+      "Silence of an event stream",
+      `${duration(ORIGIN_LIMITS.eventStreamIdleMillis)}, or \`idleTimeoutSeconds\` if longer`,
+      "The stream is aborted.",
+    ],
+  ],
+  Load: [
+    ["Fills under way in a shard", count(SHARD_LIMITS.flights), "503"],
+    ["Requests that wait for one fill", count(SHARD_LIMITS.followers), "503"],
+    [
+      "Clients whose `rateLimit` an isolate tracks",
+      count(EDGE_LIMITS.rateLimitClients),
+      "The longest idle client is forgotten.",
+    ],
+    ["Queue of a waiting room", duration(EDGE_LIMITS.longestTurnMillis), "New visitors get no turn yet."],
+    [
+      'Purges by `invalidation: "everywhere"`, per shard',
+      rate(SHARD_LIMITS.invalidationBurst, SHARD_LIMITS.invalidationsPerSecond),
+      "The change is not sent everywhere.",
+    ],
+  ],
+  Purges: [
+    ["Scopes (URLs, prefixes, hosts, tags) in a purge", count(LIMITS.purgeScopes), "The purge is refused."],
+    ["Tag", characters(LIMITS.tagCharacters), "The purge is refused."],
+    ["`reason`", characters(API_LIMITS.reasonCharacters), "The purge is refused."],
+    ["`idempotencyKey`", characters(API_LIMITS.idempotencyKeyCharacters), "The purge is refused."],
+    ["`timeoutSeconds`", seconds(LIMITS.purgeWaitSeconds), "The purge is refused."],
+    ["`settleSeconds`", seconds(LIMITS.purgeSettleSeconds), "The purge is refused."],
+    ["Scopes that a token purges", rate(API_LIMITS.apiScopeBurst, API_LIMITS.apiScopesPerSecond), "429"],
+    [
+      "Scopes that a token purges with `settleSeconds`",
+      `${count(API_LIMITS.apiSettleWindows)} in ${seconds(LIMITS.purgeSettleSeconds)}`,
+      "429",
+    ],
+    [
+      "Path segments of a prefix, or labels of a `*.` host",
+      count(PURGE_LIMITS.scopeDepth),
+      "The scope is shortened, so it invalidates more.",
+    ],
+    [
+      "Purged scopes that a node keeps apart",
+      `${count(PURGE_LIMITS.purgeRecords)}, or ${size(PURGE_LIMITS.purgeSetBytes)} of memory if that is reached first`,
+      "Older scopes widen to their hosts, and tags to everything. More is invalidated, never less.",
+    ],
+    [
+      "Events in a hub's log",
+      `${count(HUB_LIMITS.logEvents)}, or about ${size(HUB_LIMITS.logBytes)}`,
+      "The older half is dropped, with its receipts.",
+    ],
+  ],
+  Prefetch: [
+    ["URLs", count(LIMITS.prefetchUrls), "A longer list is refused. Further URLs of sitemaps are counted and omitted."],
+    [
+      "One call of the API",
+      `${count(PREFETCH_LIMITS.prefetchVisits)} visits (a URL in a region), or ${duration(PREFETCH_LIMITS.prefetchMillis)}`,
+      "The answer lists the remaining URLs.",
+    ],
+    [
+      "Sitemaps",
+      `${count(PREFETCH_LIMITS.sitemaps)}, each of ${size(PREFETCH_LIMITS.sitemapBytes)} when decompressed`,
+      "The rest is not read.",
+    ],
+    ["Redirects from one URL", count(PREFETCH_LIMITS.prefetchRedirects), "They are not followed."],
+  ],
+  "The control API and its tokens": [
+    ["Request body", size(API_LIMITS.apiBodyBytes), "413"],
+    [
+      "Requests of a token, per isolate",
+      `${rate(API_LIMITS.apiRequestBurst, API_LIMITS.apiRequestsPerSecond)}; ${count(API_LIMITS.apiPurgesPerRequest)} purges count as one`,
+      "429",
+    ],
+    ["Tokens in the secret `API_TOKENS`", count(API_LIMITS.apiTokens), "The secret is invalid."],
+    ["Valid tokens from `meridian token create`", count(HUB_LIMITS.tokens), "No token is created."],
+    [
+      "Lifetime of such a token",
+      `${seconds(API_LIMITS.tokenSecondsLeast)} to ${seconds(API_LIMITS.tokenSecondsMost)}`,
+      "No token is created.",
+    ],
+    [
+      "Hosts, prefixes and tags of such a token",
+      `${count(API_LIMITS.createdTokenLimits)} of each, ${characters(API_LIMITS.createdTokenCharacters)} together`,
+      "No token is created.",
+    ],
+    [
+      "Overlap of a rotated token's old and new secret",
+      seconds(API_LIMITS.tokenOverlapSeconds),
+      "The token is not rotated.",
+    ],
+    [
+      "Audit entries, besides those of purges",
+      `${count(AUDIT_LIMITS.auditEntries)} each of changes, refusals and prefetches`,
+      "The oldest are dropped.",
+    ],
+  ],
+  "JSON Web Tokens (`jwt` routes and Cloudflare Access)": [
+    ["Token", characters(TOKEN_LIMITS.characters), "The token is invalid."],
+    ["Tolerance for `exp` and `nbf`", seconds(TOKEN_LIMITS.clockSeconds), "The token is invalid."],
+    [
+      "The issuer's key set",
+      `${size(TOKEN_LIMITS.keysBytes)}, within ${duration(TOKEN_LIMITS.keysTimeoutMillis)}`,
+      "The fetch of the keys fails.",
+    ],
+    ["Age of the keys", duration(TOKEN_LIMITS.keysFreshMillis), "They are fetched again."],
+    ["Age of the keys while the issuer is unreachable", duration(TOKEN_LIMITS.keysUsedMillis), "No token is accepted."],
+  ],
+  Configuration: [
+    ["Rules in one list of an action or a condition", count(LIMITS.actionRules), "The configuration is invalid."],
+    ["Pattern of a condition", characters(LIMITS.conditionCharacters), "The configuration is invalid."],
+    ["Field value that an action sets", characters(LIMITS.actionValueCharacters), "The configuration is invalid."],
+    [
+      "Error pages",
+      `${characters(LIMITS.errorPageCharacters)} each, ${count(LIMITS.errorPagesCharacters)} together`,
+      "The configuration is invalid.",
+    ],
+    ["`backups` of an origin", count(LIMITS.originBackups), "The configuration is invalid."],
+    ["Grants in `controlAccess`", count(LIMITS.accessGrants), "The configuration is invalid."],
+    ["A version for `meridian config apply`, as JSON", characters(LIMITS.versionCharacters), "The version is refused."],
+    ["Versions that hubs keep, besides those in use", count(LIMITS.versionsKept), "The oldest is dropped."],
+    [
+      "Trial of a version in one region",
+      `${seconds(ROLLOUT_LIMITS.trialSeconds.least)} to ${seconds(ROLLOUT_LIMITS.trialSeconds.most)}`,
+      "The version is refused.",
+    ],
+  ],
+  Monitoring: [
+    [
+      "Requests that `meridian tail` shows of a region",
+      `${count(METER_LIMITS.tailLinesPerSecond)} a second`,
+      "The others are counted as omitted.",
+    ],
+    ["Path and query in `meridian tail`", characters(LIMITS.tailPathCharacters), "The rest is cut off."],
+    ["Names in each list of `meridian top`", count(API_LIMITS.shownTops), "The others are not shown."],
+    [
+      "Log lines that an isolate keeps for a slow receiver",
+      characters(EXPORT_LIMITS.exportCharacters),
+      "New lines are dropped.",
+    ],
+    [
+      "Requests that an isolate traces because of their `traceparent`",
+      rate(EDGE_LIMITS.clientTracesBurst, EDGE_LIMITS.clientTracesPerSecond),
+      "The client's choice is ignored.",
+    ],
+  ],
+  "The command line and the local run": [
+    ["File of scopes for `meridian purge`", size(CLI_LIMITS.scopeFileBytes), "The command is refused."],
+    [
+      "`meridian latency`",
+      `${count(LATENCY_LIMITS.latencyPlaces)} places, ${count(LATENCY_LIMITS.latencySamples)} samples, ${count(LATENCY_LIMITS.latencyPerSecond)} requests a second`,
+      "The command is refused.",
+    ],
+    [
+      "`meridian chaos`",
+      `${seconds(CHAOS_LIMITS.faultSeconds)} for a fault, ${count(CHAOS_LIMITS.perSecond)} requests a second from each place`,
+      "The command is refused.",
+    ],
+    ["Client connections to a port of the local run", count(LOCAL_LIMITS.doorConnections), "503"],
+    ["Restarts in a row of a local region that crashes", count(LOCAL_LIMITS.restartsInARow), "It stays down."],
+  ],
+};
+
+const INTRODUCTION = `These limits are fixed. The ones that you can change, such as memory, disk and an origin's concurrency, are
+[settings](settings.md). Cloudflare's own limits apply to a deployment as well. A number in the last column is the
+status of the response.
+
+\`npm run limits\` generates this page from the values in the code.`;
+
+/** The page. */
+export function limitsPage(): string {
+  const tables = Object.entries(TOPICS).map(([topic, rows]) => {
+    const lines = rows.map((row) => `| ${row.join(" | ")} |`);
+    return [`## ${topic}`, "", "| what | limit | beyond it |", "|---|---|---|", ...lines].join("\n");
+  });
+  return `${["# Limits", INTRODUCTION, ...tables].join("\n\n")}\n`;
+}
