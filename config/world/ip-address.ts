@@ -2,6 +2,8 @@
 // return wrong results without an error: a private address gets some registry's record, an incomplete one is read as
 // another, and an IPv4 address written as IPv6 (mapped, 6to4, NAT64) is not found. So an address is parsed here before
 // every lookup. RFC 4291 (IPv6), RFC 5952 (its spelling), RFC 6890 (special purposes).
+// It does not use `ipaddr.js`, which accepts `127.1`, `010.0.0.1` and `::8.8.8.8`. Meridian refuses these or reads them
+// differently, so it needs a strict parser anyway. The library is also slower, and every request's address is parsed.
 
 /** A parsed address. */
 export interface IpAddress {

@@ -1,6 +1,8 @@
 // Chooses the hubs to notify at once, and the wait before a retry. With few hubs it notifies all of them, which is
 // fastest and a handful of messages; with more, a random few, which notify a random few in turn: all have the event
 // after about log2 n + ln n rounds (Pittel 1987). Comparing vectors finds the hubs that were missed.
+// Such hubs also forward the list of hubs known to have the events: otherwise each would have to hear from every other
+// before it could be idle. No deployment has enough regions for this.
 
 import { type Millis, millis } from "../../config/units.ts";
 import { GOSSIP_LIMITS } from "./limits.ts";

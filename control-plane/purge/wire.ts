@@ -1,5 +1,7 @@
 // Messages about purges between shards and hubs, and between hubs: JSON bodies of POST requests to a node's own paths.
-// Types only; control-plane/README.md lists senders and occasions. Every message has its format's version.
+// Types only; each names its sender. Every message has its format's version.
+// A message whose `since` is beyond the receiver's vector contributes its records but not its vector: the receiver
+// would otherwise claim to know purges that it never got.
 
 import type { Bytes, EpochMillis, Millis } from "../../config/units.ts";
 import type { ActiveVersions } from "../../config/version/version.ts";

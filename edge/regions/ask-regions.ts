@@ -216,7 +216,7 @@ export class RegionAsker {
   }
 
   /**
-   * A response may be released only under the lease of the shard that sent it: see "Consistency" in docs/architecture.md. If
+   * A response may be released only under the lease of the shard that sent it: see rule 2 in docs/consistency.md. If
    * it took longer, it is requested once more: by then it is stored and costs only the round trip.
    */
   async #askUntilValid(

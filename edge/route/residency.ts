@@ -1,5 +1,5 @@
 // Which responses a region may not store, by the routes of a configuration. A request may still name an earlier version
-// of the configuration, so a shard checks residency itself (edge/version/README.md).
+// of the configuration, so a shard checks residency itself (edge/version/shard-versions.ts).
 
 import type { Config } from "../../config/schema/schema.ts";
 import type { RegionId } from "../../config/world/regions.ts";

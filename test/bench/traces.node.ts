@@ -1,5 +1,5 @@
 // `npm run bench -- traces FILE...`: hit ratios of the production store on request traces, beside plain LRU and the
-// best possible. The files have the format CTR1 (README.md).
+// best possible. The files have the format CTR1 (test/fixtures/trace-file.node.ts).
 
 import { parseArgs } from "node:util";
 import Table from "cli-table3";

@@ -1,6 +1,8 @@
 /// <reference path="./http-cache-tests.d.ts" />
 // Runs the suite against a CDN of its own: the suite's origin, two regions before it, and the suite's client, which
 // asks the edge of the region that is not the shield's. All over real sockets; everything that was started is ended.
+// The suite depends on the package `npm`, which would replace the npm that runs our scripts, so package.json overrides
+// it.
 
 import { mkdtemp, rm } from "node:fs/promises";
 import { createRequire } from "node:module";

@@ -1,6 +1,8 @@
 // The whole CDN on virtual time: regions with their hub, isolate, shards and edge, one origin, clients, and planned
 // faults. A run has three phases: safety, with faults; then all faults end; then liveness, when every client must have
 // been answered, all hubs have the same events, and nothing is pending.
+// Not simulated: half-written appends (an append is one transaction), segments and compression. Imitated, not run: how
+// a call is cancelled, the shard's Durable Object, and the way from an edge straight to the origin.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";

@@ -1,4 +1,4 @@
-// What the shards of a region ask each other after their ring has changed (edge/ring/README.md). A shard forwards a
+// What the shards of a region ask each other after their ring has changed (docs/architecture.md). A shard forwards a
 // request for a key that it does not own. An owner that lacks a response asks the earlier owner before it asks the next
 // tier, and a shard that helps with a hot key (../request/hot-keys.ts) asks the owner. The answer has the `seen` vector
 // and the age of the stored response, so it is judged and stored like a shield's.

@@ -94,7 +94,7 @@ export function pagesOf(scope: Scope): readonly Page[] {
 }
 
 /**
- * Above one twentieth of 20 MiB, the size from which objects are stored in segments (docs/architecture.md, "Large objects").
+ * Above one twentieth of 20 MiB, the size from which objects are stored in segments (docs/caching.md, "Large objects").
  */
 const LARGE_LINES = 120_000;
 
