@@ -5,11 +5,11 @@
 //
 // | share      | of 96 MiB | what holds it                                          | beyond it                                   |
 // |------------|-----------|--------------------------------------------------------|---------------------------------------------|
-// | entries    |        40 | stored responses, and which URLs are shareable         | the least recently used are evicted         |
+// | entries    |        40 | stored responses, and which URLs are shareable         | large and rarely used ones are evicted      |
 // | flights    |        16 | waiting requests, their contents, arriving bodies      | entries are evicted for them; then 503      |
 // | encoders   |         8 | compression and decompression                          | text is sent plain                          |
 // | purges     |        16 | purge sets of the region's shards and of its hub       | purges of URLs become purges of their hosts |
-// | copies     |         8 | the edge's copies of responses                         | the least recently used are evicted         |
+// | copies     |         8 | the edge's copies of responses                         | large and rarely used ones are evicted      |
 // | edgePurges |         2 | the purges by which the edge checks its copies         | older copies count as purged                |
 // | rates      |         4 | clients' rates                                         | the rate that was idle longest is dropped   |
 // | shards     |         2 | what each of 256 shards needs, even if it is empty     | the configuration is refused                |
