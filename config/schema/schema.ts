@@ -110,8 +110,7 @@ export const routeSchema = z.strictObject({
   storePersonal: z.enum(["never", "explicit"]).default("never"),
   /**
    * Whether the response to a POST may answer later GETs of its URL, if it has a lifetime and names that URL in
-   * `Content-Location` (RFC 9110 section 9.3.3). It may contain data from one client, and only the origin vouches that
-   * it is for everyone.
+   * `Content-Location` (RFC 9110 section 9.3.3). It must not contain one client's data.
    */
   storePost: z.enum(["never", "explicit"]).default("never"),
   /**
@@ -138,14 +137,16 @@ export const routeSchema = z.strictObject({
   /**
    * Where a successful unsafe request invalidates responses (RFC 9111 section 4.4, RFC 9875): in its own region and at
    * the shield, or `everywhere`, as a purge. Clients that may send such requests can then cause purges, within a rate.
-   * A group becomes a tag, which invalidates on all hosts, while RFC 9875 means those of one site: over-purging costs a
-   * refetch. If hosts have different owners, prefix each owner's groups. `never`: responses are stored until they
-   * expire or are purged, for an API that purges what it changes.
+   * A group becomes a tag, which invalidates on all hosts: if hosts have different owners, prefix each owner's groups.
+   * `never`: responses are stored until they expire or are purged, for an API that purges what it changes.
    */
   invalidation: z.enum(["region", "everywhere", "never"]).default("region"),
   /** Whether `Cache-Status` includes the cache key, for debugging which requests share entries. */
   showKey: z.boolean().default(false),
-  /** The only regions that may store these responses. A request that none of them can serve gets an error. */
+  /**
+   * The only regions that may store these responses; they still pass through any edge. A request that none of them can
+   * serve gets an error.
+   */
   residency: z.array(regionId).min(1).optional(),
   /**
    * Regions for clients of a country (ISO 3166 code) or continent (AF AN AS EU NA OC SA), before distance decides.
@@ -161,9 +162,10 @@ export const routeSchema = z.strictObject({
     )
     .default({}),
   /**
-   * What a shard does without a lease. It gets none while its hub cannot reach another region, because purges from
-   * there may be missing. `serve`: it serves stored responses for up to a minute after its last lease, and then
-   * revalidates them. `revalidate`: it revalidates every stored response before it serves it. `refuse`: it answers 503.
+   * What a shard does without a lease. Its hub grants none unless it has heard at least half of all hubs, itself
+   * included, because purges may be missing. `serve`: it serves stored responses for up to a minute after its last
+   * lease, and then revalidates them. `revalidate`: it revalidates every stored response before it serves it. `refuse`:
+   * it answers 503.
    */
   whenCutOff: z.enum(["serve", "revalidate", "refuse"]).default("serve"),
   /**
@@ -204,8 +206,7 @@ export const regionSchema = z.strictObject({
   generation: z.int().min(1).max(9_999).default(1),
   /**
    * A Durable Object jurisdiction that binds this region's shards and hub in production. Without one, placement is best
-   * effort. To change it later, first deploy without the region: two hubs of one region would report purges as complete
-   * too early.
+   * effort. To change it, first deploy without the region, or purges may be reported as complete too early.
    */
   jurisdiction: z.enum(["eu", "fedramp", "us"]).optional(),
 });
@@ -222,8 +223,8 @@ export const configSchema = z.strictObject({
   /** Rules for sets of URLs; the first that matches a request is used. */
   routes: z.array(routeSchema).min(1).max(256),
   /**
-   * Memory of each isolate for everything that grows. The platform allows 128 MB in all. Of the default, 40 MiB are for
-   * stored responses; of 64, 20 MiB. From 48 to 100.
+   * From 48 to 100: each isolate's memory for everything that grows. Of the default, 40 MiB are for stored responses;
+   * of 64, 20 MiB.
    */
   memoryMiB: z.number().default(LIMITS.memoryMiB.default),
   /** Disk for stored responses in each shard, which outlives restarts and deploys. 0: memory only. */
@@ -234,8 +235,8 @@ export const configSchema = z.strictObject({
   aliases: z.record(z.string().min(1), z.string().min(1)).default({}),
   /**
    * Whether a path that an origin may interpret as belonging to a protected route (`//vip/a`, `/vip%2Fa`,
-   * `/x/..;/vip/a`, `/VIP/a`) is handled by that route. Protected are routes with `signed`, `access`, `rateLimit`,
-   * `residency` or `mode: "bypass"`. If two of them match, the path is refused.
+   * `/x/..;/vip/a`, `/VIP/a`) is handled by that route. Protected are routes with `signed`, `jwt`, `access`,
+   * `rateLimit`, `waitingRoom`, `residency` or `mode: "bypass"`. If two of them match, the path is refused.
    */
   strictPaths: z.boolean().default(true),
   /**

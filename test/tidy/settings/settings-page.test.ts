@@ -23,6 +23,11 @@ describe("settings", () => {
     expect(rows).toContain('| `b` | `"x"`, `"y"` | `"x"` | One or two. |\n| `c` | 1 to 2,000 | required | Three. |');
   });
 
+  test("without bounds in the schema are listed without a range", () => {
+    const rows = page(z.strictObject({ b: z.number() }), "  /** One. */", "  b: 1,");
+    expect(rows).toContain("| `b` | number | required | One. |");
+  });
+
   test("of an inner object are listed if they have comments", () => {
     const schema = z.strictObject({ b: z.strictObject({ c: z.string() }).optional() });
     const outer = ["  /** One. */", "  b: {"];

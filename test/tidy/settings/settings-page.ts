@@ -7,6 +7,7 @@ import { actionsSchema } from "../../../config/schema/action-schema.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { requestLogSchema } from "../../../config/schema/request-log-schema.ts";
 import { keySchema, matchSchema, ttlSchema } from "../../../config/schema/route-parts.ts";
+import { durationSeconds } from "../../../config/schema/rules.ts";
 import { configSchema, regionSchema, routeSchema } from "../../../config/schema/schema.ts";
 import { metricsSchema, telemetrySchema } from "../../../config/schema/telemetry-schema.ts";
 import { tracesSchema } from "../../../config/schema/traces-schema.ts";
@@ -69,17 +70,12 @@ export function settingsPage(sections: readonly SettingsSection[], files: readon
   const tables = sections.map(({ title, constant, schema }) => {
     const rows = rowsOf(schema, constant, { comments, sections });
     if (rows.length === 0) throw new Error(`${constant} has fields without a comment`);
-    const about = comments.get(constant);
-    return { title, rows, about: about === undefined ? [] : [about, ""] };
+    return [`## ${title}`, "", "| setting | values | default | meaning |", "|---|---|---|---|", ...rows].join("\n");
   });
-  const count = tables.reduce((sum, { rows }) => sum + rows.length, 0);
   const intro =
-    `All ${count} settings of \`config/meridian.config.ts\`, made by \`npm run settings\` from their schema (\`config/schema/\`); ` +
-    "a test compares the two.";
-  const parts = tables.map(({ title, about, rows }) =>
-    [`## ${title}`, "", ...about, "| setting | values | default | meaning |", "|---|---|---|---|", ...rows].join("\n"),
-  );
-  return `${["# Settings", intro, ...parts].join("\n\n")}\n`;
+    "These are the settings of `config/meridian.config.ts`. A duration in seconds may be from 0 to a year. " +
+    "`npm run settings` generates this page from the schema.";
+  return `${["# Settings", intro, ...tables].join("\n\n")}\n`;
 }
 
 interface Source {
@@ -136,6 +132,7 @@ function valuesOf(schema: z.ZodType, source: Source): string {
   const inner = withoutDefault(schema);
   const section = source.sections.find((one) => one.schema === inner);
   if (section !== undefined) return `see ${section.title}`;
+  if (inner === durationSeconds) return "seconds";
   const { type, shape, entries, values, options, element, valueType } = definitionOf(inner);
   const names = Object.values(entries ?? {});
   switch (type) {
@@ -155,10 +152,12 @@ function valuesOf(schema: z.ZodType, source: Source): string {
       return `\`{ ${Object.keys(shape ?? {}).join(", ")} }\``;
     case "number": {
       const { minValue, maxValue } = inner as z.ZodNumber;
+      // Bounds that are checked outside the schema stand in the setting's comment.
+      if (!Number.isFinite(minValue) || !Number.isFinite(maxValue)) return "number";
       return `${minValue?.toLocaleString("en")} to ${maxValue?.toLocaleString("en")}`;
     }
     case "boolean":
-      return "`true`, `false`";
+      return "boolean";
     default:
       return "text";
   }
