@@ -60,11 +60,10 @@ describe("a link", () => {
     expect(await echo()).toBeGreaterThanOrEqual(300);
     link.impair({ delay: millis(0), loss: 1 });
     expect(await echo()).toBeGreaterThanOrEqual(400);
+    // With this delay, no echo would return before the test's timeout.
+    link.impair({ delay: millis(3_600_000), loss: 0 });
     link.heal();
-    // The fastest of many: a busy machine delays some.
-    const times = [];
-    for (let count = 0; count < 50; count += 1) times.push(await echo());
-    expect(Math.min(...times)).toBeLessThan(100);
+    await echo();
   });
 
   it("delays both ways: an echo takes at least a round trip", async () => {

@@ -39,9 +39,10 @@ it("a token works in every region once it is created, and in none a second after
   const made = await token("create", "--name", "ci", "--scopes", "read");
   expect(await statuses(made.out)).toEqual([200, 200, 200]);
   const revoked = JSON.parse((await token("revoke", "ci", "--json")).out) as { refusedEverywhereBy: string };
-  const wait = Date.parse(revoked.refusedEverywhereBy) - Date.now();
-  expect(wait).toBeLessThanOrEqual(API_LIMITS.tokenListMillis);
-  await new Promise((resolve) => setTimeout(resolve, wait));
+  const deadline = Date.parse(revoked.refusedEverywhereBy);
+  expect(deadline - Date.now()).toBeLessThanOrEqual(API_LIMITS.tokenListMillis);
+  // The promise is about the clock, and a timer may fire before the clock shows its time.
+  await expect.poll(() => Date.now(), { interval: 10 }).toBeGreaterThan(deadline);
   expect(await statuses(made.out)).toEqual([401, 401, 401]);
   expect(await statuses(cdn.cluster.token)).toEqual([200, 200, 200]);
 });
