@@ -4,6 +4,7 @@
 // Object instance: its waiting requests wake each other, which the runtime does not allow between requests of a
 // stateless Worker.
 
+import { AwsV4Signer } from "aws4fetch";
 import { isEventStream } from "../config/event-stream.ts";
 import { type Environment, secretNamed } from "../config/node/environment.worker.ts";
 import { configOf, ownRegion } from "../config/node/nodes.worker.ts";
@@ -19,15 +20,13 @@ import type { Connections } from "./connections.ts";
 import { isShort, readEarly } from "./early-body.worker.ts";
 import type { OriginError } from "./failure.ts";
 import { framingOf } from "./framing.ts";
-import { gatherUpload } from "./gather.worker.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import { s3Path } from "./object-path.ts";
 import { contentTypeOf, OriginClient } from "./origin.ts";
 import { OWN_FETCH_FIELD, ownFetchMark, withKnownHost } from "./own-host.worker.ts";
 import type { OriginPorts, OriginReply, OriginRequest, Sending } from "./ports.ts";
 import { platformOptions, resolveOrigin, type Target, UNDEMANDING_FIELDS } from "./resolve-origin.ts";
-import { signS3 } from "./sign-s3.worker.ts";
-import { watchUpload } from "./upload.worker.ts";
+import { gatherUpload, watchUpload } from "./upload.worker.ts";
 
 export type WorkerBody = ReadableStream<Uint8Array>;
 export type WorkerOriginClient = OriginClient<WorkerBody, WebSocket>;
@@ -213,4 +212,24 @@ function errorFrom(error: unknown, { controller, isBound }: Exchange): OriginErr
   if (/timed out|timeout/i.test(message)) return "connection_timeout";
   if (/dns|lookup|resolve/i.test(message)) return "dns_error";
   return "destination_unavailable";
+}
+
+// Signs requests to a private bucket of Amazon S3, or of a service that is compatible with it (AWS Signature Version
+// 4). Only the host and the signature's own fields are signed: the platform may change others on the way, such as
+// Accept-Encoding.
+
+/**
+ * The fields that sign a request for reading; undefined for other methods, because a site's clients must not write to
+ * its bucket, and if the environment does not contain the keys.
+ */
+async function signS3(
+  { region, accessKeyId, secretAccessKey }: NonNullable<Origin["s3"]>,
+  { url, method }: { readonly url: string; readonly method: string },
+  secretNamed: (name: string) => string | undefined,
+): Promise<Headers | undefined> {
+  if (method !== "GET" && method !== "HEAD") return undefined;
+  const [id, key] = [secretNamed(accessKeyId), secretNamed(secretAccessKey)];
+  if (id === undefined || key === undefined) return undefined;
+  const signer = new AwsV4Signer({ url, method, accessKeyId: id, secretAccessKey: key, region, service: "s3" });
+  return (await signer.sign()).headers;
 }

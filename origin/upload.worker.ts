@@ -1,12 +1,13 @@
 // Watches a client's upload to an origin: whether it is in progress, complete, aborted or too slow. The client
 // determines its speed, so the origin must not be blamed for it, and a long upload in progress does not make the origin
-// slow. Nothing is buffered. An upload of known length keeps it: workerd sends any other stream in chunks, which some
-// servers refuse.
+// slow. Only its beginning is buffered. An upload of known length keeps it: workerd sends any other stream in chunks,
+// which some servers refuse.
 
+import { LIMITS } from "../config/limits.ts";
 import type { After } from "../config/timers.ts";
 import { epochMillis, millis } from "../config/units.ts";
 import { Pace } from "./pace.ts";
-import type { UploadState } from "./ports.ts";
+import type { Gathering, UploadState } from "./ports.ts";
 
 export interface WatchedUpload {
   readonly body: ReadableStream<Uint8Array>;
@@ -84,4 +85,54 @@ export function watchUpload(
       ? { kind: "moving", movedAt: epochMillis(Date.now()) }
       : state;
   return { body: length === undefined ? body : body.pipeThrough(new FixedLengthStream(length)), state: stateNow };
+}
+
+// Reads the beginning of an upload before it takes a turn at its origin, so that a slow client occupies none. Small
+// chunks are joined into one, because thousands of them would cost many times their bytes. Limited by
+// `LIMITS.uploadHeadBytes`.
+
+/** Reads the beginning of `source`. The resulting body is complete, with the beginning as one chunk. */
+export function gatherUpload(source: ReadableStream<Uint8Array>): Gathering<ReadableStream<Uint8Array>> {
+  const reader = source.getReader();
+  let head = new Uint8Array(1024);
+  let size = 0;
+  const add = (piece: Uint8Array) => {
+    if (size + piece.byteLength > head.byteLength) {
+      const larger = new Uint8Array(Math.max(size + piece.byteLength, 2 * head.byteLength));
+      larger.set(head.subarray(0, size));
+      head = larger;
+    }
+    head.set(piece, size);
+    size += piece.byteLength;
+  };
+  const gather = async () => {
+    try {
+      while (size < LIMITS.uploadHeadBytes) {
+        const { done, value } = await reader.read();
+        if (done) break;
+        add(value);
+      }
+    } catch {
+      return undefined;
+    }
+    return new ReadableStream<Uint8Array>(
+      {
+        async pull(controller) {
+          if (size > 0) {
+            controller.enqueue(head.slice(0, size));
+            head = new Uint8Array(0);
+            size = 0;
+            return;
+          }
+          const { done, value } = await reader.read();
+          if (done) controller.close();
+          else controller.enqueue(value);
+        },
+        cancel: (reason) => reader.cancel(reason),
+      },
+      { highWaterMark: 0 },
+    );
+  };
+  const cancel = () => void reader.cancel(new Error("the upload was given up")).catch(() => undefined);
+  return { body: gather(), cancel };
 }

@@ -3,8 +3,8 @@
 // the schema to refuse. docs/upgrading.md lists the same forms.
 
 import { LIMITS } from "../limits.ts";
-import { formatPath } from "../schema/config-path.ts";
 import type { Report } from "../schema/rules.ts";
+import { formatPath } from "../schema/schema-errors.ts";
 import { normalHost } from "../spelling/normal-host.ts";
 import { isJsonObject, type JsonMembers } from "./json-members.ts";
 

@@ -2,7 +2,6 @@
 // messages list neither the known fields for an unknown one nor the alternatives of a union.
 
 import type { z } from "zod";
-import { formatPath } from "./config-path.ts";
 
 /** One fault. */
 export interface ConfigError {
@@ -157,4 +156,15 @@ function isSlip(a: string, b: string): boolean {
   const [left, right] = [a.slice(start, a.length - end), b.slice(start, b.length - end)];
   if (left.length <= 1 && right.length <= 1) return true;
   return left.length === 2 && right.length === 2 && left[0] === right[1] && left[1] === right[0];
+}
+
+/** A path from the configuration's top; "" for the top itself. */
+export function formatPath(path: readonly PropertyKey[]): string {
+  let text = "";
+  for (const step of path) {
+    if (typeof step === "number") text += `[${step}]`;
+    else if (/^[A-Za-z_$][\w$]*$/.test(String(step))) text += text === "" ? String(step) : `.${String(step)}`;
+    else text += `[${JSON.stringify(String(step))}]`;
+  }
+  return text;
 }

@@ -23,7 +23,7 @@ const HUB_TABLES = `
   ) WITHOUT ROWID;
 `;
 
-/** The log (control-plane/hub/log/log.worker.ts) and the audit log (trail.worker.ts beside it). */
+/** The log and the audit log (control-plane/hub/log/log.worker.ts). */
 export const HUB_DATABASE: DatabaseFormat = { name: "the hub's database", firstTables: HUB_TABLES, migrations: [] };
 
 /**

@@ -5,7 +5,7 @@ import { gzipSync } from "node:zlib";
 import { LIMITS } from "../limits.ts";
 import { type Environment, secretNamed } from "../node/environment.worker.ts";
 import { within } from "../node/timers.worker.ts";
-import type { ReceiverSecret } from "../schema/receiver-secret.ts";
+import type { ReceiverSecret } from "../schema/telemetry-schema.ts";
 import type { After } from "../timers.ts";
 import { retryAfterOf } from "./backoff.ts";
 import type { PartialSuccess } from "./otlp.ts";

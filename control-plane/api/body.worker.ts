@@ -1,6 +1,9 @@
-// Reads a JSON request's body as text: checks the media type, the size and UTF-8 (RFC 8259 section 8.1). It buffers
-// nothing beyond the limit, regardless of Content-Length, and parses nothing.
+// Reads a JSON request's body, as text or by a schema: checks the media type, the size and UTF-8 (RFC 8259 section
+// 8.1). It buffers nothing beyond the limit, regardless of Content-Length.
 
+import type { z } from "zod";
+import { readShape } from "../../config/read-shape.ts";
+import { faultsOf, invalidBody, readJson } from "./json-body.ts";
 import { API_LIMITS } from "./limits.ts";
 import { problem, type Result, refusedFor } from "./problems.ts";
 
@@ -63,4 +66,17 @@ async function drain(reader: ReadableStreamDefaultReader<Uint8Array>, most: numb
   for (let part = await reader.read(); !part.done && left > 0; part = await reader.read())
     left -= part.value.byteLength;
   await reader.cancel();
+}
+
+/** Problems: unsupported-media-type, body-too-large, malformed-body, invalid-body. */
+export async function readAs<Schema extends z.ZodType>(
+  schema: Schema,
+  request: Request,
+): Promise<Result<z.output<Schema>>> {
+  const text = await readBody(request);
+  if (text.kind === "problem") return text;
+  const json = readJson(text.value);
+  if (json.kind === "problem") return json;
+  const read = readShape(schema, json.value);
+  return read.success ? { kind: "value", value: read.data } : invalidBody(read.error.issues.flatMap(faultsOf));
 }

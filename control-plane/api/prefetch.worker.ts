@@ -3,12 +3,11 @@
 // request for the rest, and warm URLs then cost the origin nothing.
 
 import { withoutAlias } from "../../config/spelling/host-aliases.ts";
-import { readPrefetchBody } from "../prefetch/body.ts";
+import { readPrefetchBody, whyNotServed } from "../prefetch/body.ts";
 import { PREFETCH_LIMITS } from "../prefetch/limits.ts";
 import type { PrefetchLine } from "../prefetch/lines.ts";
 import type { Prefetch } from "../prefetch/ports.ts";
 import { prefetch } from "../prefetch/prefetch.ts";
-import { whyNotServed } from "../prefetch/served-hosts.ts";
 import type { TokenRecord } from "./access/access.ts";
 import { noteStart } from "./access/audit.worker.ts";
 import { limitsOf, mayRead } from "./access/token-limits.ts";

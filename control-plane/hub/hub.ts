@@ -8,7 +8,7 @@ import type { VersionId } from "../../config/version/version.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { shardsOf } from "../membership/membership-state.ts";
 import type { ControlEvent } from "../purge/event.ts";
-import { purgesIn } from "../purge/event-purges.ts";
+import { purgesIn } from "../purge/purge-set.ts";
 import { covers, type Dot, EMPTY_VECTOR, join, parseDot, type Vector } from "../purge/vector.ts";
 import type {
   AwaitRequest,
@@ -24,18 +24,16 @@ import type { KnownVersion } from "../rollout/messages.ts";
 import { Rollout } from "../rollout/rollout.ts";
 import { Acceptance, type RefusedCommand, refused } from "./acceptance.ts";
 import type { DrainCommand, HubState, PurgeCommand, Receipt, ReceiptPage, ShardsCommand } from "./commands.ts";
-import { stateOf } from "./hub-state.ts";
 import { HUB_LIMITS } from "./limits.ts";
 import { FoldNotes } from "./log/fold-notes.ts";
 import { Ledger } from "./log/ledger.ts";
-import { catchUp } from "./peers/catch-up.ts";
-import { Peers } from "./peers/peers.ts";
+import { catchUp, Peers } from "./peers/peers.ts";
 import type { HubPlace, HubPorts } from "./ports.ts";
 import { AppliedPurges } from "./receipts/applied-purges.ts";
 import { LeaseHolders } from "./receipts/lease-holders.ts";
 import { type PageRequest, readPage } from "./receipts/purge-list.ts";
 import { Receipts } from "./receipts/receipts.ts";
-import { describe, RingKeeper } from "./region-ring.ts";
+import { describe, RingKeeper, type RingState } from "./region-ring.ts";
 import { TokenRegistry } from "./token-registry.ts";
 import { Condition } from "./wait-until.ts";
 
@@ -294,3 +292,38 @@ export class HubCore {
     return catchUp({ ledger: this.#ledger, peers: this.#peers, condition: this.#condition }, want, duration);
   }
 }
+
+interface HubParts {
+  readonly place: HubPlace;
+  readonly ports: Pick<HubPorts, "log">;
+  readonly ledger: Ledger;
+  readonly peers: Peers;
+  readonly holders: LeaseHolders;
+  readonly ring: RingState | undefined;
+  readonly startedAt: EpochMillis;
+}
+
+function stateOf({ place, ports, ledger, peers, holders, ring, startedAt }: HubParts): HubState {
+  const { base } = ledger;
+  return {
+    hub: ledger.hub,
+    region: place.region,
+    vector: ledger.vector,
+    joined: peers.joining.isDone,
+    members: [...ledger.members].map(([region, hub]) => ({
+      region,
+      hub,
+      heardAt: peers.heldBy(region)?.heardAt,
+      unansweredSince: peers.leasePermission.unansweredSince(region),
+    })),
+    drained: ledger.drained,
+    ring,
+    subscribers: holders.list(),
+    logLength: ports.log.length(),
+    forgotten: base && { events: countOf(base.vector), at: base.at },
+    emptied: base?.emptied,
+    startedAt,
+  };
+}
+
+const countOf = (vector: Vector): number => Object.values(vector).reduce((sum, counter) => sum + counter, 0);

@@ -16,8 +16,8 @@ import type {
   ExchangeRequest,
   ExchangeResponse,
 } from "../purge/wire.ts";
+import type { Usable } from "../rollout/messages.ts";
 import type { CountsByRegion } from "../rollout/trial.ts";
-import type { Usable } from "../rollout/usable.ts";
 import type { LogLimits } from "./log/compaction.ts";
 import type { EventLog } from "./log/log.ts";
 

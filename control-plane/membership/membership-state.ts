@@ -3,8 +3,9 @@
 // event but no longer has its fact, the fact is void, even if the other hub still has it.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { EpochMillis } from "../../config/units.ts";
+import { type EpochMillis, epochMillis } from "../../config/units.ts";
 import type { VersionId } from "../../config/version/version.ts";
+import type { RegionId } from "../../config/world/regions.ts";
 import type {
   ActivationEvent,
   ControlEvent,
@@ -17,7 +18,6 @@ import type {
 } from "../purge/event.ts";
 import { isLater, newestFirst } from "../purge/log-order.ts";
 import { covers, formatDot, type HubId, type Vector } from "../purge/vector.ts";
-import { type Decisions, withDecision } from "./decisions.ts";
 import { replacedHubs } from "./membership.ts";
 import { tokenEventsInEffect } from "./tokens.ts";
 
@@ -143,3 +143,33 @@ export function mergedState(mine: CoveredState, theirs: CoveredState, own: HubId
   const added = theirs.events.filter(({ dot }) => !covers(mine.vector, dot));
   return { events: [...kept, ...added], replaced: [...new Set([...mine.replaced, ...theirs.replaced])].sort() };
 }
+
+// Decisions about a region that replace each other: whether it is drained, among how many shards its keys are divided,
+// and which version of the configuration it uses. The latest event wins (log-order.ts), so hubs with the same events
+// agree. A new event is dated after the one that it overrides, so that a slow clock cannot make it lose.
+
+/** The event in effect for each region. */
+export type Decisions<Of extends RegionDecision> = ReadonlyMap<RegionId, Of>;
+
+/** The decisions after `event`. Commutes and is idempotent. */
+export function withDecision<Of extends RegionDecision>(decisions: Decisions<Of>, event: Of): Decisions<Of> {
+  const current = decisions.get(event.region);
+  return current !== undefined && !isLater(event, current) ? decisions : new Map(decisions).set(event.region, event);
+}
+
+/** The date of a new decision about `region`: now, or right after the one that it overrides. */
+export function decidedAt<Of extends RegionDecision>(
+  decisions: Decisions<Of>,
+  region: RegionId,
+  now: EpochMillis,
+): EpochMillis {
+  const current = decisions.get(region);
+  return current === undefined ? now : epochMillis(Math.max(now, current.at + 1));
+}
+
+/** Regions that take no clients, in alphabetical order. */
+export const drainedRegions = (drains: Decisions<DrainEvent>): readonly RegionId[] =>
+  [...drains.values()]
+    .filter((event) => event.kind === "drain")
+    .map((event) => event.region)
+    .sort();

@@ -7,13 +7,21 @@
 import { type EpochMillis, epochMillis } from "../../config/units.ts";
 import { DotIndex } from "./dot-index.ts";
 import type { ControlEvent, Scope, Severity } from "./event.ts";
-import { purgesIn } from "./event-purges.ts";
 import { type FoldedInto, foldedInto } from "./fold.ts";
 import { PURGE_LIMITS } from "./limits.ts";
 import { type PurgeTarget, probesOf } from "./purge-target.ts";
 import { dotsOf, PURGE_SET_LIMITS, type PurgeSetLimits, Room } from "./room.ts";
 import { absoluteUrls, EVERYTHING, scopeKey } from "./scope.ts";
-import { endOf, isNewEnough, joinSettles, newSettles, shortened, type Version } from "./settle.ts";
+import {
+  endOf,
+  isNewEnough,
+  joinSettles,
+  newSettles,
+  type Settles,
+  settlesOf,
+  shortened,
+  type Version,
+} from "./settle.ts";
 import { SettleWindows } from "./settle-windows.ts";
 import { covers, coversAll, EMPTY_VECTOR, join, type Vector } from "./vector.ts";
 import type { PurgeNews, PurgeRecord } from "./wire.ts";
@@ -327,3 +335,40 @@ function raise(probes: Map<string, Probed>, probe: string, record: PurgeRecord):
 
 const later = (one: EpochMillis | undefined, other: EpochMillis | undefined): EpochMillis | undefined =>
   one === undefined || (other !== undefined && other > one) ? other : one;
+
+// The purges of a logged event. It reads only events of this version: an unreadable one may be a purge of anything.
+
+interface Purged {
+  readonly scope: Scope;
+  readonly severity: Severity;
+  readonly settles?: Settles | undefined;
+}
+
+const ANYTHING: readonly Purged[] = [{ scope: EVERYTHING, severity: "hard" }];
+
+/** The purges of an event. One that this code cannot read counts as a purge of everything. */
+export function purgesIn(event: ControlEvent): readonly Purged[] {
+  if (event.v !== 1) return ANYTHING;
+  switch (event.kind) {
+    case "purge": {
+      const { scopes, severity } = event;
+      const settles = settlesOf(event);
+      return scopes.map((scope) => ({ scope, severity, settles }));
+    }
+    case "join":
+      return event.purges === "everything" ? ANYTHING : [];
+    case "drain":
+    case "undrain":
+    case "shards":
+    case "token":
+    case "revoke":
+    case "request":
+    case "version":
+    case "activation":
+      return [];
+    default:
+      // The compiler knows no other kind, but a peer may.
+      event satisfies never;
+      return ANYTHING;
+  }
+}

@@ -93,3 +93,11 @@ export interface RolloutRefusal {
   readonly code: "trial-under-way" | "version-replaced";
   readonly detail: string;
 }
+
+/** What a hub's release can use. */
+export interface Usable {
+  /** The name of its compiled settings (config/version/settings.ts). */
+  readonly compiled: string;
+  /** Why it cannot use a version; undefined if it can. */
+  faultOf(version: VersionContent): string | undefined;
+}

@@ -11,8 +11,7 @@ import type { EventLog } from "../hub/log/log.ts";
 import { LEASES_EXPIRE_AFTER } from "../hub/receipts/lease-times.ts";
 import { activationForAll, activationsOf, type MembershipState, versionsOf } from "../membership/membership-state.ts";
 import type { ActivationEvent } from "../purge/event.ts";
-import type { OwnVersion } from "./messages.ts";
-import type { Usable } from "./usable.ts";
+import type { OwnVersion, Usable } from "./messages.ts";
 
 /** What was decided. */
 export interface DecidedVersions {

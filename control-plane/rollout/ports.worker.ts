@@ -12,8 +12,8 @@ import { nameOfCompiled, withSettings } from "../../config/version/settings.ts";
 import { regionsOf } from "../../config/world/places.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { ROLLOUT_LIMITS } from "./limits.ts";
+import type { Usable } from "./messages.ts";
 import { type CountsByRegion, countsIn, type RequestCounts } from "./trial.ts";
-import type { Usable } from "./usable.ts";
 
 /** Which versions this release can use: those that are valid together with its own regions. */
 export const usableBy = (env: Environment): Usable => ({

@@ -1,7 +1,7 @@
-// One line of the request log (config/schema/request-log-schema.ts). It describes the response's header: `took` is the
+// One line of the request log (config/schema/telemetry-schema.ts). It describes the response's header: `took` is the
 // time until then, and `bytes` the announced length. Counting the bytes would pass every body through the script.
 
-import type { LogField, RequestLogSettings } from "../../config/schema/request-log-schema.ts";
+import type { LogField, RequestLogSettings } from "../../config/schema/telemetry-schema.ts";
 import { withoutSignature } from "../../config/spelling/signed-url.ts";
 import type { EpochMillis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";

@@ -4,8 +4,7 @@
 
 import type { IncomingMessage } from "node:http";
 import { allProducts, findProduct, PRODUCT_COUNT, type Product, shopVersion, validatorsOf } from "./catalogue.ts";
-import { CORNERS } from "./corners-list.ts";
-import { cornersPage, escapeHtml, homePage, loginPage, plainPage, productPage, STYLE } from "./pages.ts";
+import { CORNERS, cornersPage, escapeHtml, homePage, loginPage, plainPage, productPage, STYLE } from "./pages.ts";
 import { drawPng, drawSvg } from "./pictures.node.ts";
 import type { Reply } from "./reply.ts";
 import { RequestLog } from "./request-log.ts";

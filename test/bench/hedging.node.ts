@@ -5,7 +5,7 @@
 // page.
 
 import Table from "cli-table3";
-import { RetryBudget } from "../../origin/retry-budget.ts";
+import { RetryBudget } from "../../origin/origin.ts";
 import { quantile } from "./ratios.ts";
 
 const REQUESTS = 200_000;

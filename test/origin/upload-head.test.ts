@@ -3,10 +3,10 @@
 import { expect, test } from "vitest";
 import { LIMITS } from "../../config/limits.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
-import { gatherUpload } from "../../origin/gather.worker.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 import { OriginClient } from "../../origin/origin.ts";
 import type { OriginOutcome, OriginRequest } from "../../origin/ports.ts";
+import { gatherUpload } from "../../origin/upload.worker.ts";
 import { answer, type FakeBody, World } from "./world.ts";
 
 const body = { text: "slow" };

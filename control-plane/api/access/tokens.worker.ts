@@ -9,6 +9,7 @@ import { addMillis, type EpochMillis, epochMillis, millis, seconds, toMillis } f
 import type { RevokeCommand, TokenChange, TokenCommand } from "../../hub/commands.ts";
 import { HUB_LIMITS } from "../../hub/limits.ts";
 import { nameAsRead, type StandingToken } from "../../membership/tokens.ts";
+import { readAs } from "../body.worker.ts";
 import { invalidBody } from "../json-body.ts";
 import { API_LIMITS } from "../limits.ts";
 import { askHubs, problemOf } from "../nodes.worker.ts";
@@ -17,7 +18,6 @@ import { readPurgeValue } from "../purges/purge-body.ts";
 import { groupScopes, instant } from "../purges/receipts.ts";
 import type { QueryOf } from "../route.ts";
 import { type Call, jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
-import { readAs } from "../shaped-body.worker.ts";
 import { recordOf, type TokenRecord } from "./access.ts";
 import { ACCESS_ROUTES, newTokenSchema, revocationSchema, tokenListSchema } from "./access-routes.ts";
 import { requesterOf } from "./request-facts.worker.ts";

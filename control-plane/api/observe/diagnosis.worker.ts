@@ -7,12 +7,12 @@ import type { Node } from "../../../config/node/ports.worker.ts";
 import { millis } from "../../../config/units.ts";
 import { regionsOf } from "../../../config/world/places.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
+import { readAs } from "../body.worker.ts";
 import { API_LIMITS } from "../limits.ts";
 import { ask, type NodeFailure, type RegionNode } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
-import { readAs } from "../shaped-body.worker.ts";
 import { type DiagnosedNode, diagnosisSchema, probesRequestSchema, probesSchema } from "./diagnosis.ts";
 import { shardsInForce } from "./regions.worker.ts";
 

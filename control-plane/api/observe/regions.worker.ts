@@ -9,6 +9,7 @@ import type { RegionId } from "../../../config/world/regions.ts";
 import type { DrainCommand, HubState, ShardsCommand } from "../../hub/commands.ts";
 import type { Requested } from "../../purge/event.ts";
 import { requesterOf } from "../access/request-facts.worker.ts";
+import { readAs } from "../body.worker.ts";
 import { linksOf } from "../links.ts";
 import { ask, askAll, askHubs, type NodeAnswer, problemOf, reasonOf } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
@@ -16,7 +17,6 @@ import { presentVersion } from "../rollout/present-version.worker.ts";
 import { type Call, jsonResponse, type Mount, mount, noSuchRegion, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
 import { regionListSchema, regionSchema } from "../schemas.ts";
-import { readAs } from "../shaped-body.worker.ts";
 import { type HubReport, type RegionView, regionView, unservedRoutes } from "./region-view.ts";
 import { shardsBodySchema } from "./ring-schemas.ts";
 

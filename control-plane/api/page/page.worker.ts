@@ -1,9 +1,11 @@
-// GET /: the dashboard. The page contains no data and no secret, so it needs no token; its policy allows requests to
-// this API only.
+// The API's pages: the dashboard at GET /, and the description of the API. They contain no data and no secret, so they
+// need no token; their policy allows requests to this API only.
 
 import { type Mount, mount } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
+import { openApiDocument } from "./openapi.ts";
 import { type InlineTexts, inlineTexts, pagePolicy } from "./page-policy.ts";
+import { type ApiDocument, referencePage } from "./reference.ts";
 
 /** Mounts the dashboard. */
 export function mountPage(on: Mount): void {
@@ -15,7 +17,7 @@ export function mountPage(on: Mount): void {
 }
 
 /** Answers with one page, under a policy that allows only its own inline texts. `make` is called once. */
-export function pageHandler(make: () => string): () => Promise<Response> {
+function pageHandler(make: () => string): () => Promise<Response> {
   let page: Promise<{ readonly html: string; readonly policy: string }> | undefined;
   return async () => {
     page ??= withPolicy(make());
@@ -38,4 +40,22 @@ async function withPolicy(html: string): Promise<{ readonly html: string; readon
 async function digest(text: string): Promise<string> {
   const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text));
   return btoa(String.fromCharCode(...new Uint8Array(hash)));
+}
+
+// GET /v1/openapi.json and GET /reference: the description of the API, for programs and for people. Both are made from
+// the routes that are mounted, so they cannot omit or invent one. Neither needs a token.
+
+/** Mounts both. The description is made when it is first requested, and includes routes that are mounted later. */
+export function mountReference(on: Mount): void {
+  let document: string | undefined;
+  const documentText = (): string => {
+    document ??= JSON.stringify(openApiDocument(on.routes));
+    return document;
+  };
+  mount(on, ROUTES.document, () => new Response(documentText(), { headers: { "content-type": "application/json" } }));
+  mount(
+    on,
+    ROUTES.reference,
+    pageHandler(() => referencePage(JSON.parse(documentText()) as ApiDocument)),
+  );
 }

@@ -23,6 +23,7 @@ import type { EndTrialCommand, RolloutState, VersionCommand } from "../../rollou
 import type { TokenRecord } from "../access/access.ts";
 import { requesterOf } from "../access/request-facts.worker.ts";
 import { isLimited, limitsOf } from "../access/token-limits.ts";
+import { readAs } from "../body.worker.ts";
 import { invalidBody } from "../json-body.ts";
 import { answersIn, askAll, askHubs, problemOf, reasonOf } from "../nodes.worker.ts";
 import { topsAnswer } from "../observe/top.ts";
@@ -31,7 +32,6 @@ import { type ApiProblem, problem, type Result } from "../problems.ts";
 import { instant } from "../purges/receipts.ts";
 import { type Call, jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
-import { readAs } from "../shaped-body.worker.ts";
 import { configState } from "./config-state.ts";
 import { contentOf, presentVersion, type VersionText } from "./present-version.worker.ts";
 import { changesOf } from "./preview.ts";

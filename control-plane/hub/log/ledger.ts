@@ -8,10 +8,11 @@ import { storageFault } from "../../../config/storage-fault.ts";
 import { type EpochMillis, type Millis, millis } from "../../../config/units.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
 import { isSameEvent, sortEvents } from "../../gossip/exchange.ts";
-import { decidedAt, drainedRegions } from "../../membership/decisions.ts";
 import { members, replacedHubs, unreplaced } from "../../membership/membership.ts";
 import {
+  decidedAt,
   decisionsLike,
+  drainedRegions,
   drainsOf,
   joinsOf,
   type MembershipState,
@@ -23,7 +24,16 @@ import {
 import { revokedTokens, type StandingToken, standingTokens } from "../../membership/tokens.ts";
 import type { ControlEvent, JoinEvent, RegionDecision } from "../../purge/event.ts";
 import { PurgeSet } from "../../purge/purge-set.ts";
-import { covers, coversAll, type Dot, formatDot, type HubId, join, type Vector } from "../../purge/vector.ts";
+import {
+  covers,
+  coversAll,
+  type Dot,
+  EMPTY_VECTOR,
+  formatDot,
+  type HubId,
+  join,
+  type Vector,
+} from "../../purge/vector.ts";
 import type { Base } from "../../purge/wire.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { HubPorts } from "../ports.ts";
@@ -31,7 +41,6 @@ import { ALL_EXPIRE_AFTER } from "../receipts/lease-times.ts";
 import { dropUpTo, isStillLarge, isTooLong, LOG_LIMITS, type LogLimits, purgeOfUnknown } from "./compaction.ts";
 import type { EventLog, KnownBase } from "./log.ts";
 import { BaseCache } from "./log-base.ts";
-import { SettledVector } from "./settled-vector.ts";
 
 /** An event to be logged. */
 export type Unlogged<Of extends ControlEvent> = Of extends unknown ? Omit<Of, "v" | "dot" | "at"> : never;
@@ -321,5 +330,56 @@ export class Ledger {
   #derive(event: ControlEvent): void {
     this.#purges.apply(event);
     this.#membership = withEvent(this.#membership, event);
+  }
+}
+
+// The part of a hub's vector that is older than any message in flight. Newer events are still on their way from the
+// accepting hub to the others, and need not be sent again. It stores two instants, not one per event: the result may be
+// older than requested, never newer.
+
+interface Mark {
+  readonly at: EpochMillis;
+  /** The events known at that time. */
+  readonly vector: Vector;
+}
+
+class SettledVector {
+  readonly #now: () => EpochMillis;
+  #older: Mark | undefined;
+  #newer: Mark | undefined;
+  #grewAt: EpochMillis | undefined;
+
+  constructor(now: () => EpochMillis) {
+    this.#now = now;
+  }
+
+  /** Call this before events are added to `vector`. */
+  beforeGrowth(vector: Vector): void {
+    const now = this.#now();
+    if (this.#newer === undefined || this.#isLong(this.#newer.at, now)) {
+      this.#older = this.#newer;
+      this.#newer = { at: now, vector };
+    }
+    this.#grewAt = now;
+  }
+
+  /** The settled part of `vector`, the current one. */
+  of(vector: Vector): Vector {
+    const now = this.#now();
+    if (this.#grewAt === undefined || this.#isLong(this.#grewAt, now)) return vector;
+    if (this.#newer !== undefined && this.#isLong(this.#newer.at, now)) return this.#newer.vector;
+    return this.#older?.vector ?? this.#newer?.vector ?? EMPTY_VECTOR;
+  }
+
+  /** The log was abandoned. */
+  forget(): void {
+    this.#older = undefined;
+    this.#newer = undefined;
+    this.#grewAt = undefined;
+  }
+
+  /** If the clock was set back, events count as settled. */
+  #isLong(at: EpochMillis, now: EpochMillis): boolean {
+    return now < at || now - at >= HUB_LIMITS.gossipSettledMillis;
   }
 }

@@ -7,16 +7,16 @@
 import { HUB_DATABASE } from "../../../config/stored/databases.ts";
 import { migrateDatabase } from "../../../config/stored/migrate-database.ts";
 import { type EpochMillis, epochMillis, KiB } from "../../../config/units.ts";
-import { type AuditedEvent, isAudited } from "../../audit/entry.ts";
+import { type AuditedEvent, ENTRY_KINDS, entryKind, isAudited } from "../../audit/entry.ts";
+import { AUDIT_LIMITS } from "../../audit/limits.ts";
 import type { HeldBy } from "../../gossip/peer-vectors.ts";
 import type { ControlEvent, PurgeEvent } from "../../purge/event.ts";
-import type { LogPlace } from "../../purge/log-order.ts";
+import { type LogPlace, newestFirst } from "../../purge/log-order.ts";
 import { EVERYTHING } from "../../purge/scope.ts";
 import { covers, coversAll, type Dot, EMPTY_VECTOR, type HubId, type Vector } from "../../purge/vector.ts";
 import type { PurgeRecord } from "../../purge/wire.ts";
 import type { Checkpoint, EventLog, LogBase, Remembered } from "./log.ts";
 import { TextParts } from "./parts.worker.ts";
-import { Trail } from "./trail.worker.ts";
 
 /** A group of records is closed once it has this many characters: it is parsed at once, and is billed as a row. */
 const GROUP_CHARACTERS = 256 * KiB;
@@ -336,3 +336,45 @@ function* groupsOf(records: readonly PurgeRecord[]): IterableIterator<string> {
 
 /** Parses rows that this class wrote. Only validated events are logged. */
 const parse = <T>(body: string): T => JSON.parse(body) as T;
+
+// The table of a hub's log that keeps requested events other than purges for the audit log. It outlasts the events
+// themselves, which are dropped when the log is long. Each kind of entry is limited by itself, so that nobody can
+// displace a change by a flood of other requests.
+
+const NEWEST_FIRST = "ORDER BY at DESC, hub DESC, counter DESC";
+/** After all others. */
+const END = { at: Number.MAX_SAFE_INTEGER, dot: { hub: "", counter: 0 } };
+
+class Trail {
+  readonly #sql: SqlStorage;
+
+  constructor(sql: SqlStorage) {
+    this.#sql = sql;
+  }
+
+  /** Called within the append's transaction. A log that begins anew gets events again that are here already. */
+  add(event: AuditedEvent, body: string): void {
+    const kind = entryKind(event);
+    const { hub, counter } = event.dot;
+    this.#sql.exec("INSERT OR IGNORE INTO audited VALUES (?, ?, ?, ?, ?)", kind, event.at, hub, counter, body);
+    const surplus = `SELECT at, hub, counter FROM audited WHERE kind = ? ${NEWEST_FIRST} LIMIT 1 OFFSET ?`;
+    this.#sql.exec(
+      `DELETE FROM audited WHERE kind = ? AND (at, hub, counter) <= (${surplus})`,
+      kind,
+      kind,
+      AUDIT_LIMITS.auditEntries,
+    );
+  }
+
+  read(limit: number, place: LogPlace | typeof END = END): readonly AuditedEvent[] {
+    const query = `SELECT body FROM audited WHERE kind = ? AND (at, hub, counter) < (?, ?, ?) ${NEWEST_FIRST} LIMIT ?`;
+    const { at, dot } = place;
+    const rows = ENTRY_KINDS.flatMap((kind) => [
+      ...this.#sql.exec<{ body: string }>(query, kind, at, dot.hub, dot.counter, limit),
+    ]);
+    return rows
+      .map(({ body }) => JSON.parse(body) as AuditedEvent)
+      .sort(newestFirst)
+      .slice(0, limit);
+  }
+}

@@ -2,24 +2,33 @@
 // comparing vectors. Work is pending while a hub may lack events of this one; only then is an alarm set, with growing
 // pauses. An idle hub sends nothing. The ledger stores events; `gossip/` chooses targets and content.
 
-import type { EpochMillis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { addMillis, type EpochMillis, type Millis, millis } from "../../../config/units.ts";
+import { isRegionId, type RegionId } from "../../../config/world/regions.ts";
 import { withEvents } from "../../gossip/exchange.ts";
-import { areFew, chooseTargets, sample } from "../../gossip/fan-out.ts";
+import { areFew, chooseTargets, repairDelay, sample } from "../../gossip/fan-out.ts";
 import { type HeldBy, type OwnReport, PeerVectors, reportedVectors } from "../../gossip/peer-vectors.ts";
 import { type RegionSet, regionSet } from "../../membership/majority.ts";
 import type { ControlEvent } from "../../purge/event.ts";
-import { coversAll, type Dot, EMPTY_VECTOR, formatDot, join } from "../../purge/vector.ts";
+import {
+  coversAll,
+  type Dot,
+  EMPTY_VECTOR,
+  formatDot,
+  type HubId,
+  join,
+  regionOf,
+  type Vector,
+} from "../../purge/vector.ts";
 import type { AwaitResponse, ExchangeRequest, ExchangeResponse, HeldVectors } from "../../purge/wire.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { Ledger, ReceivedEvents } from "../log/ledger.ts";
 import type { HubPlace, HubPorts } from "../ports.ts";
+import type { Condition } from "../wait-until.ts";
 import { Joining } from "./joining.ts";
 import { LeasePermission } from "./lease-permission.ts";
 import { isOpen, newLink, noteAnswer, noteFailure, type PeerLink, pauseLeft } from "./peer-link.ts";
 import { type ExchangeScope, holdingsFor, isOldCopy, newsFor, rememberedPeers, vectorToSend } from "./peer-news.ts";
 import { Quorum } from "./quorum.ts";
-import { RepairAlarm } from "./repair-alarm.ts";
 
 /** The hub's reactions to messages from peers. */
 export interface PeersEvents {
@@ -293,5 +302,74 @@ export class Peers {
       this.#links.set(region, link);
     }
     return link;
+  }
+}
+
+// Gets events that this hub lacks, although a shard or a client refers to them: first from the hubs that logged them,
+// then from all.
+
+/** The parts of a hub that take part. */
+interface CatchingUp {
+  readonly ledger: Pick<Ledger, "vector">;
+  readonly peers: Pick<Peers, "consult" | "others">;
+  readonly condition: Condition;
+}
+
+/** Returns once this hub has all events that `want` covers, or after `duration`. */
+export async function catchUp({ ledger, peers, condition }: CatchingUp, want: Vector, duration: Millis): Promise<void> {
+  const isHere = (): boolean => coversAll(ledger.vector, want);
+  if (isHere()) return;
+  const missing = Object.keys(want).filter((hub) => !coversAll(ledger.vector, { [hub]: want[hub] as number }));
+  for (const regions of [regionsOf(missing), peers.others]) {
+    let isDone = false;
+    void peers.consult(regions).then(() => {
+      isDone = true;
+      condition.notify();
+    });
+    await condition.until(() => isHere() || isDone, millis(duration / 2));
+    if (isHere()) return;
+  }
+}
+
+/** The regions of these hubs. */
+const regionsOf = (hubs: readonly HubId[]): readonly RegionId[] => [...new Set(hubs.map(regionOf))].filter(isRegionId);
+
+// Schedules repairs of hubs that lack events: soon after a new event, then with growing pauses while a hub is behind,
+// and never when all are up to date. The count of attempts is stored, since the hub's memory is lost after seconds of
+// idleness; otherwise each attempt would count as the first.
+
+export class RepairAlarm {
+  readonly #ports: HubPorts;
+  /** When the alarm will fire; undefined if this instance has set none. */
+  #at: EpochMillis | undefined;
+
+  constructor(ports: HubPorts) {
+    this.#ports = ports;
+  }
+
+  /** Sets the alarm. `soon`: there are new events, so earlier failures do not delay it. An earlier alarm stays. */
+  set(when: "soon" | "as-before"): void {
+    if (when === "as-before" && this.#at !== undefined) return;
+    const delay = repairDelay(when === "soon" ? 0 : this.#failures(), this.#ports.random());
+    const at = addMillis(this.#ports.now(), delay);
+    if (this.#at !== undefined && this.#at <= at) return;
+    this.#at = at;
+    this.#ports.setAlarm(at);
+  }
+
+  /** The alarm has fired. */
+  fired(): void {
+    this.#at = undefined;
+  }
+
+  /** A repair has ended. */
+  repaired(outcome: "some-behind" | "all-reached"): void {
+    const failures = this.#failures();
+    if (outcome === "some-behind") this.#ports.log.remember("repairs", `${failures + 1}`);
+    else if (failures > 0) this.#ports.log.remember("repairs", "0");
+  }
+
+  #failures(): number {
+    return Number(this.#ports.log.recall("repairs") ?? 0);
   }
 }

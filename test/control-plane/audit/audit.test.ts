@@ -2,9 +2,8 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/units.ts";
-import { type AuditFilter, entryOf } from "../../../control-plane/audit/entry.ts";
+import { type AuditFilter, entryOf, readAudit } from "../../../control-plane/audit/entry.ts";
 import { AUDIT_LIMITS } from "../../../control-plane/audit/limits.ts";
-import { readAudit } from "../../../control-plane/audit/page.ts";
 import { RefusalSampler } from "../../../control-plane/audit/refusal-sampler.ts";
 import type { ControlEvent, PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
 import type { LogPlace } from "../../../control-plane/purge/log-order.ts";

@@ -4,19 +4,23 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis, seconds } from "../../../config/units.ts";
-import { drainedRegions } from "../../../control-plane/membership/decisions.ts";
+import type { RegionId } from "../../../config/world/regions.ts";
 import { members, replacedHubs } from "../../../control-plane/membership/membership.ts";
 import {
+  type Decisions,
+  decidedAt,
+  drainedRegions,
   drainsOf,
   joinsOf,
   type MembershipState,
   mergedState,
   NO_MEMBERSHIP_STATE,
   stateAfterDropping,
+  withDecision,
   withEvent,
 } from "../../../control-plane/membership/membership-state.ts";
 import { standingTokens } from "../../../control-plane/membership/tokens.ts";
-import type { MembershipEvent } from "../../../control-plane/purge/event.ts";
+import type { DrainEvent, MembershipEvent } from "../../../control-plane/purge/event.ts";
 import { covers, join, type Vector } from "../../../control-plane/purge/vector.ts";
 import { decidedVersions } from "../../../control-plane/rollout/own-version.ts";
 
@@ -143,5 +147,53 @@ describe("the membership state", () => {
       "weur.aaaa",
     );
     expect(merged.events).toEqual([own, rival]);
+  });
+});
+
+const NOTHING: Decisions<DrainEvent> = new Map();
+const events = fc.uniqueArray(
+  fc.record({
+    kind: fc.constantFrom("drain", "undrain") as fc.Arbitrary<"drain" | "undrain">,
+    region: fc.constantFrom<RegionId>("oc", "me"),
+    at: fc.nat(3).map(epochMillis),
+    dot: fc.record({ hub: fc.constantFrom("weur.aaaa", "enam.bbbb"), counter: fc.integer({ min: 1, max: 4 }) }),
+    by: fc.constant("test"),
+    v: fc.constant(1 as const),
+  }),
+  { selector: ({ dot }) => `${dot.hub}.${dot.counter}` },
+);
+const state = (known: readonly DrainEvent[]): Decisions<DrainEvent> => known.reduce(withDecision<DrainEvent>, NOTHING);
+
+describe("drained regions", () => {
+  test("follow from the events, in any order and despite repetition", () => {
+    fc.assert(
+      fc.property(
+        events.chain((known) => fc.tuple(fc.constant(known), fc.shuffledSubarray(known, { minLength: known.length }))),
+        ([known, order]) => {
+          expect(drainedRegions(state([...order, ...known]))).toEqual(drainedRegions(state(known)));
+        },
+      ),
+    );
+  });
+
+  test("follow the last decision even when its hub's clock is behind", () => {
+    const drain: DrainEvent = {
+      v: 1,
+      kind: "drain",
+      region: "oc",
+      at: epochMillis(1000),
+      by: "a",
+      dot: { hub: "weur.aaaa", counter: 1 },
+    };
+    const before = state([drain]);
+    expect(drainedRegions(before)).toEqual(["oc"]);
+    const undrain: DrainEvent = {
+      ...drain,
+      kind: "undrain",
+      at: decidedAt(before, "oc", epochMillis(3)),
+      dot: { hub: "enam.bbbb", counter: 1 },
+    };
+    expect(drainedRegions(withDecision(before, undrain))).toEqual([]);
+    expect(decidedAt(before, "me", epochMillis(3))).toBe(3);
   });
 });

@@ -3,8 +3,7 @@
 import { expect, test } from "vitest";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { readPrefetchBody } from "../../../control-plane/prefetch/body.ts";
-import { whyNotServed } from "../../../control-plane/prefetch/served-hosts.ts";
+import { readPrefetchBody, whyNotServed } from "../../../control-plane/prefetch/body.ts";
 
 const configOf = (more: Partial<ConfigInput> = {}) => {
   const result = validate({

@@ -5,12 +5,15 @@
 import type { z } from "zod";
 import { actionsSchema } from "../../../config/schema/action-schema.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
-import { requestLogSchema } from "../../../config/schema/request-log-schema.ts";
 import { keySchema, matchSchema, ttlSchema } from "../../../config/schema/route-parts.ts";
 import { durationSeconds } from "../../../config/schema/rules.ts";
 import { configSchema, regionSchema, routeSchema } from "../../../config/schema/schema.ts";
-import { metricsSchema, telemetrySchema } from "../../../config/schema/telemetry-schema.ts";
-import { tracesSchema } from "../../../config/schema/traces-schema.ts";
+import {
+  metricsSchema,
+  requestLogSchema,
+  telemetrySchema,
+  tracesSchema,
+} from "../../../config/schema/telemetry-schema.ts";
 import { REGION_IDS } from "../../../config/world/regions.ts";
 import type { SourceFile } from "../source-tree.ts";
 
