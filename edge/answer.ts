@@ -5,7 +5,7 @@ import { type EpochMillis, type Millis, millis } from "../config/units.ts";
 import type { RegionId } from "../config/world/regions.ts";
 import type { Fields } from "./http/fields.ts";
 import { isEndToEnd, isInternal, via } from "./http/forwardable.ts";
-import { serverTiming } from "./http/server-timing.ts";
+import { isToken } from "./http/list.ts";
 import { isControlField } from "./http/tags.ts";
 import { ageAt } from "./http/terms.ts";
 import { type ResponseFacts, timeSpent } from "./tier/wire.ts";
@@ -52,4 +52,17 @@ function timingsOf({ facts, arrivedAt, now, regionTook = millis(0) }: Answering)
     route: millis(Math.max(0, regionTook - timeSpent(tiers))),
     ...tiers,
   };
+}
+
+// `Server-Timing` (W3C): the time that each tier took, shown by browsers' developer tools. Missing and impossible
+// values are omitted, never shown as zero. Milliseconds have one decimal, because clocks here are no more precise.
+
+/** The field's value in the order of the keys; empty if nothing was measured. Names that are not tokens are omitted. */
+export function serverTiming(timings: Readonly<Record<string, Millis | undefined>>): string {
+  const metrics: string[] = [];
+  for (const [name, took] of Object.entries(timings)) {
+    if (took === undefined || !Number.isFinite(took) || took < 0 || !isToken(name)) continue;
+    metrics.push(`${name};dur=${Math.round(took * 10) / 10}`);
+  }
+  return metrics.join(", ");
 }

@@ -3,12 +3,14 @@
 // of being a module, because Miniflare needs a second more to start each process with eight more megabytes of script.
 
 import { WorkerEntrypoint } from "cloudflare:workers";
+import { TOKEN_IMPORT_PATH } from "../config/legacy/tokens.ts";
 import type { Environment } from "../config/node/environment.worker.ts";
+import { nodesOf, ownRegion } from "../config/node/nodes.worker.ts";
+import { verifyMac } from "../config/node/peer-signature.worker.ts";
 import { controlFetch } from "../control-plane/worker.ts";
 import { explain } from "./explain/explain.worker.ts";
 import { countryReader } from "./geo/database.worker.ts";
 import { setClock } from "./local-clock.worker.ts";
-import { importToken } from "./local-tokens.worker.ts";
 import { answerOwnRequest, isOwnRequest } from "./own-requests.worker.ts";
 import { serve } from "./serve.worker.ts";
 import { warm } from "./warm.worker.ts";
@@ -52,3 +54,19 @@ export default {
     return serve(request, env, (work) => ctx.waitUntil(work), await addressReader(env));
   },
 } satisfies ExportedHandler<Environment>;
+
+// Takes a token of an earlier release from the launcher (config/legacy/tokens.ts). The control API cannot, because it
+// makes every secret itself, and only the digest of such a token is known. Deployments do not have this code.
+
+/** Passes a command that is signed with the cluster key to the region's hub. Undefined for any other path. */
+async function importToken(request: Request, env: Environment): Promise<Response | undefined> {
+  const { pathname, searchParams } = new URL(request.url);
+  const region = ownRegion(env);
+  if (request.method !== "POST" || pathname !== TOKEN_IMPORT_PATH || region === undefined) return undefined;
+  // It is in the query, so that no body is read for an unknown sender.
+  const body = searchParams.get("command") ?? "";
+  if (!(await verifyMac(env.CLUSTER_KEY, `token ${body}`, searchParams.get("mac") ?? ""))) {
+    return new Response("not from the launcher\n", { status: 401 });
+  }
+  return nodesOf(env).hub(region).fetch("http://hub/tokens", { method: "POST", body });
+}

@@ -3,13 +3,16 @@
 // edge stores only copies, under a lease (regions/edge-cache.ts). Its memory of lost and drained regions is a hint: if
 // it is wrong, responses take longer but still arrive.
 
+import { LIMITS } from "../config/limits.ts";
 import { log } from "../config/log.worker.ts";
 import type { LogDetails } from "../config/log-line.ts";
+import { CLIENT_FIELD, parseClientAssertion, signedText } from "../config/node/client-assertion.ts";
 import type { Environment } from "../config/node/environment.worker.ts";
 import { ownRegion } from "../config/node/nodes.worker.ts";
+import { Nonces, verifyMac } from "../config/node/peer-signature.worker.ts";
 import { now } from "../config/node/timers.worker.ts";
 import { HOP_BY_HOP } from "../config/schema/reserved-fields.ts";
-import { between, type Millis, millis } from "../config/units.ts";
+import { between, type EpochMillis, type Millis, millis } from "../config/units.ts";
 import type { RegionId } from "../config/world/regions.ts";
 import { actAfterwards, type Leaving } from "./action/afterwards.ts";
 import { actBefore, type BeforePorts } from "./action/before.ts";
@@ -19,20 +22,19 @@ import { actionsOf, type RouteActions } from "./action/route-actions.ts";
 import { answerFields } from "./answer.ts";
 import { lengthOf } from "./body/body-parts.ts";
 import { discard } from "./body/source.ts";
-import { cfFacts, restoreAcceptEncoding } from "./cf-facts.worker.ts";
-import { vouchedAddress } from "./client-assertion.worker.ts";
 import { connect } from "./connection.worker.ts";
 import { askDirectly } from "./direct.worker.ts";
+import { clientAcceptEncoding } from "./http/accept-encoding.ts";
 import { Fields } from "./http/fields.ts";
-import { withoutInternal } from "./http/forwardable.ts";
+import { countForward, withoutInternal } from "./http/forwardable.ts";
 import { isSafe } from "./http/invalidate.ts";
-import { countForward } from "./http/max-forwards.ts";
 import { problem } from "./http/problem.ts";
 import { EDGE_LIMITS } from "./limits.ts";
 import { type AnsweredRequest, record } from "./observe/record.worker.ts";
 import { REGION_FAILURES } from "./regions/region-failures.ts";
 import { askRegions, learnDrained } from "./regions/regions.worker.ts";
 import { type AdmittedRequest, type Arrival, admit, outcomeOf, type RefusedRequest, refused } from "./request/admit.ts";
+import type { CfFacts } from "./request/client.ts";
 import { nameForClient } from "./request/site-names.ts";
 import { RequestContent, type SettledRequest } from "./request-content.worker.ts";
 import { newRequestId } from "./request-id.worker.ts";
@@ -356,4 +358,48 @@ function answerHere(request: EdgeRequest, given: OwnAnswer): Response {
     code,
   });
   return new Response(page ?? given.body, { status, headers: headersOf(fields) });
+}
+
+// The platform's facts about a client. Only in production, and never from a field that the client could have sent.
+
+function cfFacts(request: Request, fields: Fields): CfFacts {
+  const cf = request.cf as IncomingRequestCfProperties | undefined;
+  return {
+    connectingIp: fields.get("cf-connecting-ip"),
+    scheme: request.url.startsWith("https:") ? "https" : "http",
+    country: cf?.country,
+    continent: cf?.continent,
+    latitude: cf?.latitude,
+    longitude: cf?.longitude,
+    colo: cf?.colo,
+  };
+}
+
+/**
+ * Gives a request's fields the client's own Accept-Encoding back. The platform decodes a whole response for a client
+ * that cannot, but not a range, the length in the answer to HEAD, or a response with `no-transform`.
+ */
+function restoreAcceptEncoding(request: Request, fields: Fields): void {
+  const cf = request.cf as IncomingRequestCfProperties | undefined;
+  // Another Worker has made this request.
+  if (cf === undefined || (cf.colo ?? cf.clientAcceptEncoding) === undefined) return;
+  const value = clientAcceptEncoding(fields.get("accept-encoding"), cf.clientAcceptEncoding);
+  if (value === undefined) fields.delete("accept-encoding");
+  else fields.set("accept-encoding", value);
+}
+
+// Verifies the client address that the local front door asserts (config/node/client-assertion.ts): signed with the
+// cluster key, recent and not replayed. Only in local mode; in production the platform identifies clients.
+
+const nonces = new Nonces();
+
+/** The client's address, if the assertion is valid; undefined otherwise. */
+async function vouchedAddress(env: Environment, sent: Headers, now: EpochMillis): Promise<string | undefined> {
+  const text = ownRegion(env) === undefined ? null : sent.get(CLIENT_FIELD);
+  if (text === null) return undefined;
+  const assertion = parseClientAssertion(text);
+  if (assertion === undefined) return undefined;
+  if (Math.abs(now - assertion.timestampMillis) > LIMITS.peerSignatureWindowMillis) return undefined;
+  if (!(await verifyMac(env.CLUSTER_KEY, signedText(assertion), assertion.signature))) return undefined;
+  return nonces.admit(assertion.nonce, now) ? assertion.address : undefined;
 }

@@ -4,8 +4,7 @@
 import type { Config } from "../../config/schema/schema.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import type { RegionRing } from "../../control-plane/purge/wire.ts";
-import { ringOf, ringWith } from "./built-rings.ts";
-import type { Ring } from "./ring.ts";
+import { type Ring, ringOf, ringWith } from "./ring.ts";
 
 interface OwnPlace {
   readonly config: Config;

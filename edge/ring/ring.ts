@@ -6,7 +6,11 @@
 // -ln(u)/weight, which is lowest with probability weight/sum.
 
 import { hash32, mix32, shortHash } from "../../config/hash.ts";
+import type { Config } from "../../config/schema/schema.ts";
+import { setLatest } from "../../config/set-latest.ts";
+import { weightsOf } from "../../config/world/places.ts";
 import type { RegionId } from "../../config/world/regions.ts";
+import { EDGE_LIMITS } from "../limits.ts";
 
 /**
  * 256 slots for each of 256 shards: even then each shard's load is within about 20 % of its share, and within 5 % with
@@ -99,4 +103,33 @@ function tableOf(lots: readonly Lot[]): Uint8Array {
     }
   }
   return owners;
+}
+
+// The rings that this isolate uses. Shards, edge and shields name the same few, and a ring's table takes milliseconds
+// to build, so each is built once. The configured ring of a region is in force until its shards are changed at run
+// time.
+
+const built = new Map<string, Ring>();
+const configured = new WeakMap<Config, Map<RegionId, Ring>>();
+
+/** The ring for these weights, one per shard. Throws like `buildRing`. */
+export function ringWith(region: RegionId, weights: readonly number[]): Ring {
+  const name = `${region} ${weights.join(" ")}`;
+  const ring = built.get(name) ?? buildRing(region, weights);
+  setLatest(built, name, ring, EDGE_LIMITS.rings);
+  return ring;
+}
+
+/** The configured ring of a region. Throws if the region is not configured. */
+export function ringOf(config: Config, region: RegionId): Ring {
+  const known = configured.get(config) ?? new Map<RegionId, Ring>();
+  configured.set(config, known);
+  let ring = known.get(region);
+  if (ring === undefined) {
+    const regionConfig = config.regions[region];
+    if (regionConfig === undefined) throw new Error(`region ${region} is not configured`);
+    ring = ringWith(region, weightsOf(regionConfig.shards));
+    known.set(region, ring);
+  }
+  return ring;
 }

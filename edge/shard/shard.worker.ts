@@ -12,22 +12,26 @@ import type { TailWatch } from "../../config/metrics/tail.ts";
 import type { MeterPush } from "../../config/metrics/tally.ts";
 import { NODE_URL } from "../../config/node/ask-node.worker.ts";
 import type { Environment } from "../../config/node/environment.worker.ts";
-import { answerFacts } from "../../config/node/node-facts.worker.ts";
+import { answerFacts, isolateName } from "../../config/node/node-facts.worker.ts";
 import { NodeObject } from "../../config/node/node-object.worker.ts";
 import { configOf, nodesOf, ownRegion, parseObjectName } from "../../config/node/nodes.worker.ts";
 import { now, objectTimers } from "../../config/node/timers.worker.ts";
+import type { Config } from "../../config/schema/schema.ts";
 import { partsOfUrl } from "../../config/spelling/normal-url.ts";
 import { SHARD_DATABASE } from "../../config/stored/databases.ts";
 import { migrateDatabase } from "../../config/stored/migrate-database.ts";
+import type { After } from "../../config/timers.ts";
 import { millis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import type { ApplyRequest, ApplyResponse } from "../../control-plane/purge/wire.ts";
 import { Connections } from "../../origin/connections.ts";
 import { ConnectionProbe } from "../../origin/connections.worker.ts";
+import type { WorkerOriginClient } from "../../origin/fetch.worker.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { TurnAsked } from "../action/turns.ts";
 import { TurnsShell } from "../action/turns.worker.ts";
+import type { Hold } from "../body/flight-memory.ts";
 import { learnWatch } from "../observe/tail.worker.ts";
 import { addCounts, addSentAlong, announce, collected, shardTally } from "../observe/tally.worker.ts";
 import { OwnRing } from "../ring/own-ring.ts";
@@ -41,21 +45,29 @@ import { fetchVersion } from "../version/fetch-version.worker.ts";
 import { ShardVersions } from "../version/shard-versions.ts";
 import { FAILURES } from "./answer/failures.ts";
 import { releaseFailure } from "./answer/release.ts";
-import { countFolds, dropIfMoved, entriesOfIsolate, frequencies, inIsolate, instances } from "./isolate.worker.ts";
+import {
+  countFolds,
+  dropIfMoved,
+  entriesOfIsolate,
+  frequencies,
+  inIsolate,
+  instances,
+  predictor,
+} from "./isolate.worker.ts";
 import { SHARD_LIMITS } from "./limits.ts";
-import { applyPurges } from "./purges/apply-purges.worker.ts";
 import { askHub } from "./purges/ask-hub.worker.ts";
-import { edgesOfAll, MAY_BE_COPIED } from "./purges/edge-leases.ts";
+import { type EdgeLeases, edgesOfAll, MAY_BE_COPIED } from "./purges/edge-leases.ts";
 import { Knowledge } from "./purges/purge-knowledge.ts";
-import type { Notified } from "./request/forget-in-region.ts";
+import { forgetInRegion, type Notified, type RegionShards } from "./request/forget-in-region.ts";
 import type { ChangeReply, ChangeReport } from "./request/invalidation.ts";
-import { notifyShards } from "./request/send-change.worker.ts";
-import type { ShardCore } from "./shard.ts";
-import { type CommonParts, partsFor, type VersionHandler } from "./shard-parts.worker.ts";
+import { notifyShards, submitPurge } from "./request/send-change.worker.ts";
+import { ShardCore } from "./shard.ts";
 import { deleteShelf, ShelfShell } from "./shelf/shelf.worker.ts";
-import { dryRun } from "./store/dry-run.ts";
+import { countPurged, dryRun } from "./store/count-purged.ts";
 import type { EntryStore } from "./store/entries.ts";
 import { ShardStore } from "./store/shard-store.ts";
+import type { OtherShards } from "./upstream/moved-keys.ts";
+import { UpstreamShell } from "./upstream/upstream.worker.ts";
 
 export class Shard extends NodeObject {
   readonly #name: string;
@@ -303,4 +315,79 @@ export class Shard extends NodeObject {
   #announce(): void {
     announce({ region: this.#region, shard: this.#index }, this.env, (work) => this.ctx.waitUntil(work));
   }
+}
+
+// Applies purges that a hub or another tier sends to a shard, and counts the entries that they invalidate if the hub
+// asks for it.
+
+interface ApplyingShard {
+  readonly name: string;
+  readonly entries: EntryStore;
+  readonly knowledge: Knowledge;
+  readonly shared: ReturnType<typeof inIsolate>;
+}
+
+function applyPurges({ name, entries, knowledge, shared }: ApplyingShard, news: ApplyRequest): ApplyResponse {
+  const { version } = knowledge.purges;
+  const count = (of: string): number =>
+    countPurged(news, entries.of(of), knowledge.purges, shared.versions.canonicalUrls);
+  // For each of the region's shards in this isolate.
+  const counted =
+    news.count === true ? [...shared.shards].map(([shard, of]) => [shard, count(of)] as const) : undefined;
+  knowledge.apply(news);
+  // If another shard of this isolate applied the purge first, that one has counted for all that had entries.
+  const isFirst = knowledge.purges.version !== version;
+  const own = entries.heldBy(name).entries === 0 ? { [parseObjectName(name).index]: 0 } : {};
+  const counts = counted && (isFirst ? Object.fromEntries(counted) : own);
+  const { vector, appliesIn } = knowledge;
+  return { v: 1, isolate: isolateName(), vector, appliesIn, counts };
+}
+
+// What handles a shard's requests under one version of the configuration: the core, and the way to shields and origins.
+// The versions share everything else: what is stored, what is known of purges, the memory of requests, and the limits
+// of what an origin gets.
+
+/** What the versions share. */
+interface CommonParts {
+  readonly env: Environment;
+  readonly region: RegionId;
+  readonly index: number;
+  readonly store: ShardStore;
+  readonly knowledge: Knowledge;
+  readonly edges: EdgeLeases;
+  readonly ring: OwnRing;
+  readonly after: After;
+  readonly hold: Hold;
+  readonly holdCoder: Hold;
+  readonly origins: Map<string, WorkerOriginClient>;
+  readonly connections: Connections;
+  readonly ask: OtherShards["ask"];
+  readonly notify: RegionShards["notify"];
+}
+
+interface VersionHandler {
+  readonly core: ShardCore;
+  readonly upstream: UpstreamShell;
+}
+
+/** The parts for a version. `mayStore`: whether a response for this URL may be stored under it. */
+function partsFor(common: CommonParts, config: Config, mayStore: (url: string) => boolean): VersionHandler {
+  const { env, region, ring, after, ask, notify, store, knowledge, edges, hold } = common;
+  const upstream = new UpstreamShell(env, region, { ...common, config, tally: shardTally(region) });
+  const core = new ShardCore({
+    store,
+    knowledge,
+    edges,
+    hold,
+    config,
+    mayStore,
+    predictor,
+    upstream: (request) => upstream.ask(request),
+    now,
+    after,
+    others: { ring, ask },
+    invalidate: (change) => forgetInRegion({ ring, knowledge, after, notify }, change),
+    purgeEverywhere: (scopes, by) => submitPurge({ env, region, after }, scopes, by),
+  });
+  return { core, upstream };
 }

@@ -245,7 +245,7 @@ export class Instance {
     this.core = this.versions.any.core;
   }
 
-  /** What handles requests under one version, like `shard-parts.worker.ts`. */
+  /** What handles requests under one version, like `partsFor` in `edge/shard/shard.worker.ts`. */
   #handler(index: number, config: Config, mayStore: (url: string) => boolean): Handler {
     const site = this.#site;
     const around = this.#around;

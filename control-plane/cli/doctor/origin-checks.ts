@@ -1,5 +1,5 @@
 // Whether an origin answers, and whether another cache answers for it. Purges do not reach that cache, and Meridian
-// distrusts its hits only for a minute after a purge (edge/shard/purges/other-cache.ts). Also whether the origin relies
+// distrusts its hits only for a minute after a purge (edge/shard/purges/settling.ts). Also whether the origin relies
 // on fields that a deployment does not receive.
 
 import type { ConnectionFault } from "../../../config/connection-faults.ts";

@@ -90,7 +90,7 @@ export class Joining {
     const decision = before === undefined ? this.#withNewLog() : this.#withNewRegions(regionsIn(before));
     if (decision === "waits") return;
     if (decision === "purges-lost") this.#ledger.appendJoin("everything");
-    // So the second event of a log is never a user's purge: edge/shard/purges/other-cache.ts relies on that.
+    // So the second event of a log is never a user's purge: edge/shard/purges/settling.ts relies on that.
     else if (before === undefined) this.#ledger.appendJoin();
     // mutant: earlier-regions-are-over
     if (before !== undefined) this.#noteEarlierLeases(unreachedExpireAfter(this.#place));

@@ -14,7 +14,7 @@ import type { FillResult } from "../fill/flight.ts";
 import { bodyOf } from "../fill/part-wanted.ts";
 import { selectionFacts } from "../fill/selection.ts";
 import type { Judge, JudgePorts } from "../judge.ts";
-import { isFromOtherCache } from "../purges/other-cache.ts";
+import { isFromOtherCache } from "../purges/settling.ts";
 import { type ForwardReason, forwarded, withDetails } from "../request/lookup-result.ts";
 import { type ShardRequest, withoutRange } from "../request/shard-request.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";

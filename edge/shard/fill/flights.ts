@@ -8,6 +8,7 @@
 // client that joins may have more. It ends early when the last of them has left.
 
 import { LIMITS } from "../../../config/limits.ts";
+import type { After } from "../../../config/timers.ts";
 import { type Millis, millis } from "../../../config/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
@@ -17,6 +18,7 @@ import { discard } from "../../body/source.ts";
 import { loopOf } from "../../http/forwardable.ts";
 import type { Terms } from "../../http/terms.ts";
 import { ownNames, variantKey } from "../../http/vary.ts";
+import { SHARING_LIMITS } from "../../sharing/limits.ts";
 import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import type { Change } from "../../tier/wire.ts";
 import { FAILURES } from "../answer/failures.ts";
@@ -24,13 +26,11 @@ import { SHARD_LIMITS } from "../limits.ts";
 import { InFlight, waitFor } from "../request/in-flight.ts";
 import { flightKeyOf, type ShardRequest, timeLeft, withBudget } from "../request/shard-request.ts";
 import type { Entry } from "../store/entry.ts";
-import { Cancellation } from "./cancellation.ts";
 import { runFill } from "./fill.ts";
 import { type FillResult, type Flight, mayJoin } from "./flight.ts";
 import { type Fill, type FillPorts, keep } from "./keep.ts";
 import { learn } from "./learn.ts";
 import type { HowToFill } from "./part-wanted.ts";
-import { ScoutBurst } from "./scout-burst.ts";
 import { type SentFor, sentFor, withoutUnsent } from "./selection.ts";
 
 /** The flight that a request waits for, and whether it was begun for this request. */
@@ -293,3 +293,68 @@ const hasPassedHere = ({ request }: ShardRequest): boolean => loopOf(request.fie
 /** Why a request may not join: it may be part of what it would wait for, or there is no room. */
 export const joinFailure = (shardRequest: ShardRequest): UpstreamFailure =>
   hasPassedHere(shardRequest) ? FAILURES.loop : FAILURES.overloaded;
+
+// Cancels a request across tiers: the platform's `AbortController` for code without a platform. A request is cancelled
+// when its client disconnects, or when a flight is abandoned. It decides nothing.
+
+export class Cancellation implements CancelSignal {
+  readonly #listeners = new Set<() => void>();
+  #aborted = false;
+
+  get aborted(): boolean {
+    return this.#aborted;
+  }
+
+  addEventListener(_type: "abort", listener: () => void): void {
+    this.#listeners.add(listener);
+  }
+
+  removeEventListener(_type: "abort", listener: () => void): void {
+    this.#listeners.delete(listener);
+  }
+
+  /** Cancels; each listener is called once. */
+  abort(): void {
+    if (this.#aborted) return;
+    this.#aborted = true;
+    for (const listener of this.#listeners) listener();
+    this.#listeners.clear();
+  }
+}
+
+// Postpones the fills that follow scouts while many scouts are still under way, as after a cold start. Visitors wait
+// for the scouts, and nobody waits for these fills, which would double the work of the shard and of its origin.
+
+class ScoutBurst {
+  readonly #after: After;
+  readonly #postponed: (() => void)[] = [];
+  #scouts = 0;
+  #cancelTimer: (() => void) | undefined;
+
+  constructor(after: After) {
+    this.#after = after;
+  }
+
+  /** Counts a scout until its response's header has arrived. */
+  add(head: Promise<unknown>): void {
+    this.#scouts += 1;
+    void head.then(() => {
+      this.#scouts -= 1;
+      if (this.#scouts === 0) this.#end();
+    });
+  }
+
+  /** Begins a fill at once, or after the burst. A long poll among the scouts delays it only for a bounded time. */
+  afterwards(fill: () => void): void {
+    const isBurst = this.#scouts >= SHARING_LIMITS.burstScouts || this.#postponed.length > 0;
+    this.#postponed.push(fill);
+    if (!isBurst || this.#postponed.length >= SHARING_LIMITS.postponedFills) this.#end();
+    else this.#cancelTimer ??= this.#after(millis(SHARING_LIMITS.postponedMillis), () => this.#end());
+  }
+
+  #end(): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    for (const fill of this.#postponed.splice(0)) fill();
+  }
+}

@@ -4,6 +4,7 @@
 // shelf.worker.ts chooses the moment for each. Invariant: an unsafe request is answered only after the rows of what it
 // changed are deleted. Otherwise a response from before the change could come back after a restart.
 
+import { setLatest } from "../../../config/set-latest.ts";
 import { type Bucket, takeFrom } from "../../../config/token-bucket.ts";
 import { type Bytes, between, type EpochMillis } from "../../../config/units.ts";
 import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
@@ -18,7 +19,6 @@ import { SHARD_LIMITS } from "../limits.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import { type Entry, isHead } from "../store/entry.ts";
 import { bytesHeld } from "../store/held-bytes.ts";
-import { rememberAbsent } from "./absent-rows.ts";
 import { Eviction } from "./eviction.ts";
 import type { Frequencies } from "./frequencies.ts";
 import {
@@ -29,6 +29,7 @@ import {
   idsOfUrl,
   isUsable,
   keyHash,
+  keyHashOf,
   type RowHead,
   type RowPlace,
   rowId,
@@ -310,4 +311,30 @@ function isWorthARow(entry: Entry, now: EpochMillis): boolean {
     (isLarge(entry) || isUsable) &&
     !fields.has("cache-groups")
   );
+}
+
+// Remembers for which keys a look-up found no rows. A response that memory and disk lack is fetched and then stored,
+// which would look for its older row once more, and a look-up in SQLite costs as much as a dozen in memory.
+
+/** The same rows; only this object may write to them. */
+export function rememberAbsent(rows: ShelfRows): ShelfRows {
+  const absent = new Map<number, true>();
+  return {
+    rowsIn(ids) {
+      if (absent.has(keyHashOf(ids.first))) return [];
+      const found = rows.rowsIn(ids);
+      if (found.length === 0) setLatest(absent, keyHashOf(ids.first), true, SHARD_LIMITS.shelfAbsentRows);
+      return found;
+    },
+    write(written) {
+      for (const { id } of written) absent.delete(keyHashOf(id));
+      rows.write(written);
+    },
+    rowsFrom: (id, count) => rows.rowsFrom(id, count),
+    delete: (id) => rows.delete(id),
+    deleteRange: (ids) => rows.deleteRange(ids),
+    get size() {
+      return rows.size;
+    },
+  };
 }

@@ -1,7 +1,11 @@
-// How many of a shard's entries new purges invalidate or make stale, for receipts. It looks at every entry.
+// How many of a shard's entries new purges invalidate or make stale, for receipts and dry runs. It looks at every
+// entry.
 
+import { type Bytes, bytes, epochMillis } from "../../../config/units.ts";
+import type { Scope } from "../../../control-plane/purge/event.ts";
 import { PurgeSet, type Verdict } from "../../../control-plane/purge/purge-set.ts";
-import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
+import { EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts";
+import type { DryRunResponse, PurgeNews } from "../../../control-plane/purge/wire.ts";
 import type { Entry } from "./entry.ts";
 
 const SEVERITY: Readonly<Record<Verdict, number>> = { alive: 0, soft: 1, hard: 2 };
@@ -20,4 +24,38 @@ export function countPurged(
     if (SEVERITY[added.verdict(target, seen)] > SEVERITY[known.verdict(target, seen)]) count += 1;
   }
   return count;
+}
+
+// What a purge would match, without purging. The entries are matched against a purge set that contains this purge
+// alone. An entry that an earlier purge invalidated stays in the store until it is looked up or evicted, and is not
+// counted.
+
+/** Counts the entries that `scopes` match and that no `known` purge has invalidated, and the bytes of their bodies. */
+export function dryRun(
+  scopes: readonly Scope[],
+  entries: Iterable<Entry>,
+  known: PurgeSet,
+  canonicalUrls: (url: string) => readonly string[],
+): DryRunResponse {
+  const purges = new PurgeSet(canonicalUrls);
+  const dot = { hub: "dry.run0", counter: 1 };
+  purges.apply({
+    v: 1,
+    dot,
+    at: epochMillis(0),
+    kind: "purge",
+    severity: "hard",
+    scopes,
+    by: "dry-run",
+    requestDigest: "",
+  });
+  let count = 0;
+  let held = 0;
+  for (const entry of entries) {
+    if (purges.verdict(entry.target, EMPTY_VECTOR) === "alive") continue;
+    if (known.verdict(entry.target, entry.seen) === "hard") continue;
+    count += 1;
+    held += entry.body?.byteLength ?? 0;
+  }
+  return { v: 1, entries: count, bytes: bytes(held) satisfies Bytes };
 }

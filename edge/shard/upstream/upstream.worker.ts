@@ -1,10 +1,13 @@
 // The next tier of a shard in workerd: sends requests to shields and origins, and decodes their responses. Whom to ask,
 // in which order and with what is decided in ask-shield.ts.
 
+import { log } from "../../../config/log.worker.ts";
+import { lostFields } from "../../../config/lost-fields.ts";
 import { sharesOf } from "../../../config/memory-budget.ts";
 import type { Tally } from "../../../config/metrics/tally.ts";
+import { askNode } from "../../../config/node/ask-node.worker.ts";
 import type { Environment } from "../../../config/node/environment.worker.ts";
-import { nodesOf } from "../../../config/node/nodes.worker.ts";
+import { nodesOf, ownRegion } from "../../../config/node/nodes.worker.ts";
 import { now } from "../../../config/node/timers.worker.ts";
 import { originGroup } from "../../../config/schema/origin-group.ts";
 import type { Config, Origin, Route } from "../../../config/schema/schema.ts";
@@ -17,6 +20,8 @@ import { showOrigin } from "../../../origin/count.ts";
 import { createOriginClient, type WorkerOriginClient } from "../../../origin/fetch.worker.ts";
 import { pageOf } from "../../../origin/origin.ts";
 import type { Hold } from "../../body/flight-memory.ts";
+import type { Fields } from "../../http/fields.ts";
+import { tagsOf } from "../../http/tags.ts";
 import { lostRegions } from "../../regions/lost-regions.worker.ts";
 import type { ShardPlace } from "../../ring/known-rings.ts";
 import { knownRings } from "../../ring/known-rings.worker.ts";
@@ -33,7 +38,6 @@ import { withBudget } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import { askOrigin, isForWhole, noteTransition } from "./ask-origin.worker.ts";
 import { ShieldAsker } from "./ask-shield.ts";
-import { reportLostFields, reportTags } from "./field-news.worker.ts";
 
 /** What the shell needs of its shard. */
 interface ShardParts {
@@ -205,4 +209,47 @@ function clientKey(name: string, origin: Origin): string {
   const known = clientKeys.get(origin) ?? `${name} ${JSON.stringify(origin)}`;
   clientKeys.set(origin, known);
   return known;
+}
+
+// Reports what the fields of fetched responses show, once per isolate: that there are tags, to the region's meter, and
+// in the local run, that an origin relies on fields which a deployment does not get. No response waits for a report.
+// Tags are reported at once and not with the counts, which take seconds: a purge may follow the first tagged response
+// immediately, and must not be told that there was none (control-plane/api/purges/tag-warning.worker.ts).
+
+/** The shard that reports. */
+interface Reporter {
+  readonly env: Environment;
+  readonly region: RegionId;
+  readonly after: After;
+}
+
+/** When each region's meter may be told again: never, once it has confirmed a report. */
+const nextReportAt = new Map<RegionId, number>();
+
+/** Tells the region's meter of a response with tags. If that fails, a later response with tags repeats it. */
+function reportTags({ env, region, after }: Reporter, fields: Fields): void {
+  if (Date.now() < (nextReportAt.get(region) ?? 0) || tagsOf(fields).length === 0) return;
+  const timeoutMillis = SHARD_LIMITS.tagReportMillis;
+  nextReportAt.set(region, Date.now() + timeoutMillis);
+  // An object stays alive until its own requests have been answered.
+  void askNode(nodesOf(env).meter(region), { path: "/tags", message: {}, timeoutMillis, after }).then(
+    () => nextReportAt.set(region, Number.POSITIVE_INFINITY),
+    (fault) => log("warn", "a meter cannot be reached", { fault }),
+  );
+}
+
+/** The losses that were logged: at most two for each origin. */
+const logged = new Set<string>();
+
+/**
+ * Logs what `origin` says only in Cloudflare's own fields, for the launcher. A deployment logs nothing: a field that
+ * arrives there is not lost.
+ */
+function reportLostFields(env: Environment, origin: string, fields: Fields): void {
+  if (ownRegion(env) === undefined) return;
+  for (const loss of lostFields([fields])) {
+    if (logged.has(`${loss.kind} ${origin}`)) continue;
+    logged.add(`${loss.kind} ${origin}`);
+    log("warn", "an origin relies on a field that a deployment may not get", { origin, loss });
+  }
 }

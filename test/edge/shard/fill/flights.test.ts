@@ -4,11 +4,12 @@
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../../config/units.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
-import { Cancellation } from "../../../../edge/shard/fill/cancellation.ts";
-import { Flights } from "../../../../edge/shard/fill/flights.ts";
+import { Cancellation, Flights } from "../../../../edge/shard/fill/flights.ts";
 import { SHARD_LIMITS } from "../../../../edge/shard/limits.ts";
 import { type ShardRequest, shardRequestOf } from "../../../../edge/shard/request/shard-request.ts";
 import { Predictor } from "../../../../edge/shard/store/predictor.ts";
+import { SHARING_LIMITS } from "../../../../edge/sharing/limits.ts";
+import { navigationFields } from "../../../fixtures/browser-fields.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
 
 const PATIENCE = millis(10_000);
@@ -155,4 +156,19 @@ test("fails if the next tier rejects against its contract, and cannot be joined 
   expect(await flights.wait(joined, PATIENCE)).toMatchObject({ kind: "failed", failure: { code: "fill-broken" } });
   await world.settle();
   expect(flights.size).toBe(0);
+});
+
+test.each(["the last scout", "a bounded time"])("in a burst of cold pages, fills wait for %s", async (end) => {
+  const world = new ShardWorld();
+  for (let page = 0; page <= SHARING_LIMITS.burstScouts; page += 1) void world.send(`/${page}`, navigationFields(page));
+  await world.settle();
+  const [last, ...others] = world.asked.splice(0);
+  for (const scout of others) {
+    scout.answer(200, { "cache-control": "max-age=60" });
+    await world.settle();
+  }
+  expect(world.asked).toHaveLength(0);
+  if (end === "the last scout") last?.answer(200, { "cache-control": "private" });
+  await world.pass(end === "the last scout" ? 0 : SHARING_LIMITS.postponedMillis);
+  expect(world.asked).toHaveLength(others.length);
 });

@@ -2,7 +2,7 @@
 // unusable.
 
 import { expect, test } from "vitest";
-import { dryRun } from "../../../../edge/shard/store/dry-run.ts";
+import { dryRun } from "../../../../edge/shard/store/count-purged.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
 
 const PAGE = { kind: "url", url: "http://site.test/page" } as const;

@@ -5,7 +5,7 @@ import { LIMITS } from "../../../../config/limits.ts";
 import { sharesOf } from "../../../../config/memory-budget.ts";
 import { KiB } from "../../../../config/units.ts";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
-import { PassingBody } from "../../../../edge/shard/segments/passing-body.ts";
+import { PassingBody } from "../../../../edge/shard/segments/passing-bodies.ts";
 
 const SIZE = 1024 * KiB;
 const SHARES = sharesOf(LIMITS.memoryMiB.default);
