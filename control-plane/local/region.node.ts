@@ -189,8 +189,7 @@ export class LocalRegion {
           compatibilityFlags: [...COMPATIBILITY.flags],
           bindings: { ...bindings, MERIDIAN_STARTED_AT: String(Date.now()) },
           durableObjects: {
-            // A shard writes nothing, but restarting after eviction would open a database, which fails if the disk is
-            // full.
+            // A shard that starts again after an eviction opens a database, which fails if the disk is full.
             SHARD: { ...object("Shard"), unsafePreventEviction: true },
             HUB: object("Hub"),
             METER: object("Meter"),

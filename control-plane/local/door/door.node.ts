@@ -2,6 +2,9 @@
 // if no target accepts one. Each door chooses its targets. Invariants: a faulty exchange fails alone and never stops
 // the process; field bytes pass unchanged, since they are opaque (RFC 9110 section 5.5); connections and heads have
 // limits (../limits.ts), and beyond them the client gets an error.
+//
+// Doors run in the launcher's process, not in a Worker. A Worker takes more processor time for a request, sees no
+// client's address, and gets a target in absolute form with its host replaced by Host.
 
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from "node:http";
