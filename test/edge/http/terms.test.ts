@@ -87,7 +87,7 @@ describe("the policy of a route", () => {
       clientCacheControl: "ignore",
       storeSetCookie: "never",
       storePersonal: "never",
-      targets: ["meridian-cdn-cache-control", "cdn-cache-control", "surrogate-control"],
+      targets: ["meridian-cdn-cache-control", "cloudflare-cdn-cache-control", "cdn-cache-control", "surrogate-control"],
       notModified: "strict",
       maxRetentionSeconds: 604_800,
     });
