@@ -67,30 +67,26 @@ describe("hundreds of purges a second", () => {
   test.each([
     ["one region", ["oc"], 200],
     ["all regions", NINE, 90],
-  ] as const)(
-    "from %s are each as fast, with at most fifty messages a second to each hub",
-    async (_, from, count) => {
-      const network = await inUse();
-      network.delivered.clear();
-      network.carried = 0;
-      const every = 4;
-      const outcomes: Promise<Receipt>[] = [];
-      for (let number = 0; number < count; number++) {
-        const region = from[number % from.length] as RegionId;
-        outcomes.push(network.askToPurge(region, { wait: "applied", timeoutSeconds: 60 }).then(receiptOf));
-        await network.run(every);
-      }
-      const receipts = await network.finish(Promise.all(outcomes));
-      expect(receipts.every(({ state }) => state === "complete")).toBe(true);
-      expect(Math.max(...receipts.flatMap(delays))).toBeLessThanOrEqual(1.5 * LARGEST + STEP);
-      const most = from.length * (NINE.length - 1) * ((every * count) / HUB_LIMITS.gossipPauseMillis + 10);
-      expect(network.delivered.get("exchange")).toBeLessThanOrEqual(most);
-      // Each hub gets each purge once, from the accepting hub. A few purges also arrive with answers to queries for a
-      // hearing.
-      expect(network.carried).toBeLessThanOrEqual(1.1 * count * (NINE.length - 1));
-      // Waiting clients share their queries: each hub gets one at a time, which lasts until it answers.
-      expect(network.delivered.get("await")).toBeLessThanOrEqual(most);
-    },
-    20_000,
-  );
+  ] as const)("from %s are each as fast, with at most fifty messages a second to each hub", async (_, from, count) => {
+    const network = await inUse();
+    network.delivered.clear();
+    network.carried = 0;
+    const every = 4;
+    const outcomes: Promise<Receipt>[] = [];
+    for (let number = 0; number < count; number++) {
+      const region = from[number % from.length] as RegionId;
+      outcomes.push(network.askToPurge(region, { wait: "applied", timeoutSeconds: 60 }).then(receiptOf));
+      await network.run(every);
+    }
+    const receipts = await network.finish(Promise.all(outcomes));
+    expect(receipts.every(({ state }) => state === "complete")).toBe(true);
+    expect(Math.max(...receipts.flatMap(delays))).toBeLessThanOrEqual(1.5 * LARGEST + STEP);
+    const most = from.length * (NINE.length - 1) * ((every * count) / HUB_LIMITS.gossipPauseMillis + 10);
+    expect(network.delivered.get("exchange")).toBeLessThanOrEqual(most);
+    // Each hub gets each purge once, from the accepting hub. A few purges also arrive with answers to queries for a
+    // hearing.
+    expect(network.carried).toBeLessThanOrEqual(1.1 * count * (NINE.length - 1));
+    // Waiting clients share their queries: each hub gets one at a time, which lasts until it answers.
+    expect(network.delivered.get("await")).toBeLessThanOrEqual(most);
+  });
 });

@@ -56,7 +56,7 @@ describe("movement", () => {
         const [old, grown] = [buildRing(id, before), buildRing(id, [...before, added])];
         const moved = sample.filter((key) => old.owner(key) !== grown.owner(key));
         expect(moved.length).toBeGreaterThan(0);
-        for (const key of moved) expect(grown.owner(key)).toBe(before.length);
+        expect(moved.filter((key) => grown.owner(key) !== before.length)).toEqual([]);
       }),
       { numRuns: 30 },
     );
@@ -71,9 +71,8 @@ describe("movement", () => {
           id,
           before.map((value, shard) => (shard === gone ? 0 : value)),
         );
-        for (const key of sample) {
-          expect(shrunk.owner(key)).toBe(old.owner(key) === gone ? old.successors(key, 1)[0] : old.owner(key));
-        }
+        const heir = (key: string) => (old.owner(key) === gone ? old.successors(key, 1)[0] : old.owner(key));
+        expect(sample.filter((key) => shrunk.owner(key) !== heir(key))).toEqual([]);
       }),
       { numRuns: 30 },
     );
@@ -88,9 +87,7 @@ describe("movement", () => {
           id,
           before.map((value, shard) => (shard === changed ? value * 2 : value)),
         );
-        for (const key of sample) {
-          if (old.owner(key) !== heavier.owner(key)) expect(heavier.owner(key)).toBe(changed);
-        }
+        expect(sample.filter((key) => ![old.owner(key), changed].includes(heavier.owner(key)))).toEqual([]);
       }),
       { numRuns: 30 },
     );
