@@ -1,9 +1,11 @@
 // The guarantee on real processes: while clients in several places send requests without pause, pages change and are
 // purged in every region, links are cut and a region is lost. A request that begins after a purge was reported as
 // complete never gets an older page. Pages contain their version. The routes revalidate while they are cut off.
-// `npm run soak` does the same for longer.
+// Every purge must complete while the fault lasts, because only a complete one promises anything. The nodes have the
+// deployed timeouts, so a stopped region takes a hearing and a lease. `npm run soak` does the same for longer.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { LIMITS } from "../../config/limits.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
@@ -19,6 +21,7 @@ beforeAll(async () => {
   cdn = await startCdn(22_187, {
     regions: REGIONS,
     distances: "emulated",
+    waits: "as-deployed",
     input: {
       origins: { site: { url: origin.url, place: "enam", shield: "enam" } },
       regions: Object.fromEntries(REGIONS.map((region) => [region, {}])),
@@ -49,7 +52,6 @@ class Book {
   readonly #least = new Map<number, number>();
   readonly old: string[] = [];
   checked = 0;
-  completed = 0;
 
   publish(page: number): number {
     const version = (this.#versions.get(page) ?? 0) + 1;
@@ -60,7 +62,6 @@ class Book {
   }
 
   complete(page: number, version: number): void {
-    this.completed += 1;
     this.#least.set(page, Math.max(version, this.#least.get(page) ?? 0));
   }
 
@@ -74,22 +75,34 @@ class Book {
   }
 }
 
+/** Purges a page at a region's own API and hub, which no cut link separates. Returns the state, or the problem. */
+async function purge(region: RegionId, page: number): Promise<string> {
+  const { control } = cdn.cluster.region(region).options.ports;
+  const { text } = await cdn.ask(`http://127.0.0.1:${control}/v1/purges?via=${region}`, {
+    method: "POST",
+    headers: { authorization: `Bearer ${cdn.cluster.token}`, "content-type": "application/json" },
+    body: JSON.stringify({ tags: [`page-${page}`], wait: "complete", timeoutSeconds: LIMITS.purgeWaitSeconds }),
+  });
+  return (JSON.parse(text) as { state?: string }).state ?? text;
+}
+
 /**
- * Publishes the next version of each page, and purges it at the next region's hub, all at once. Counts the complete
- * purges, and waits until clients have checked all pages several times.
+ * Publishes the next version of each page, and purges it at the next of these hubs, all at once. Asserts that every
+ * purge completes, and waits until clients have checked all pages several times since.
  */
-async function publishAndPurge(book: Book, timeoutSeconds: number): Promise<void> {
-  await Promise.all(
+async function publishAndPurge(book: Book, phase: string, hubs = REGIONS): Promise<void> {
+  const states = await Promise.all(
     Array.from({ length: PAGES }, async (_, page) => {
       const version = book.publish(page);
-      const via = REGIONS[page % REGIONS.length];
-      const body = { tags: [`page-${page}`], wait: "complete", timeoutSeconds };
-      const { json } = await cdn.api(`/v1/purges?via=${via}`, body);
-      if ((json as { state?: string }).state === "complete") book.complete(page, version);
+      const state = await purge(hubs[page % hubs.length] as RegionId, page);
+      if (state === "complete") book.complete(page, version);
+      return state;
     }),
   );
+  expect(states, phase).toEqual(Array(PAGES).fill("complete"));
   const enough = book.checked + 10 * PAGES;
   await expect.poll(() => book.checked).toBeGreaterThan(enough);
+  expect(book.old, phase).toEqual([]);
 }
 
 test("no request that begins after a purge is complete gets an older page, whichever links are cut or regions lost", async () => {
@@ -103,23 +116,22 @@ test("no request that begins after a purge is complete gets an older page, which
   };
   const clients = Array.from({ length: 12 }, (_, number) => client(number));
 
-  for (let round = 0; round < 3; round += 1) await publishAndPurge(book, 30);
-  const afterHealth = book.completed;
-  expect(afterHealth).toBe(3 * PAGES);
+  try {
+    for (let round = 0; round < 3; round += 1) await publishAndPurge(book, "without a fault");
 
-  cdn.cluster.cables.cut("weur", "apac", "silent");
-  cdn.cluster.cables.cut("apac", "weur", "silent");
-  await publishAndPurge(book, 4);
-  cdn.cluster.cables.heal("weur", "apac");
-  cdn.cluster.cables.heal("apac", "weur");
+    cdn.cluster.cables.cut("weur", "apac", "silent");
+    cdn.cluster.cables.cut("apac", "weur", "silent");
+    await publishAndPurge(book, "with a silent link");
+    cdn.cluster.cables.heal("weur", "apac");
+    cdn.cluster.cables.heal("apac", "weur");
 
-  await cdn.cluster.stopRegion("sam");
-  await publishAndPurge(book, 4);
-  await cdn.cluster.startRegion("sam");
-  await publishAndPurge(book, 30);
-
-  isOver = true;
-  await Promise.all(clients);
+    await cdn.cluster.stopRegion("sam");
+    await publishAndPurge(book, "with a stopped region", ["weur", "enam", "apac"]);
+    await cdn.cluster.startRegion("sam");
+    await publishAndPurge(book, "after its return");
+  } finally {
+    isOver = true;
+    await Promise.all(clients);
+  }
   expect(book.old).toEqual([]);
-  expect(book.completed).toBeGreaterThanOrEqual(afterHealth + PAGES);
-}, 180_000);
+}, 300_000);
