@@ -7,8 +7,7 @@ import { join } from "node:path";
 import type { LauncherAnswer, RegionStatus } from "../local/admin.node.ts";
 import { askLauncher } from "../local/ask-launcher.node.ts";
 import { describeFileFault, type FileFault } from "../local/state/file-faults.ts";
-import type { RunRecord } from "../local/state/run-record.ts";
-import { judgeRun } from "../local/state/state-files.ts";
+import { judgeRun, type RunRecord } from "../local/state/state-files.ts";
 import { PROJECT, upwardFrom } from "../package/locations.node.ts";
 
 /** The nearest `.meridian` at or above `folder`, else the project's own, which may not exist yet. */

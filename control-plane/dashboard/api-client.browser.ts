@@ -7,7 +7,6 @@ import { parseJson } from "../../config/parse-json.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { type ApiEndpoint, callApi, followApi } from "../client/transport.web.ts";
 import { type AnswerName, faultIn, type Shapes } from "./check.ts";
-import type { ExplainForm } from "./explain-form.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
 import {
   type AuditList,
@@ -26,6 +25,7 @@ import {
   type TopLists,
 } from "./model.ts";
 import type { FormBody } from "./purge-form.ts";
+import type { ExplainForm } from "./state.ts";
 import type { TailFilters } from "./tail.ts";
 
 /** Filled in by the build. */

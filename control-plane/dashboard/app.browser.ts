@@ -10,10 +10,32 @@ import { DASHBOARD_LIMITS } from "./limits.ts";
 import type { PageAnswer, PageProblem, ViewAnswers } from "./model.ts";
 import { bodyOf } from "./purge-form.ts";
 import { type Action, type PageState, reduce, SIGNED_OUT } from "./state.ts";
-import { findToken, forgetToken, keepToken } from "./token.browser.ts";
 import { page } from "./view/page.browser.tsx";
 import { explain as explainProblem } from "./view/problem.browser.ts";
 import { viewNamed } from "./views.ts";
+
+/** The API token is in this tab's session storage, invisible to other tabs and later visits. */
+const KEY = "meridian-token";
+
+/**
+ * The token in a link's fragment, which is new, else the tab's. A fragment is never sent to a server; it is removed
+ * from the address bar and the history at once.
+ */
+function findToken(): { readonly text: string; readonly isNew: boolean } | undefined {
+  const fragment = new URLSearchParams(location.hash.slice(1)).get("token");
+  if (fragment === null || fragment === "") {
+    const kept = sessionStorage.getItem(KEY);
+    return kept === null ? undefined : { text: kept, isNew: false };
+  }
+  history.replaceState(null, "", location.pathname + location.search);
+  keepToken(fragment);
+  return { text: fragment, isNew: true };
+}
+
+/** Stores the token until the tab is closed. */
+const keepToken = (token: string): void => sessionStorage.setItem(KEY, token);
+
+const forgetToken = (): void => sessionStorage.removeItem(KEY);
 
 const root = document.getElementById("app");
 if (!root) throw new Error("the page has no #app");

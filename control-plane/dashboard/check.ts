@@ -1,5 +1,5 @@
 // Validates answers at the boundary against JSON Schemas that the build generates from the API's own
-// (`shapes.node.ts`), so that no answer is described twice. The page shows the first fault with its location: an
+// (`build.node.ts`), so that no answer is described twice. The page shows the first fault with its location: an
 // invalid answer never becomes a blank page or a wrong number. Decided: the page and the API are deployed together, so
 // a value outside the schema (another region, another state) is a fault whose message says to reload the page. Unknown
 // fields are accepted, since an older page may meet a newer API.

@@ -5,12 +5,12 @@ import type { EpochMillis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { regionsBehind } from "../api/observe/findings.ts";
 import { type Alert, alertsOf } from "./alerts.ts";
-import { EMPTY_EXPLAIN, type ExplainForm } from "./explain-form.ts";
 import {
   type CutLink,
   type DryRun,
   instantOf,
   type LostRegion,
+  type PageExplanation,
   type PageProblem,
   type PageTailEvent,
   type Purge,
@@ -23,6 +23,19 @@ import { EMPTY_FORM, type ListKind, type PurgeForm } from "./purge-form.ts";
 import { addSample, type Rates, type Recent, regionRates } from "./rates.ts";
 import { EMPTY_TAIL, type TailFilters, type TailState, withEvents } from "./tail.ts";
 import type { ViewName } from "./views.ts";
+
+/** The form that explains a request: a URL, the client's place, and the answer. */
+export interface ExplainForm {
+  readonly url: string;
+  /** A country, an IP address or `latitude,longitude`; empty for the place of the person who asks. */
+  readonly from: string;
+  readonly answer:
+    | { readonly kind: "none" | "sending" }
+    | { readonly kind: "failed"; readonly problem: PageProblem }
+    | { readonly kind: "found"; readonly explanation: PageExplanation };
+}
+
+const EMPTY_EXPLAIN: ExplainForm = { url: "", from: "", answer: { kind: "none" } };
 
 /**
  * `checking`: the page asks whether it needs a token. `access`: it does not, because Cloudflare Access has

@@ -2,12 +2,12 @@
 // It decides neither the order (`plan.ts`) nor what the answers mean (`observation.ts`, `summary.ts`, `notes.ts`).
 
 import { randomBytes } from "node:crypto";
+import { cpus } from "node:os";
 import { MEASURING_AGENT } from "../../config/metrics/measuring-agent.ts";
 import { epochMillis, type Millis, millis } from "../../config/units.ts";
 import { processClock } from "./clock.node.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import { ConnectionPool, sendAtRate } from "./load.ts";
-import { watchProcessors } from "./machine-load.node.ts";
 import { measureNewConnections } from "./new-connection.node.ts";
 import { notesOn } from "./notes.ts";
 import type { ProbePlace } from "./places.ts";
@@ -116,4 +116,28 @@ async function inLanes(plan: readonly Probe[], lanes: number, make: (probe: Prob
     for (let probe = plan[next++]; probe !== undefined; probe = plan[next++]) await make(probe);
   };
   await Promise.all(Array.from({ length: Math.min(lanes, plan.length) }, lane));
+}
+
+/**
+ * The result returns the share of this machine's processor time that any process has used since this call: 0 to 1. A
+ * local run shares the processors with the prober, and a busy machine makes every answer late, so a comparison must
+ * know it.
+ */
+function watchProcessors(): () => number {
+  const before = processorTimes();
+  return () => {
+    const after = processorTimes();
+    const all = after.all - before.all;
+    return all === 0 ? 0 : Math.round((1 - (after.idle - before.idle) / all) * 100) / 100;
+  };
+}
+
+function processorTimes(): { readonly idle: number; readonly all: number } {
+  let idle = 0;
+  let all = 0;
+  for (const { times } of cpus()) {
+    idle += times.idle;
+    for (const time of Object.values(times)) all += time;
+  }
+  return { idle, all };
 }

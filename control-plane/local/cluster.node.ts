@@ -20,12 +20,11 @@ import type { Link } from "./link/link.node.ts";
 import { Cables, type LinkEnd, linkName } from "./link/links.node.ts";
 import type { StartedFrom } from "./prepare/effective-config.ts";
 import type { LocalRegion } from "./region.node.ts";
-import type { RegionRecord } from "./state/run-record.ts";
+import type { RegionRecord } from "./state/state-files.ts";
 import type { StateFolder } from "./state/state-folder.node.ts";
 import { isAlive, limitWrites } from "./supervision/processes.node.ts";
 import type { SupervisionNews } from "./supervision/restart-policy.ts";
 import { type Child, Supervised } from "./supervision/supervised.node.ts";
-import { supervisionEvent } from "./supervision/supervision-messages.ts";
 
 /** A run's addresses: URLs without a trailing slash. */
 export interface Addresses {
@@ -289,5 +288,29 @@ export class Cluster implements Controls {
     if (!inTime) for (const pid of pids.filter(isAlive)) process.kill(pid, "SIGKILL");
     await this.#recorded;
     await this.#parts.folder.removeRun();
+  }
+}
+
+/**
+ * The event for the process `name`, which exited by itself, was restarted or has failed; `region` if it belongs to one.
+ */
+function supervisionEvent(name: string, region: RegionId | undefined, news: SupervisionNews): LaunchEvent {
+  switch (news.kind) {
+    case "lost": {
+      const text = `${name} is lost: ${news.why}; it is restarted in ${news.pause / 1000} s`;
+      return region === undefined
+        ? { kind: "process", process: name, state: "lost", text }
+        : { kind: "region-lost", region, text };
+    }
+    case "restarted":
+      return { kind: "process", process: name, state: "restarted", text: `${name} is running again` };
+    case "failed": {
+      const advice =
+        region === undefined
+          ? "stop Meridian and start it again"
+          : `start it again: npx meridian region start ${region}`;
+      const text = `${name} was lost ${news.losses} times in a row and stays down: ${news.why}. Once that is fixed, ${advice}`;
+      return { kind: "process", process: name, state: "failed", text };
+    }
   }
 }

@@ -6,6 +6,7 @@ import type { Server } from "node:http";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
+import { secretNames } from "../../config/schema/secrets.ts";
 import { millis } from "../../config/units.ts";
 import { compiledText } from "../../config/version/compiled.ts";
 import { countryPlace } from "../../config/world/country-places.ts";
@@ -42,7 +43,6 @@ import { withLocalLog } from "./request-log.node.ts";
 import { migrateFolder } from "./state/folder-format.node.ts";
 import { importTokens } from "./state/import-tokens.node.ts";
 import { mendDatabases } from "./state/mend-databases.node.ts";
-import { localSecrets } from "./state/secrets.node.ts";
 import { DEFAULT_STATE_FOLDER, StateFolder } from "./state/state-folder.node.ts";
 import { lossNotices } from "./supervision/loss-notices.node.ts";
 
@@ -320,4 +320,20 @@ function stepTimer(onEvent: (event: LaunchEvent) => void): (step: string) => voi
     onEvent({ kind: "step", step, tookMillis: millis(Math.round(now - before)) });
     before = now;
   };
+}
+
+interface LocalSecrets {
+  /** Values by name, as bindings. */
+  readonly bindings: Readonly<Record<string, string>>;
+  readonly missing: readonly string[];
+}
+
+/**
+ * Takes the secrets that the configuration refers to from `environment`. A missing one does not prevent a start: the
+ * feature that needs it fails with an error.
+ */
+function localSecrets(config: Config, environment: Readonly<Record<string, string | undefined>>): LocalSecrets {
+  const names = secretNames(config);
+  const set = names.flatMap((name) => (environment[name] ? [[name, environment[name]] as const] : []));
+  return { bindings: Object.fromEntries(set), missing: names.filter((name) => !environment[name]) };
 }

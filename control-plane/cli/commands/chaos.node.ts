@@ -3,18 +3,26 @@
 // launcher.
 
 import type { Command } from "commander";
-import { seconds } from "../../../config/units.ts";
+import { type Millis, seconds } from "../../../config/units.ts";
 import { REGION_IDS } from "../../../config/world/regions.ts";
 import { SteadyClients } from "../../chaos/clients.node.ts";
 import { defaultFaults, FAULT_KINDS, type LocalFault, parseFault, type Targets } from "../../chaos/faults.ts";
 import { CHAOS_LIMITS } from "../../chaos/limits.ts";
 import { causeFaults } from "../../chaos/run.node.ts";
-import { countReceived, reportOn } from "../../chaos/timeline.ts";
+import {
+  type ChaosSample,
+  countReceived,
+  type PhaseReport,
+  RECEIVED,
+  type Received,
+  reportOn,
+} from "../../chaos/timeline.ts";
 import { PLACE_OF_REGION, parsePlaces } from "../../latency/places.ts";
 import { EXIT } from "../exit-codes.ts";
 import { findStateFolder, type LocalRun, localRun } from "../local-run.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
-import { chaosText, secondText } from "../text/chaos-text.node.ts";
+import { formatCount, formatDuration } from "../text/measures.ts";
+import { type Column, drawTable, right } from "../text/table.node.ts";
 import { wholeNumber } from "../whole-number.node.ts";
 
 interface ChaosCommandOptions {
@@ -157,4 +165,54 @@ function watching(clients: SteadyClients, terminal: Terminal) {
     },
     end: (): void => clearInterval(timer),
   };
+}
+
+const TITLES: Readonly<Record<Received, string>> = {
+  cache: "from cache",
+  stale: "stale",
+  origin: "from origin",
+  error: "error",
+  nothing: "no answer",
+};
+
+/** The line for one second: `12 s  kill:weur   28 from cache, 2 from origin, slowest 84 ms (London)`. */
+function secondText(elapsed: Millis, fault: string | undefined, samples: readonly ChaosSample[]): string {
+  const counts = countReceived(samples);
+  const parts = RECEIVED.filter((kind) => counts[kind] > 0).map((kind) => `${counts[kind]} ${TITLES[kind]}`);
+  const slowest = samples.reduce<ChaosSample | undefined>(
+    (most, sample) => (most === undefined || sample.took > most.took ? sample : most),
+    undefined,
+  );
+  if (slowest !== undefined) parts.push(`slowest ${formatDuration(slowest.took)} (${slowest.place})`);
+  const time = `${Math.round(elapsed / 1000)} s`.padStart(6);
+  return `${time}  ${(fault ?? "").padEnd(20)}  ${parts.length === 0 ? "no answers" : parts.join(", ")}`;
+}
+
+const COLUMNS: readonly Column[] = [
+  "fault",
+  right("requests"),
+  ...RECEIVED.map((kind) => right(TITLES[kind])),
+  right("median"),
+  right("slowest"),
+  right("disturbed for"),
+];
+
+function chaosText(report: readonly PhaseReport[], terminal: Terminal): string {
+  const { colours } = terminal;
+  const rows = report.map(({ name, requests, received, median, slowest, disturbedFor }) => [
+    name,
+    formatCount(requests),
+    ...RECEIVED.map((kind) => {
+      const count = formatCount(received[kind]);
+      const isBad = kind === "error" || kind === "nothing";
+      return received[kind] === 0 ? "-" : isBad ? colours.red(count) : count;
+    }),
+    formatDuration(median),
+    formatDuration(slowest.took),
+    disturbedFor === 0 ? "-" : formatDuration(disturbedFor),
+  ]);
+  return `${drawTable(COLUMNS, rows, terminal)}
+
+Each row has the requests from the beginning of the fault until the next one. "disturbed for": from then until the end of the
+last request that failed or took longer than a second.`;
 }

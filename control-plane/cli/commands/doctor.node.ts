@@ -6,11 +6,12 @@ import type { Command } from "commander";
 import { regionsOf } from "../../../config/world/places.ts";
 import type { Diagnosis } from "../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../api/routes.ts";
-import type { RunRecord } from "../../local/state/run-record.ts";
+import type { RunRecord } from "../../local/state/state-files.ts";
 import { isAlive } from "../../local/supervision/processes.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import { addCommonOptions, type CommonOptions, connect, isLoopback } from "../common-options.node.ts";
 import { checkCdn, checkReach } from "../doctor/cdn-checks.ts";
+import type { CheckResult, CheckSeverity } from "../doctor/check-result.ts";
 import { checkConfiguration } from "../doctor/configuration-checks.ts";
 import { checkMachine } from "../doctor/machine-checks.ts";
 import { checkOrigins } from "../doctor/origin-checks.ts";
@@ -21,7 +22,7 @@ import { CLI_LIMITS } from "../limits.ts";
 import { readRun } from "../local-run.node.ts";
 import { allRoutes, openOrigins } from "../platform-settings.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
-import { doctorText } from "../text/doctor-text.node.ts";
+import { drawTable } from "../text/table.node.ts";
 
 interface DoctorOptions extends CommonOptions {
   readonly config?: string;
@@ -127,4 +128,23 @@ function isDeployment(api: string, { edge }: Diagnosis): boolean {
 function liveRun(folder: string): RunRecord | undefined {
   const run = readRun(folder);
   return run !== undefined && isAlive(run.launcherPid) ? run : undefined;
+}
+
+/** Formats the results of `meridian doctor`: a row for each check, and under it what to do. */
+function doctorText(results: readonly CheckResult[], terminal: Terminal): string {
+  const { colours } = terminal;
+  const tone = { ok: colours.green, warning: colours.yellow, problem: colours.red } as const;
+  const rows = results.flatMap(({ severity, check, detail, advice }) => [
+    [tone[severity](severity), check, detail],
+    ...(advice === undefined ? [] : [["", "", colours.dim(`-> ${advice}`)]]),
+  ]);
+  const table = drawTable(["RESULT", "CHECK", "FOUND"], rows, terminal);
+  return `${table}\n\n${countText(results)}`;
+}
+
+function countText(results: readonly CheckResult[]): string {
+  const count = (severity: CheckSeverity): number => results.filter((result) => result.severity === severity).length;
+  const [problems, warnings] = [count("problem"), count("warning")];
+  if (problems + warnings === 0) return "Everything is in order.";
+  return `${problems} ${problems === 1 ? "problem" : "problems"}, ${warnings} ${warnings === 1 ? "warning" : "warnings"}.`;
 }

@@ -4,6 +4,8 @@
 
 import type { Command } from "commander";
 import { NAVIGATION_LINES } from "../../../config/browser-fields.ts";
+import { millis } from "../../../config/units.ts";
+import type { TracedRequest } from "../../api/observe/traced.ts";
 import { ROUTES } from "../../api/routes.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -11,8 +13,9 @@ import { OLDER_RELEASE } from "../failure.ts";
 import { siteUrl } from "../local-run.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { explanationText } from "../text/explain-text.node.ts";
+import { formatAge, formatDuration } from "../text/measures.ts";
 import { findingLines } from "../text/status-text.node.ts";
-import { tracedText } from "../text/traced-text.node.ts";
+import { drawTable, right } from "../text/table.node.ts";
 
 interface ExplainOptions extends CommonOptions {
   readonly from?: string;
@@ -75,4 +78,43 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   const links = regions?.kind === "answer" ? findingLines(regions.value, now, terminal) : [];
   if (links.length > 0) terminal.out(["", ...links].join("\n"));
   terminal.exit(EXIT.done);
+}
+
+const COLUMNS = [
+  "REGION",
+  "AS",
+  "STATUS",
+  "OUTCOME",
+  right("AGE"),
+  "TIME OF EACH TIER",
+  "WHY NOT FROM ITS STORE",
+] as const;
+
+/**
+ * Formats how a recent request was answered: a row for each tier that took part, and what to do if the cache was
+ * missed.
+ */
+function tracedText({ method, url, route, responses }: TracedRequest, terminal: Terminal): string {
+  const { colours } = terminal;
+  const rows = responses.map(({ region, tier, status, outcome, ageSeconds, timingsMillis, cause }) => [
+    region,
+    tier,
+    `${status}`,
+    outcome,
+    ageSeconds === undefined ? "-" : formatAge(millis(ageSeconds * 1000)),
+    Object.entries(timingsMillis)
+      .map(([name, time]) => `${name} ${formatDuration(millis(time))}`)
+      .join(", ") || "-",
+    cause ?? "-",
+  ]);
+  const advice = new Set(responses.flatMap((response) => (response.advice === undefined ? [] : [response.advice])));
+  const status = responses[0]?.cacheStatus ?? [];
+  return [
+    `${method} ${colours.bold(url)}`,
+    `${responses[0]?.at ?? ""}, route ${route}`,
+    "",
+    drawTable(COLUMNS, rows, terminal),
+    ...(status.length === 0 ? [] : ["", `Cache-Status: ${status.join(", ")}`]),
+    ...(advice.size === 0 ? [] : ["", "What to do:", ...[...advice].map((text) => `  ${text}`)]),
+  ].join("\n");
 }

@@ -6,7 +6,7 @@ import { bytes } from "../../../config/units.ts";
 import { REGION_IDS, type RegionId } from "../../../config/world/regions.ts";
 import { isFree } from "../../local/prepare/free-ports.node.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "../../local/prepare/ports.ts";
-import type { RunRecord } from "../../local/state/run-record.ts";
+import type { RunRecord } from "../../local/state/state-files.ts";
 import { IS_CLONE, PROJECT } from "../../package/locations.node.ts";
 import type { CloneFacts, MachineFacts } from "./machine-checks.ts";
 

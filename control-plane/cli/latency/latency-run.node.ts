@@ -16,7 +16,7 @@ import { HERE, PLACE_OF_REGION, type ProbePlace } from "../../latency/places.ts"
 import { measureByGlobalping } from "../../latency/probes/globalping.node.ts";
 import type { LatencyReport } from "../../latency/report.ts";
 import { inspectTarget } from "../../latency/target.node.ts";
-import type { RunRecord } from "../../local/state/run-record.ts";
+import type { RunRecord } from "../../local/state/state-files.ts";
 import type { ApiClient } from "../client.node.ts";
 import { EXIT, type ExitCode } from "../exit-codes.ts";
 import { findStateFolder } from "../local-run.node.ts";
@@ -26,8 +26,7 @@ import { latencyText } from "../text/latency-text.node.ts";
 import { progressBar } from "../text/progress-bar.node.ts";
 import { shellWord } from "../text/shell-word.ts";
 import { describeTargetFault } from "../text/target-fault.node.ts";
-import { readGlobalping } from "./globalping-request.node.ts";
-import { comparedPercentiles, type LatencyRequest } from "./latency-request.node.ts";
+import { comparedPercentiles, type LatencyRequest, readGlobalping } from "./latency-request.node.ts";
 
 /** The history's file of the installation nearest to `folder`. */
 export const historyFile = (folder: string): string => join(findStateFolder(folder), "latency.jsonl");

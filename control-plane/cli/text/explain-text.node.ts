@@ -2,13 +2,13 @@
 // key and the rules that apply. It computes nothing: the edge has.
 
 import { explainCause } from "../../../config/causes.ts";
-import { millis } from "../../../config/units.ts";
+import type { LiveRegion, StoredVariant } from "../../../config/explanation.ts";
+import { bytes, millis } from "../../../config/units.ts";
 import { REGIONS, type RegionId } from "../../../config/world/regions.ts";
 import type { ApiExplanation } from "../../api/observe/explanation.ts";
 import type { Terminal } from "../terminal.node.ts";
-import { formatAge, formatCount, formatDuration, formatPlace } from "./measures.ts";
-import { storedText } from "./stored-text.node.ts";
-import { drawTable } from "./table.node.ts";
+import { formatAge, formatBytes, formatCount, formatDuration, formatPlace } from "./measures.ts";
+import { drawTable, right } from "./table.node.ts";
 
 export function explanationText(explanation: ApiExplanation, now: number, terminal: Terminal): string {
   const { colours } = terminal;
@@ -141,3 +141,82 @@ const asText = (rules: Readonly<Record<string, unknown>>): string => {
   );
   return parts.length === 0 ? "as the origin says" : parts.join(", ");
 };
+
+const COLUMNS = [
+  "REGION",
+  "STATE",
+  "STORED",
+  right("AGE"),
+  right("FRESH FOR"),
+  right("SIZE"),
+  "FOR REQUESTS WITH",
+  "TAGS",
+] as const;
+/** Tags in the table; `--json` has all of them. */
+const SHOWN_TAGS = 3;
+
+/** No shard takes part in these, so none remembers them. */
+const PASSING: readonly LiveRegion["next"]["outcome"][] = ["bypass", "edge"];
+const WHY_NOT_STORED =
+  "If clients have requested it, a response's Meridian-Request-Id tells why it was not stored: npx meridian explain ID";
+
+/**
+ * Formats what each region has stored for a URL: a table with a row for each stored response, the purges that affect
+ * them, and what the next request to each region would get.
+ */
+function storedText(live: readonly LiveRegion[], terminal: Terminal): string {
+  const { colours } = terminal;
+  const rows = live.flatMap((region) => {
+    const name = [region.region, region.drained ? `${region.state}, drained` : region.state];
+    if (region.stored.length === 0) return [[...name, "-", "-", "-", "-", "-", "-"]];
+    return region.stored.map((variant, index) => [...(index === 0 ? name : ["", ""]), ...cellsOf(variant)]);
+  });
+  const width = Math.max(...live.map(({ region }) => region.length));
+  const next = live.map(({ region, next }) => `  ${colours.bold(region.padEnd(width))}  ${next.text}`);
+  const advice = new Set(live.flatMap(({ next: { cause } }) => (cause && explainCause(cause).advice) ?? []));
+  const purges = purgeLines(live);
+  return [
+    drawTable(COLUMNS, rows, terminal),
+    "",
+    "The next request would get:",
+    ...next,
+    ...(advice.size === 0 ? [] : ["", "What to do:", ...[...advice].map((line) => `  ${line}`)]),
+    ...(advice.size > 0 || live.some(({ stored, next }) => stored.length > 0 || PASSING.includes(next.outcome))
+      ? []
+      : ["", WHY_NOT_STORED]),
+    ...(purges.length === 0 ? [] : ["", "Purges that match a stored response:", ...purges]),
+  ].join("\n");
+}
+
+const cellsOf = ({ tiers, ageSeconds, freshSeconds, bytes: length, selectedBy, tags }: StoredVariant): string[] => [
+  tiers.join(", "),
+  formatAge(millis(ageSeconds * 1000)),
+  freshSeconds > 0 ? formatAge(millis(freshSeconds * 1000)) : `stale for ${formatAge(millis(-freshSeconds * 1000))}`,
+  length === undefined ? "?" : formatBytes(bytes(length)),
+  Object.entries(selectedBy)
+    .map(([name, value]) => (value === "" ? `no ${name}` : `${name}: ${value}`))
+    .join("; ") || "any fields",
+  [...tags.slice(0, SHOWN_TAGS), ...(tags.length > SHOWN_TAGS ? [`and ${tags.length - SHOWN_TAGS} more`] : [])].join(
+    ", ",
+  ) || "-",
+];
+
+/** One line for each purge, with the regions whose responses are older and those whose responses are newer. */
+function purgeLines(live: readonly LiveRegion[]): string[] {
+  const found = new Map<string, { readonly name: string; readonly older: Set<string>; readonly newer: Set<string> }>();
+  for (const { region, stored } of live) {
+    for (const { id, scope, soft, known } of stored.flatMap(({ purges }) => purges)) {
+      const name = `${id} (${soft ? "soft, " : ""}${scope})`;
+      const lists = found.get(name) ?? { name, older: new Set(), newer: new Set() };
+      found.set(name, lists);
+      lists[known ? "newer" : "older"].add(region);
+    }
+  }
+  return [...found.values()].map(({ name, older, newer }) => {
+    const parts = [
+      ...(older.size === 0 ? [] : [`affects ${[...older].join(", ")}`]),
+      ...(newer.size === 0 ? [] : [`older than the response in ${[...newer].join(", ")}`]),
+    ];
+    return `  ${name}: ${parts.join("; ")}`;
+  });
+}

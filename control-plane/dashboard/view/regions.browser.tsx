@@ -1,4 +1,5 @@
-// One row per region, with a button to drain or undrain it, and the links that are cut.
+// The regions. Their view has one row per region, with a button to drain or undrain it, and the links that are cut. The
+// overview has a short list.
 
 import type { JSX } from "preact";
 import type { PageControls } from "../controls.ts";
@@ -101,5 +102,35 @@ function drainButton({ draining }: PageState, { id, drained }: Region, controls:
     >
       {busy ? "Wait" : verb}
     </button>
+  );
+}
+
+/** The regions beside the map, in a few figures. */
+export function regionList({ regions, lostRegions, sample, rates }: PageState): JSX.Element {
+  const healthIn = (region: Region) => healthOf(region, lostRegions);
+  return panel(
+    "region-list",
+    "Clients' requests by region",
+    table<Region>({
+      label: "Regions",
+      rows: regions,
+      keyOf: ({ id }) => id,
+      classOf: healthIn,
+      empty: "There are no regions.",
+      columns: [
+        {
+          name: "Region",
+          cell: (region) => (
+            <>
+              <span class="dot" aria-hidden="true" />
+              {region.id}
+              {healthIn(region) !== "live" && <small>{` ${healthIn(region)}`}</small>}
+            </>
+          ),
+        },
+        { name: "Per second", kind: "number", cell: ({ id }) => formatRate(rates[id]?.requestsPerSecond) },
+        { name: "Hit ratio", kind: "number", cell: ({ id }) => formatRatio(reportOf(sample, id)?.hitRatio) },
+      ],
+    }),
   );
 }

@@ -12,8 +12,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { LOCAL_LIMITS } from "../limits.ts";
 import { PortInUse } from "../prepare/free-ports.node.ts";
-import { type Handed, hand, type ProxyPassage } from "./proxy.node.ts";
-import { handUpgrade } from "./proxy-upgrade.node.ts";
+import { type Handed, hand, handUpgrade, type ProxyPassage } from "./proxy.node.ts";
 import { requestTarget } from "./request-target.ts";
 
 export interface DoorOptions {

@@ -2,19 +2,18 @@
 // which stays up while one region is; and the direct door, which leads to the origin without the CDN, for comparison.
 // Distances are those of a connection that is already open: setting one up costs no extra round trip here.
 
+import { createHmac, randomUUID } from "node:crypto";
 import type { IncomingMessage, Server } from "node:http";
 import { LIMITS } from "../../../config/limits.ts";
-import { CLIENT_FIELD } from "../../../config/node/client-assertion.ts";
+import { CLIENT_FIELD, formatClientAssertion, signedText } from "../../../config/node/client-assertion.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../../config/units.ts";
 import { roundTrip } from "../../../config/world/distance.ts";
 import type { Coordinates, RegionId } from "../../../config/world/regions.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
-import { type Atlas, placeClient } from "./client-place.ts";
 import { createDoor } from "./door.node.ts";
-import { type Door, nearestFirst } from "./nearest.ts";
+import { type Atlas, type Door, nearestFirst, placeClient } from "./nearest.ts";
 import type { Handed, ProxyTarget } from "./proxy.node.ts";
 import { RegionQueue } from "./region-queue.ts";
-import { signClient } from "./sign-client.node.ts";
 import { answersProbe } from "./sign-of-life.node.ts";
 
 /** The doors' view of the run; read for each request, because regions come and go. */
@@ -133,4 +132,16 @@ export function createDirectDoor(surroundings: Surroundings, origin: DirectOrigi
       drop: [...INTERNAL, "meridian-from"],
     }),
   });
+}
+
+/**
+ * The value of `Meridian-Internal-Client` for a client at `address`, signed at `nowMillis`. Edges verify it
+ * (config/node/client-assertion.ts).
+ */
+export function signClient(clusterKey: string, address: string, nowMillis: number): string {
+  // A dual-stack socket reports IPv4 clients as mapped IPv6 addresses; a zone has no meaning beyond this machine.
+  const plain = address.replace(/^::ffff:(?=\d+\.)/i, "").replace(/%.*$/, "");
+  const assertion = { address: plain, timestampMillis: nowMillis, nonce: randomUUID() };
+  const signature = createHmac("sha256", clusterKey).update(signedText(assertion)).digest("base64url");
+  return formatClientAssertion(assertion, signature);
 }

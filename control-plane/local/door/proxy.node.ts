@@ -6,14 +6,14 @@
 
 import { type ClientRequest, request as httpRequest, type IncomingMessage, type ServerResponse } from "node:http";
 import { request as httpsRequest } from "node:https";
-import type { Writable } from "node:stream";
+import type { Duplex, Writable } from "node:stream";
 import type { Dispatcher } from "undici";
 import { LOCAL_LIMITS } from "../limits.ts";
 import { originAddress, socketHost } from "../link/origin-address.node.ts";
 import { endToEnd } from "./end-to-end-fields.ts";
 import { openPool } from "./pool.node.ts";
 import type { QueuePlace, RegionQueue } from "./region-queue.ts";
-import { type AnswerSource, begin, lengthLast } from "./return-path.node.ts";
+import { type AnswerSource, begin, lengthLast, wayBack } from "./return-path.node.ts";
 import { watch } from "./sign-of-life.node.ts";
 
 /** A possible target of a request. */
@@ -248,7 +248,7 @@ const askAlone: Ask = (request, target, passage, response) =>
   });
 
 /** Opens a request to a target, on a connection of its own. */
-export function open(target: ProxyTarget, request: IncomingMessage, fields: readonly string[]): ClientRequest {
+function open(target: ProxyTarget, request: IncomingMessage, fields: readonly string[]): ClientRequest {
   const { host, port, secure = false } = target;
   const options = {
     host: socketHost(host),
@@ -270,7 +270,7 @@ export function open(target: ProxyTarget, request: IncomingMessage, fields: read
 }
 
 /** The client's fields in their order and spelling, without those of the connection, with the passage's own. */
-export function fieldsFor(request: IncomingMessage, passage: ProxyPassage): string[] {
+function fieldsFor(request: IncomingMessage, passage: ProxyPassage): string[] {
   const replaced = (passage.fields ?? []).map(([name]) => name.toLowerCase());
   const dropped = [...replaced, ...(passage.drop ?? [])];
   // `Expect` concerns the next hop only (RFC 9110 section 10.1.1), and the door has already answered it.
@@ -278,4 +278,81 @@ export function fieldsFor(request: IncomingMessage, passage: ProxyPassage): stri
   // Node frames the body itself, but needs this field if there is no length.
   if (request.headers["transfer-encoding"] !== undefined) kept.push("Transfer-Encoding", "chunked");
   return [...kept, ...(passage.fields ?? []).flat()];
+}
+
+/**
+ * Forwards a WebSocket (any HTTP/1.1 upgrade) to the first target that accepts it. Then bytes pass both ways,
+ * uninspected, until either side closes. If a target declines the upgrade, its plain answer is forwarded (RFC 9110
+ * section 7.8).
+ */
+export async function handUpgrade(
+  request: IncomingMessage,
+  socket: Duplex,
+  head: Buffer,
+  passage: ProxyPassage,
+): Promise<Handed> {
+  let reason = "there is no target";
+  // The client may disconnect at any moment.
+  socket.on("error", () => socket.destroy());
+  for (const target of passage.targets) {
+    if (socket.destroyed) return { kind: "abandoned" };
+    const attempt = await upgrade({ request, socket, head }, target, passage);
+    if (attempt.kind === "answered") return attempt;
+    reason = attempt.reason;
+  }
+  return { kind: "refused", status: 503, reason: `No target of this door accepted the connection (${reason}).` };
+}
+
+/** A client's request to upgrade, and the bytes that followed its head. */
+interface UpgradeRequest {
+  readonly request: IncomingMessage;
+  readonly socket: Duplex;
+  readonly head: Buffer;
+}
+
+function upgrade(
+  { request, socket, head }: UpgradeRequest,
+  target: ProxyTarget,
+  passage: ProxyPassage,
+): Promise<Extract<Handed, { kind: "answered" | "refused" }>> {
+  return new Promise((resolve) => {
+    const fields = [...fieldsFor(request, passage), "Connection", "Upgrade", "Upgrade", request.headers.upgrade ?? ""];
+    const upstream = open(target, request, fields);
+    upstream.on("error", (error: NodeJS.ErrnoException) =>
+      resolve({ kind: "refused", status: 503, reason: error.code ?? error.message }),
+    );
+    socket.on("close", () => upstream.destroy());
+    upstream.on("upgrade", (message, far, farHead) => {
+      const back = wayBack(socket, target);
+      back.write(headOf(message));
+      if (farHead.byteLength > 0) back.write(farHead);
+      if (head.byteLength > 0) far.write(head);
+      far.on("error", () => socket.destroy()).on("close", () => back.end());
+      socket.on("close", () => {
+        far.destroy();
+        back.destroy();
+      });
+      far.pipe(back);
+      socket.pipe(far);
+      resolve({ kind: "answered", target, status: 101 });
+    });
+    // The target declined: forward its plain answer and close the connection.
+    upstream.on("response", (message) => {
+      socket.write(headOf(message, ["connection", "close"]));
+      message.pipe(socket);
+      resolve({ kind: "answered", target, status: message.statusCode ?? 502 });
+    });
+    upstream.end();
+  });
+}
+
+/** An answer's head as sent on the wire. An upgrade keeps its connection fields, which it needs. */
+function headOf(message: IncomingMessage, added: readonly string[] = []): Buffer {
+  const isUpgrade = message.statusCode === 101;
+  const fields = isUpgrade
+    ? message.rawHeaders
+    : [...endToEnd(message.rawHeaders, message.headers.connection, []), ...added];
+  const lines = [`HTTP/1.1 ${message.statusCode} ${message.statusMessage}`];
+  for (let index = 0; index + 1 < fields.length; index += 2) lines.push(`${fields[index]}: ${fields[index + 1]}`);
+  return Buffer.from(`${lines.join("\r\n")}\r\n\r\n`, "latin1");
 }

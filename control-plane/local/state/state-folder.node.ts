@@ -11,8 +11,7 @@ import { PROJECT } from "../../package/locations.node.ts";
 import { CannotLaunch } from "../prepare/cannot-launch.ts";
 import { describeFileFault, type FileFault } from "./file-faults.ts";
 import { checkFolderFormat, unknownFormat } from "./folder-format.node.ts";
-import type { RunRecord } from "./run-record.ts";
-import { type CheckedFile, judgeRun, judgeSecret } from "./state-files.ts";
+import { type CheckedFile, judgeRun, judgeSecret, type RunRecord } from "./state-files.ts";
 
 /** The default state folder of an installation. */
 export const DEFAULT_STATE_FOLDER: string = PROJECT.state;

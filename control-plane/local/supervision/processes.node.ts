@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { askLauncher } from "../ask-launcher.node.ts";
-import type { RunRecord } from "../state/run-record.ts";
+import type { RunRecord } from "../state/state-files.ts";
 
 export interface Process {
   readonly pid: number;

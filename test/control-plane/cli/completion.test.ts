@@ -7,8 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { beforeAll, describe, expect, it } from "vitest";
-import { completableCommands } from "../../../control-plane/cli/completion/command-tree.node.ts";
-import { completionScript } from "../../../control-plane/cli/completion/shells.node.ts";
+import { completableCommands, completionScript } from "../../../control-plane/cli/commands/completion.node.ts";
 import { buildProgram } from "../../../control-plane/cli/program.node.ts";
 
 let program: Command;

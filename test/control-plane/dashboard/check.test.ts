@@ -3,9 +3,9 @@
 import { describe, expect, it } from "vitest";
 import { EXAMPLES } from "../../../control-plane/api/examples.ts";
 import { dryRunSchema, receiptPageSchema, regionListSchema, statsSchema } from "../../../control-plane/api/schemas.ts";
+import { answerShapes } from "../../../control-plane/dashboard/build.node.ts";
 import { type AnswerName, faultIn, type Shapes } from "../../../control-plane/dashboard/check.ts";
 import { healthOf, problemOf, type RegionList, reportOf, scopesOf } from "../../../control-plane/dashboard/model.ts";
-import { answerShapes } from "../../../control-plane/dashboard/shapes.node.ts";
 import { FakeCluster } from "../../fixtures/fake-cluster.ts";
 
 const shapes = answerShapes();

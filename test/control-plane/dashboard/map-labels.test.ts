@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { REGION_IDS, REGIONS } from "../../../config/world/regions.ts";
 import { worldOutline } from "../../../config/world/world-outline.node.ts";
-import { labelSides } from "../../../control-plane/dashboard/map-labels.ts";
+import { labelSides } from "../../../control-plane/dashboard/map-layout.ts";
 
 describe("label sides", () => {
   it("part neighbours and leave the others below", () => {

@@ -1,7 +1,7 @@
 // The lines of cut links on the map.
 
 import { describe, expect, it } from "vitest";
-import { cutLine } from "../../../control-plane/dashboard/map-lines.ts";
+import { cutLine } from "../../../control-plane/dashboard/map-layout.ts";
 
 const numbers = (path: string): number[] =>
   path

@@ -7,7 +7,7 @@ import { originSchema } from "../../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, routeSchema } from "../../../../config/schema/schema.ts";
 import { epochMillis } from "../../../../config/units.ts";
 import { ROUTES } from "../../../api/routes.ts";
-import type { RunRecord } from "../../../local/state/run-record.ts";
+import type { RunRecord } from "../../../local/state/state-files.ts";
 import type { ApiClient } from "../../client.node.ts";
 import { isLoopback } from "../../common-options.node.ts";
 import { originKind } from "../../platform-settings.ts";

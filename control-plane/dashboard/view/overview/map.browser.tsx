@@ -8,8 +8,7 @@ import { geoEqualEarthRaw } from "d3-geo";
 import type { JSX } from "preact";
 import type { Coordinates } from "../../../../config/world/regions.ts";
 import { formatPlural, formatRate } from "../../format.ts";
-import { labelSides } from "../../map-labels.ts";
-import { cutLine } from "../../map-lines.ts";
+import { cutLine, labelSides } from "../../map-layout.ts";
 import { type CutLink, HEALTHS, healthOf, type PageHealth, type Region } from "../../model.ts";
 import type { PageState } from "../../state.ts";
 

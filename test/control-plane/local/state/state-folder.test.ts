@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promis
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { RunRecord } from "../../../../control-plane/local/state/run-record.ts";
+import type { RunRecord } from "../../../../control-plane/local/state/state-files.ts";
 import { StateFolder } from "../../../../control-plane/local/state/state-folder.node.ts";
 import { isRunning } from "../../../../control-plane/local/supervision/processes.node.ts";
 
