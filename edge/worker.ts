@@ -7,12 +7,12 @@ import configuration from "meridian:configuration";
 import type { Environment } from "../config/node/environment.worker.ts";
 import { isProbeName, useBundled } from "../config/node/nodes.worker.ts";
 import { controlFetch, loadedWhenCreated, loadMeter } from "../control-plane/worker.ts";
-import { isForControlHost } from "./control-host.worker.ts";
-import { explain } from "./explain/explain.worker.ts";
-import { answerOwnRequest, isOwnRequest } from "./own-requests.worker.ts";
-import { serve } from "./serve.worker.ts";
-import { answerPeer } from "./tier/internal.worker.ts";
-import { warm } from "./warm.worker.ts";
+import { isForControlHost } from "./serve/control-host.worker.ts";
+import { explain } from "./serve/explain/explain.worker.ts";
+import { answerOwnRequest, isOwnRequest } from "./serve/own-requests.worker.ts";
+import { serve } from "./serve/serve.worker.ts";
+import { warm } from "./serve/warm.worker.ts";
+import { answerPeer } from "./upstream/internal.worker.ts";
 
 export type { Environment } from "../config/node/environment.worker.ts";
 export { Hub } from "../control-plane/worker.ts";
@@ -20,7 +20,7 @@ export { Shard } from "./shard/shard.worker.ts";
 
 /** Meters, and the doctor's probes. */
 export const Meter = loadedWhenCreated(async (name) =>
-  isProbeName(name) ? (await import("./probe.worker.ts")).ProbeObject : loadMeter(name),
+  isProbeName(name) ? (await import("./serve/probe.worker.ts")).ProbeObject : loadMeter(name),
 );
 
 if (configuration !== undefined) useBundled(configuration);
@@ -41,7 +41,7 @@ export default {
       return controlFetch(request, env, ctx, {
         explain: (query) => explain(env, query, countryOf),
         warm: (query) => warm(env, query, countryOf),
-        probe: async (region, urls) => (await import("./probe.worker.ts")).probe(env, region, urls),
+        probe: async (region, urls) => (await import("./serve/probe.worker.ts")).probe(env, region, urls),
       });
     }
     return serve(request, env, (work) => ctx.waitUntil(work), countryOf);

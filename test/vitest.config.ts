@@ -8,8 +8,8 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 
 /** Tests of code whose state lasts as long as its isolate: each file gets its own worker. */
 const STATEFUL = [
-  "test/{control-plane/api,control-plane/client,edge/body,edge/regions,edge/segments,edge/shard,edge/sharing,edge/tier,fuzz,origin}/**/*.test.ts",
-  "test/edge/*.test.ts",
+  "test/{control-plane/api,control-plane/client,edge/body,edge/regions,edge/segments,edge/serve,edge/shard,edge/sharing,edge/store,edge/tier,edge/upstream,fuzz,origin}/**/*.test.ts",
+  "test/edge/request/*.worker.test.ts",
   "test/sim/mutate.test.ts",
 ];
 /** The simulator with all its seeds, mutants and orders, and the cost table. This takes minutes on every core. */

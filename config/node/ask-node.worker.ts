@@ -1,5 +1,5 @@
 // Sends a message to a node and reads the answer, both as JSON. Two kinds of requests need more: those of clients,
-// whose bodies stream and which may go to another region (edge/tier/reach.worker.ts), and those of the control API,
+// whose bodies stream and which may go to another region (edge/upstream/reach.worker.ts), and those of the control API,
 // which reports why a node refused (control-plane/api/nodes.worker.ts).
 
 import type { After } from "../timers.ts";

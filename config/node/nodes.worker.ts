@@ -72,7 +72,7 @@ export const withCalls = (env: Environment, calls: CallDepth): Environment =>
 
 const PROBE = "probe:";
 
-/** Whether an object of the meters' class is a probe (edge/probe.worker.ts). */
+/** Whether an object of the meters' class is a probe (edge/serve/probe.worker.ts). */
 export const isProbeName = (name: string | undefined): boolean => name?.startsWith(PROBE) === true;
 
 /** An object of one run of the probes, placed like the region's nodes. Calls to it are not bounded or repeated. */
@@ -109,7 +109,7 @@ function ownObject(env: Environment, kind: Kind, region: RegionId, index?: numbe
 
 /**
  * Whether a message may be sent again if the object restarts. The sender decides that for clients' requests
- * (edge/tier/reach.worker.ts). Of our own messages, a second purge is harmless, and all others have no second effect.
+ * (edge/upstream/reach.worker.ts). Of our own messages, a second purge is harmless, and all others have no second effect.
  */
 const mayArriveTwice = (url: string, init?: RequestInit): boolean => !url.endsWith("/request") && !isStream(init);
 

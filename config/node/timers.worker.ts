@@ -4,7 +4,7 @@
 import { type After, Timers } from "../timers.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../units.ts";
 
-/** The time of this process, which may be wrong: the local run can set it so (edge/local-clock.worker.ts). */
+/** The time of this process, which may be wrong: the local run can set it so (edge/local/local-clock.worker.ts). */
 export const now = (): EpochMillis => epochMillis(Date.now());
 
 /** Timers of one request of a stateless Worker. */

@@ -4,9 +4,9 @@
 // must not cause our errors to be cached.
 
 import type { FieldLine, Fields } from "../http/fields.ts";
+import { toClient } from "../request/field-rules.ts";
 import { permit } from "./cors.ts";
 import { type ErrorPages, pageFor } from "./error-page.ts";
-import { toClient } from "./fields.ts";
 import type { RouteActions } from "./route-actions.ts";
 
 export interface Leaving {

@@ -3,7 +3,7 @@
 // would lead to another host (RFC 9110 section 10.2.2, RFC 3986 section 4.2).
 
 import type { Actions } from "../../config/schema/action-schema.ts";
-import { type PathRule, pathRule, targetOf } from "./path-pattern.ts";
+import { type PathRule, pathRule, targetOf } from "../request/path-pattern.ts";
 
 export interface RedirectRules {
   readonly https: boolean;

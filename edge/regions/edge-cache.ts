@@ -20,14 +20,14 @@ import { EDGE_LIMITS } from "../limits.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { canonicalUrls } from "../request/cache-key.ts";
 import { withoutCredentials } from "../request/keyed-fields.ts";
-import { answerFrom } from "../shard/answer/release.ts";
-import { matchesGroup } from "../shard/request/invalidation.ts";
-import { EntryStore } from "../shard/store/entries.ts";
-import type { Entry } from "../shard/store/entry.ts";
 import { suits } from "../sharing/decision.ts";
 import { visitorOf } from "../sharing/visitor.ts";
+import { EntryStore } from "../store/entries.ts";
+import type { Entry } from "../store/entry.ts";
+import { answerFrom } from "../store/release.ts";
 import type { CacheKey, UpstreamAnswer } from "../tier/tier.ts";
 import type { Change, CopyGrant, EdgeLeaseRequest, EdgeLeaseResponse, ResponseFacts } from "../tier/wire.ts";
+import { matchesGroup } from "../upstream/invalidation.ts";
 import { EdgeLease } from "./edge-lease.ts";
 
 /** An entry that is requested from its shard again after `renewAt`. */

@@ -6,8 +6,7 @@
 import { addMillis, type EpochMillis, epochMillis } from "../../config/units.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { coversAll, type Vector } from "../../control-plane/purge/vector.ts";
-import { EDGE_LIMITS } from "../limits.ts";
-import { SHARD_LIMITS } from "../shard/limits.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 import type { Change, ChangesSeen, EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
 
 export class EdgeLease {

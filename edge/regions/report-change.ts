@@ -6,7 +6,7 @@
 
 import type { RegionId } from "../../config/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import type { ChangeExtent } from "../shard/request/invalidation.ts";
+import type { ChangeExtent } from "../upstream/invalidation.ts";
 
 export interface ChangedIn {
   /** The region through which the origin is asked. */

@@ -7,18 +7,18 @@ import { nodesOf } from "../../config/node/nodes.worker.ts";
 import type { Node } from "../../config/node/ports.worker.ts";
 import { after, now, within } from "../../config/node/timers.worker.ts";
 import type { RegionId } from "../../config/world/regions.ts";
+import { SHARD_LIMITS } from "../limits.ts";
 import { edgeTally, pushWhenQuiet } from "../observe/tally.worker.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import { knownRings } from "../ring/known-rings.worker.ts";
 import type { EdgeSegmentPorts } from "../segments/large-response.ts";
 import { ownedKey } from "../segments/segments.ts";
-import { SEGMENT_FAILURES } from "../shard/answer/failures.ts";
-import { SHARD_LIMITS } from "../shard/limits.ts";
-import { askShard } from "../tier/ask-shard.worker.ts";
+import { SEGMENT_FAILURES } from "../tier/failures.ts";
 import { toNodeInit } from "../tier/message.worker.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { SegmentAsked } from "../tier/wire.ts";
+import { askShard } from "../upstream/ask-shard.worker.ts";
 
 /** The ports for one request. Without `waitUntil` it is no client's, and its bytes are not counted. */
 export function segmentPorts(

@@ -4,7 +4,7 @@
 // production `Meridian-From` has no meaning. Untrusted facts do not leave this file.
 
 import { parseIpAddress } from "../../config/world/ip-address.ts";
-import type { CfPlace } from "../geo/locate.ts";
+import type { CfPlace } from "../route/geo/locate.ts";
 
 /** The platform's facts about a connection. */
 export interface CfFacts extends CfPlace {

@@ -7,8 +7,8 @@
 // 412 instead of 304 (section 13.1.2).
 
 import type { Route } from "../../config/schema/schema.ts";
-import { takeToken } from "../action/jwt.ts";
 import { Fields } from "../http/fields.ts";
+import { takeToken } from "./jwt.ts";
 
 /** Whether responses to this method may be cached by the request's content. */
 export const isCachedByContent = (method: string, { safePost }: Pick<Route, "safePost">): boolean =>

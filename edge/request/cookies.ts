@@ -92,7 +92,7 @@ export function withoutPlatformCookies(response: Fields): Fields {
 export function roleOf({ name, value }: Cookie, route: Route): CookieRole {
   if (isListed(name, route.bypassCookies)) return "session";
   if (route.key.cookies.includes(name)) return "key";
-  // The edge checks this token itself, and its holders share responses (edge/action/jwt.ts).
+  // The edge checks this token itself, and its holders share responses (edge/request/jwt.ts).
   if (name === route.actions?.jwt?.cookie) return "ignored";
   if (isListed(name, route.ignoreCookies ?? []) || IGNORED.test(name)) return "ignored";
   if (LOCALE.test(name) && LANGUAGE_TAG.test(value)) return "locale";

@@ -11,13 +11,13 @@
 
 import { isClaim } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { type ClientFacts, toOrigin } from "../action/fields.ts";
 import { Fields } from "../http/fields.ts";
 import { via, withoutHopByHop } from "../http/forwardable.ts";
 import { SURROGATE_CAPABILITY, SURROGATE_FIELD } from "../http/targeted.ts";
 import { candidateNames } from "../http/vary.ts";
 import { CONTENT_FIELDS } from "./content.ts";
 import { deviceOf } from "./device.ts";
+import { type ClientFacts, toOrigin } from "./field-rules.ts";
 import { isPersonal, keyCookieField, selectingValue, wholeCookieField } from "./keyed-fields.ts";
 import { traceOf, traceparent } from "./trace.ts";
 

@@ -8,10 +8,10 @@ import { READS_FORWARDED_HOST } from "../../config/schema/frameworks.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";
 import { withoutAlias } from "../../config/spelling/host-aliases.ts";
-import { clientPath } from "../action/rewrite.ts";
 import type { Fields } from "../http/fields.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { hasReferences, partsOfReference, rewriteReferences } from "../http/references.ts";
+import { clientPath } from "./rewrite.ts";
 
 /** One request to one origin. */
 export interface NamedRequest {

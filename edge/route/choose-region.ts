@@ -11,7 +11,7 @@ import { roundTrip } from "../../config/world/distance.ts";
 import type { Trip } from "../../config/world/expected-trip.ts";
 import { regionPlace, regionsOf } from "../../config/world/places.ts";
 import type { RegionId } from "../../config/world/regions.ts";
-import type { Place } from "../geo/place.ts";
+import type { Place } from "./geo/place.ts";
 
 /** Why a region has its rank. */
 export type ChoiceReason = "preferred" | "nearest" | "fallback-unhealthy";

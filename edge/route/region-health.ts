@@ -1,6 +1,6 @@
 // What one isolate has learned of the regions from its own requests. There are no separate probes, so an idle isolate
 // sends nothing. A region has one of three states:
-// 1. trusted: a request waits a second before it probes the region (tier/reach.worker.ts).
+// 1. trusted: a request waits a second before it probes the region (edge/upstream/reach.worker.ts).
 // 2. suspect, while requests remain unanswered, and for a minute after a failure or a slow response: the region still
 //    gets requests, but a request waits only half as long before it turns to the next region.
 // 3. avoided, after a failure or some seconds of very slow responses: it is asked last. After a pause, one request
@@ -82,7 +82,7 @@ export class RegionHealth {
     known.troubledAt = at;
     if (onTheWay <= EDGE_LIMITS.verySlowFromMillis) known.verySlowSince = undefined;
     else known.verySlowSince ??= at;
-    // A sudden overload delays responses, too, but only until shedding has shortened the queue (tier/shedding.ts).
+    // A sudden overload delays responses, too, but only until shedding has shortened the queue (edge/upstream/shedding.ts).
     const isSlowForLong = between(known.verySlowSince ?? at, at) >= EDGE_LIMITS.verySlowForMillis;
     if (isSlowForLong || known.pause?.because === "slow") this.#avoid(known, "slow", at);
   }

@@ -6,7 +6,7 @@
 import { flightMemory } from "../body/flight-memory.ts";
 import type { ByteSource } from "../body/source.ts";
 import type { ByteRange } from "../http/range.ts";
-import { SHARD_LIMITS } from "../shard/limits.ts";
+import { SHARD_LIMITS } from "../limits.ts";
 import type { UpstreamFailure } from "../tier/tier.ts";
 import type { SegmentSet } from "../tier/wire.ts";
 import { rangeOf, segmentsOf } from "./segments.ts";

@@ -9,8 +9,7 @@ import type { Bytes } from "../../config/units.ts";
 import type { Fields } from "../http/fields.ts";
 import { membersOf } from "../http/list.ts";
 import { type ByteRange, rangeSpecs, readContentRange } from "../http/range.ts";
-import { EDGE_LIMITS } from "../limits.ts";
-import { SHARD_LIMITS } from "../shard/limits.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 import type { SegmentAsked, SegmentSet } from "../tier/wire.ts";
 
 /** A well-formed strong entity tag: If-Range requires one, and servers differ in how they read any other form. */

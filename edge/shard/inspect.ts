@@ -9,11 +9,11 @@ import { matchingPurges } from "../../control-plane/purge/matching-purges.ts";
 import { tagsOf } from "../http/tags.ts";
 import { ageAt, ttlOf } from "../http/terms.ts";
 import { variantKey } from "../http/vary.ts";
+import type { Entry } from "../store/entry.ts";
 import { siblingOf } from "./coding/siblings.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import type { Trust } from "./purges/cut-off.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
-import type { Entry } from "./store/entry.ts";
 import type { HeldVariant } from "./store/shard-store.ts";
 
 /**

@@ -4,7 +4,7 @@
 
 import type { EpochMillis } from "../../config/units.ts";
 import { type Hold, ObjectMemory } from "../body/flight-memory.ts";
-import { SHARD_LIMITS } from "./limits.ts";
+import { SHARD_LIMITS } from "../limits.ts";
 
 /** What an instance counts: the memory of its flights, and that of its encoders and decoders. */
 export type Holds = Readonly<Record<"hold" | "holdCoder", Hold>>;

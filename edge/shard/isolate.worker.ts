@@ -11,14 +11,14 @@ import type { RegionId } from "../../config/world/regions.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { shardTally } from "../observe/tally.worker.ts";
-import { KnownVersions } from "../version/known-versions.ts";
+import { KnownVersions } from "../regions/known-versions.ts";
+import { EntryStore } from "../store/entries.ts";
 import { holdCoder } from "./coding/encode.worker.ts";
 import { Instances } from "./instances.ts";
 import { Observed } from "./observed.ts";
 import { EdgeLeases } from "./purges/edge-leases.ts";
 import { IsolateKnowledge } from "./purges/isolate-knowledge.ts";
 import { Frequencies } from "./shelf/frequencies.ts";
-import { EntryStore } from "./store/entries.ts";
 import { Predictor } from "./store/predictor.ts";
 
 /** What a region's shards have in common in this isolate. */

@@ -14,6 +14,7 @@ import { variantKey } from "../http/vary.ts";
 import { learnable, passedFor, selectingNames } from "../http/withheld.ts";
 import { decideTravel, type Travel } from "../sharing/decision.ts";
 import { SHARING_LIMITS } from "../sharing/limits.ts";
+import type { Entry } from "../store/entry.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { FillResult } from "./fill/flight.ts";
 import { answersFromPart } from "./fill/part-wanted.ts";
@@ -22,7 +23,6 @@ import type { Knowledge } from "./purges/purge-knowledge.ts";
 import { stampFor } from "./purges/stamp.ts";
 import type { Found } from "./request/lookup-result.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
-import type { Entry } from "./store/entry.ts";
 import type { Predictor } from "./store/predictor.ts";
 import type { ShardStore } from "./store/shard-store.ts";
 

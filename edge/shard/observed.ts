@@ -7,9 +7,9 @@ import { ownCopy } from "../../config/own-copy.ts";
 import { RecentResponses, type TracedResponse } from "../../config/traced-response.ts";
 import { addMillis, type EpochMillis, millis, toSeconds } from "../../config/units.ts";
 import { ageAt } from "../http/terms.ts";
+import { SHARD_LIMITS } from "../limits.ts";
 import { causeOf } from "../observe/cause.ts";
 import type { TierRequest, TierResponse } from "../tier/tier.ts";
-import { SHARD_LIMITS } from "./limits.ts";
 
 export class Observed {
   #watch: { readonly filters: TailWatch["filters"]; readonly until: EpochMillis } | undefined;

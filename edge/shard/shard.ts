@@ -11,10 +11,13 @@ import { flightMemory } from "../body/flight-memory.ts";
 import { bodyFrom } from "../body/spool.ts";
 import type { Outcome } from "../http/cache-status.ts";
 import { isSafe } from "../http/invalidate.ts";
+import { SHARD_LIMITS } from "../limits.ts";
 import { canonicalUrls, keyOf } from "../request/cache-key.ts";
 import { routeNamed } from "../route/match-route.ts";
 import { withBodies } from "../segments/head.ts";
 import { visitorOf } from "../sharing/visitor.ts";
+import { factsOf } from "../store/release.ts";
+import { FAILURES } from "../tier/failures.ts";
 import type { KeyedRequest, TierRequest, TierResponse, UpstreamAnswer } from "../tier/tier.ts";
 import type {
   BehindResponse,
@@ -24,23 +27,20 @@ import type {
   EdgesBefore,
   ResponseOutline,
 } from "../tier/wire.ts";
+import { type ChangeExtent, type ChangePorts, Changes, matchesGroup } from "../upstream/invalidation.ts";
+import { normaliseAnswers } from "../upstream/origin-answer.ts";
+import { pass } from "../upstream/passed-request.ts";
 import type { CopyPorts } from "./answer/copy-grant.ts";
-import { FAILURES } from "./answer/failures.ts";
-import { factsOf } from "./answer/release.ts";
 import { Releaser } from "./answer/releaser.ts";
 import { CachedRequest } from "./cached-request.ts";
 import { Flights } from "./fill/flights.ts";
 import { fillForOthers } from "./fill/for-others.ts";
 import type { FillPorts } from "./fill/keep.ts";
-import { normaliseAnswers } from "./fill/origin-answer.ts";
 import { termsOfPost } from "./fill/store-post.ts";
 import { type Inspection, inspect } from "./inspect.ts";
 import { Judge } from "./judge.ts";
-import { SHARD_LIMITS } from "./limits.ts";
-import { pass } from "./passed-request.ts";
 import { trustOf } from "./purges/cut-off.ts";
 import { HotKeys } from "./request/hot-keys.ts";
-import { type ChangeExtent, type ChangePorts, Changes, matchesGroup } from "./request/invalidation.ts";
 import { type ShardRequest, shardRequestOf, timeLeft, withBudget } from "./request/shard-request.ts";
 import { LargeObjects } from "./segments/large-objects.ts";
 import { segmentResponse } from "./segments/segment-answer.ts";

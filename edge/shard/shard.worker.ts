@@ -32,19 +32,20 @@ import type { CancelSignal } from "../../origin/ports.ts";
 import type { TurnAsked } from "../action/turns.ts";
 import { TurnsShell } from "../action/turns.worker.ts";
 import type { Hold } from "../body/flight-memory.ts";
+import { SHARD_LIMITS } from "../limits.ts";
 import { learnWatch } from "../observe/tail.worker.ts";
 import { addCounts, addSentAlong, announce, collected, shardTally } from "../observe/tally.worker.ts";
+import { fetchVersion } from "../regions/fetch-version.worker.ts";
 import { OwnRing } from "../ring/own-ring.ts";
-import { underOwnRoute } from "../route/own-route.ts";
 import { takesHead } from "../segments/head.ts";
-import { askShard } from "../tier/ask-shard.worker.ts";
+import type { EntryStore } from "../store/entries.ts";
+import { releaseFailure } from "../store/release.ts";
+import { FAILURES } from "../tier/failures.ts";
 import { ofOtherRelease, readTierRequest, toNodeResponse } from "../tier/message.worker.ts";
 import type { ShardReply, TierRequest } from "../tier/tier.ts";
 import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, EdgesBefore } from "../tier/wire.ts";
-import { fetchVersion } from "../version/fetch-version.worker.ts";
-import { ShardVersions } from "../version/shard-versions.ts";
-import { FAILURES } from "./answer/failures.ts";
-import { releaseFailure } from "./answer/release.ts";
+import { askShard } from "../upstream/ask-shard.worker.ts";
+import type { ChangeReply, ChangeReport } from "../upstream/invalidation.ts";
 import {
   countFolds,
   dropIfMoved,
@@ -54,17 +55,16 @@ import {
   instances,
   predictor,
 } from "./isolate.worker.ts";
-import { SHARD_LIMITS } from "./limits.ts";
 import { askHub } from "./purges/ask-hub.worker.ts";
 import { type EdgeLeases, edgesOfAll, MAY_BE_COPIED } from "./purges/edge-leases.ts";
 import { Knowledge } from "./purges/purge-knowledge.ts";
 import { forgetInRegion, type Notified, type RegionShards } from "./request/forget-in-region.ts";
-import type { ChangeReply, ChangeReport } from "./request/invalidation.ts";
+import { underOwnRoute } from "./request/own-route.ts";
 import { notifyShards, submitPurge } from "./request/send-change.worker.ts";
 import { ShardCore } from "./shard.ts";
+import { ShardVersions } from "./shard-versions.ts";
 import { deleteShelf, ShelfShell } from "./shelf/shelf.worker.ts";
 import { countPurged, dryRun } from "./store/count-purged.ts";
-import type { EntryStore } from "./store/entries.ts";
 import { ShardStore } from "./store/shard-store.ts";
 import type { OtherShards } from "./upstream/moved-keys.ts";
 import { UpstreamShell } from "./upstream/upstream.worker.ts";

@@ -2,9 +2,9 @@
 // for the shard. Unlike the shard in overload.worker.ts, the whole process is busy meanwhile, with everything that it
 // does.
 
-import local, { Shard as RealShard } from "../../edge/local.worker.ts";
+import local, { Shard as RealShard } from "../../edge/local/local.worker.ts";
 
-export { Control, Hub, Internal, Meter } from "../../edge/local.worker.ts";
+export { Control, Hub, Internal, Meter } from "../../edge/local/local.worker.ts";
 
 function work(millis: number): void {
   const end = performance.now() + millis;

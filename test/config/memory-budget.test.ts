@@ -5,8 +5,7 @@ import { LIMITS } from "../../config/limits.ts";
 import { sharesOf } from "../../config/memory-budget.ts";
 import { validate } from "../../config/schema/validate.ts";
 import { MiB } from "../../config/units.ts";
-import { EDGE_LIMITS } from "../../edge/limits.ts";
-import { SHARD_LIMITS } from "../../edge/shard/limits.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
 
 const { least, most } = LIMITS.memoryMiB;
 

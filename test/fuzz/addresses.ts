@@ -25,13 +25,13 @@ import {
 } from "../../control-plane/purge/scope.ts";
 import { formatDot, parseDot } from "../../control-plane/purge/vector.ts";
 import { redirectOf } from "../../edge/action/redirect.ts";
-import { originPath } from "../../edge/action/rewrite.ts";
 import { actionsOf } from "../../edge/action/route-actions.ts";
 import { checkSignature, takeSignature } from "../../edge/action/signed-url.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../edge/limits.ts";
 import { admit } from "../../edge/request/admit.ts";
 import { cacheKey, canonicalUrls, wholeTarget } from "../../edge/request/cache-key.ts";
+import { originPath } from "../../edge/request/rewrite.ts";
 import { readingsOf } from "../../edge/route/folded-path.ts";
 import { matchRoute } from "../../edge/route/match-route.ts";
 import { chooseRoute, isProtected } from "../../edge/route/protected-route.ts";

@@ -1,6 +1,6 @@
 // The deployed script, in which a few requests make a key hot, however slow the machine is.
 
-import { SHARD_LIMITS } from "../../edge/shard/limits.ts";
+import { SHARD_LIMITS } from "../../edge/limits.ts";
 
 export * from "./fixture/patient.worker.ts";
 export { default } from "./fixture/patient.worker.ts";

@@ -33,7 +33,6 @@ import type {
   SyncResponse,
 } from "../../control-plane/purge/wire.ts";
 import type { Inspection } from "../../edge/shard/inspect.ts";
-import type { ChangeReply, ChangeReport } from "../../edge/shard/request/invalidation.ts";
 import type {
   BehindResponse,
   EdgeLeaseRequest,
@@ -41,6 +40,7 @@ import type {
   RequestContext,
   ResponseFacts,
 } from "../../edge/tier/wire.ts";
+import type { ChangeReply, ChangeReport } from "../../edge/upstream/invalidation.ts";
 import { ACCESS_FORMATS, type AccessMessages, grant, request, requested } from "./access-formats.ts";
 import type { Format } from "./format.ts";
 import { measurements, position, sample, tailFilter, tailLine, tops, watch } from "./meter-formats.ts";

@@ -6,7 +6,7 @@ import { afterEach, expect, test } from "vitest";
 import { LIMITS } from "../../config/limits.ts";
 import { sharesOf } from "../../config/memory-budget.ts";
 import { MiB } from "../../config/units.ts";
-import { SHARD_LIMITS } from "../../edge/shard/limits.ts";
+import { SHARD_LIMITS } from "../../edge/limits.ts";
 import { type Isolate, startIsolate } from "./memory/isolate.node.ts";
 
 const PLATFORM_BYTES = 128_000_000;

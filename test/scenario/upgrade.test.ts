@@ -50,7 +50,9 @@ async function start(stateFolder: string, { stoppedAt }: Recorded): Promise<Run>
   const ahead = stoppedAt + 60_000 - realNow();
   vi.spyOn(Date, "now").mockImplementation(() => realNow() + ahead);
   const workerEntry = `${stateFolder}.js`;
-  const [entry, clock] = [LOCAL_ENTRY, moduleFile("edge/local-clock.worker.ts")].map((file) => JSON.stringify(file));
+  const [entry, clock] = [LOCAL_ENTRY, moduleFile("edge/local/local-clock.worker.ts")].map((file) =>
+    JSON.stringify(file),
+  );
   const script = `export * from ${entry}; export { default } from ${entry}; import { setAhead } from ${clock};`;
   writeFileSync(workerEntry, `${script} setAhead(${ahead});`);
   const frontDoor = await freeFrontDoor(28_200);

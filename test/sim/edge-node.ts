@@ -7,15 +7,14 @@ import type { Config } from "../../config/schema/schema.ts";
 import type { Millis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { Fields } from "../../edge/http/fields.ts";
-import { EDGE_LIMITS } from "../../edge/limits.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
 import { RegionAsker, type RegionPorts } from "../../edge/regions/ask-regions.ts";
 import { type AdmittedRequest, admit } from "../../edge/request/admit.ts";
 import type { ShardPlace } from "../../edge/ring/known-rings.ts";
-import { SHARD_LIMITS } from "../../edge/shard/limits.ts";
-import { changeOf } from "../../edge/shard/request/invalidation.ts";
 import { reportOf } from "../../edge/sharing/referral.ts";
 import type { RegionReply, TierRequest, UpstreamAnswer } from "../../edge/tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse, VersionAsked } from "../../edge/tier/wire.ts";
+import { changeOf } from "../../edge/upstream/invalidation.ts";
 import type { Chance } from "./chance.ts";
 import type { ChangeChecks } from "./checks/changes.ts";
 import type { ReleaseChecks } from "./checks/releases.ts";
@@ -185,7 +184,7 @@ export class EdgeNode {
     return { id, kind, region: this.site.region, object, askedAt, url, fields };
   }
 
-  /** Follows a referral by `region`, and reports a cacheable response to it, like `edge/serve.worker.ts`. */
+  /** Follows a referral by `region`, and reports a cacheable response to it, like `edge/serve/serve.worker.ts`. */
   async #askOrigin(client: Client, visit: Visit, serving: AdmittedRequest, region: RegionId): Promise<void> {
     const { origin, sharing } = this.#around;
     const { scheduler, chances, findings } = this.site.around;
@@ -209,7 +208,7 @@ export class EdgeNode {
 
   /**
    * A client changes an object with an unsafe method: `carryOut` does so at the origin, and returns the new version.
-   * The edge reports that to a shard, like `edge/direct.worker.ts`, if the response may be stored.
+   * The edge reports that to a shard, like `edge/serve/direct.worker.ts`, if the response may be stored.
    */
   async change(object: number, shard: number, carryOut: () => number): Promise<void> {
     const { region } = this.site;

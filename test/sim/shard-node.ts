@@ -13,21 +13,23 @@ import type { KnownVersion } from "../../control-plane/rollout/messages.ts";
 import { ObjectMemory } from "../../edge/body/flight-memory.ts";
 import type { Body } from "../../edge/body/source.ts";
 import { Fields } from "../../edge/http/fields.ts";
+import { SHARD_LIMITS } from "../../edge/limits.ts";
+import { KnownVersions } from "../../edge/regions/known-versions.ts";
 import type { ShardPlace } from "../../edge/ring/known-rings.ts";
 import { OwnRing } from "../../edge/ring/own-ring.ts";
 import { Negotiation } from "../../edge/shard/coding/negotiation.ts";
-import { SHARD_LIMITS } from "../../edge/shard/limits.ts";
 import { EdgeLeases, edgesOfAll } from "../../edge/shard/purges/edge-leases.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
 import { forgetInRegion, type Notified } from "../../edge/shard/request/forget-in-region.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
+import { ShardVersions } from "../../edge/shard/shard-versions.ts";
 import { Frequencies } from "../../edge/shard/shelf/frequencies.ts";
 import { Shelf } from "../../edge/shard/shelf/shelf.ts";
-import { EntryStore } from "../../edge/shard/store/entries.ts";
 import { Predictor } from "../../edge/shard/store/predictor.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import { ShieldAsker } from "../../edge/shard/upstream/ask-shield.ts";
+import { EntryStore } from "../../edge/store/entries.ts";
 import type { ShardReply, TierRequest, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
 import type {
   Change,
@@ -38,8 +40,6 @@ import type {
   VersionAsked,
   VersionTold,
 } from "../../edge/tier/wire.ts";
-import { KnownVersions } from "../../edge/version/known-versions.ts";
-import { ShardVersions } from "../../edge/version/shard-versions.ts";
 import { platformOptions } from "../../origin/resolve-origin.ts";
 import type { FetchChecks } from "./checks/fetches.ts";
 import type { ReleaseChecks } from "./checks/releases.ts";

@@ -1,5 +1,5 @@
 // Shared by all nodes of one region: its place, its clock and timers, and calls to other nodes. A timer belongs to one
-// instance of a node. `reach` and `within` replace the platform's part of a call: edge/tier/reach.worker.ts and the
+// instance of a node. `reach` and `within` replace the platform's part of a call: edge/upstream/reach.worker.ts and the
 // timeouts of its fetches in production.
 
 import { LIMITS } from "../../config/limits.ts";

@@ -23,7 +23,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
 const EXCEPTIONS: ReadonlySet<string> = new Set([
   "edge/worker.ts -> control-plane/worker.ts",
   // The same entry, with additions for the local run.
-  "edge/local.worker.ts -> control-plane/worker.ts",
+  "edge/local/local.worker.ts -> control-plane/worker.ts",
 ]);
 
 export const importArrows: Rule = (files) =>
@@ -68,8 +68,8 @@ export const runtimeSplit: Rule = (files) =>
 
 /** The places where each package may be imported, by the beginning of the path. Tests may import all packages. */
 const HOMES: Readonly<Record<string, readonly string[]>> = {
-  "lru-cache": ["edge/shard/store/"],
-  maxmind: ["edge/geo/", "control-plane/local/door/geo-database.node.ts"],
+  "lru-cache": ["edge/store/", "edge/shard/store/"],
+  maxmind: ["edge/route/geo/", "control-plane/local/door/geo-database.node.ts"],
   hono: ["control-plane/api/", "config/own-worker/", "config/meridian."],
   meridian: ["config/own-worker/", "config/meridian."],
   zod: ["config/", "control-plane/"],

@@ -30,12 +30,12 @@ describe("imports between the top-level folders", () => {
   test.each([
     ["origin/gate.ts", "../edge/http/fields.ts"],
     ["origin/gate.ts", "../control-plane/purge/vector.ts"],
-    ["control-plane/api/purge.ts", "../../edge/serve.worker.ts"],
+    ["control-plane/api/purge.ts", "../../edge/serve/serve.worker.ts"],
     ["control-plane/api/purge.ts", "../../origin/origin.ts"],
-    ["edge/serve.worker.ts", "../control-plane/hub/hub.worker.ts"],
-    ["edge/serve.worker.ts", "../control-plane/worker.ts"],
+    ["edge/serve/serve.worker.ts", "../../control-plane/hub/hub.worker.ts"],
+    ["edge/serve/serve.worker.ts", "../../control-plane/worker.ts"],
     ["config/units.ts", "../edge/http/fields.ts"],
-    ["edge/serve.worker.ts", "../test/origin/world.ts"],
+    ["edge/serve/serve.worker.ts", "../../test/origin/world.ts"],
   ])("are found when %s imports %s", (path, specifier) => {
     expect(importArrows(file(path, `import { x } from "${specifier}";`))).toHaveLength(1);
   });
@@ -97,9 +97,9 @@ describe("each library", () => {
   });
 
   test("is detected outside its home, and so is one without a home", () => {
-    expect(libraryHomes(file("edge/serve.worker.ts", 'import { Hono } from "hono/tiny";'))).toHaveLength(1);
+    expect(libraryHomes(file("edge/serve/serve.worker.ts", 'import { Hono } from "hono/tiny";'))).toHaveLength(1);
     expect(libraryHomes(file("edge/shard/a.ts", 'import pad from "left-pad";'))).toHaveLength(1);
-    expect(libraryHomes(file("edge/shard/store/entries.ts", 'import { LRUCache } from "lru-cache";'))).toEqual([]);
+    expect(libraryHomes(file("edge/store/entries.ts", 'import { LRUCache } from "lru-cache";'))).toEqual([]);
   });
 });
 

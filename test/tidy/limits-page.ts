@@ -15,9 +15,8 @@ import { METER_LIMITS } from "../../control-plane/meter/limits.ts";
 import { PREFETCH_LIMITS } from "../../control-plane/prefetch/limits.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { ROLLOUT_LIMITS } from "../../control-plane/rollout/limits.ts";
-import { EDGE_LIMITS } from "../../edge/limits.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
 import { EXPORT_LIMITS } from "../../edge/observe/limits.ts";
-import { SHARD_LIMITS } from "../../edge/shard/limits.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 
 /** The page that lists the limits. */

@@ -12,7 +12,7 @@ import { BUILT_DASHBOARD, IS_COMPILED, moduleFile } from "../../package/location
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG } from "./configuration.node.ts";
 
 /** The local entry; tests may use their own. */
-export const LOCAL_ENTRY: string = moduleFile("edge/local.worker.ts");
+export const LOCAL_ENTRY: string = moduleFile("edge/local/local.worker.ts");
 export { COMPATIBILITY } from "../../package/wrangler-file.node.ts";
 
 // Some packages call `require` for Node's built-in modules, which workerd has.
@@ -45,7 +45,7 @@ const joined = (entry: string, own: string): Plugin => ({
   name: "joined",
   setup({ onResolve, onLoad }) {
     const contents = `
-      import { inFrontOf } from ${JSON.stringify(moduleFile("edge/own-worker.worker.ts"))};
+      import { inFrontOf } from ${JSON.stringify(moduleFile("edge/serve/own-worker.worker.ts"))};
       import meridian from ${JSON.stringify(entry)};
       import own from ${JSON.stringify(own)};
       export * from ${JSON.stringify(entry)};

@@ -5,11 +5,11 @@
 import type { EpochMillis } from "../../../config/units.ts";
 import { join } from "../../../control-plane/purge/vector.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
+import type { Entry } from "../../store/entry.ts";
 import type { TierResponse } from "../../tier/tier.ts";
 import type { EdgeLeases } from "../purges/edge-leases.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { Entry } from "../store/entry.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 
 export interface CopyPorts {

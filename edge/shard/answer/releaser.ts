@@ -8,6 +8,8 @@ import { bodyFrom } from "../../body/spool.ts";
 import type { Outcome } from "../../http/cache-status.ts";
 import { Fields } from "../../http/fields.ts";
 import { ttlOf } from "../../http/terms.ts";
+import { type Entry, isHead } from "../../store/entry.ts";
+import { factsOf, type ReleaseFacts, releaseEntry, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import { type Timings, timeSpent } from "../../tier/wire.ts";
 import type { FillResult } from "../fill/flight.ts";
@@ -18,9 +20,7 @@ import { isFromOtherCache } from "../purges/settling.ts";
 import { type ForwardReason, forwarded, withDetails } from "../request/lookup-result.ts";
 import { type ShardRequest, withoutRange } from "../request/shard-request.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
-import { type Entry, isHead } from "../store/entry.ts";
 import type { OtherShards } from "../upstream/moved-keys.ts";
-import { factsOf, type ReleaseFacts, releaseEntry, releaseFailure } from "./release.ts";
 
 type Kept = FillResult & { readonly kind: "kept" };
 export type Relayed = FillResult & { readonly kind: "relay" };

@@ -22,7 +22,7 @@ import { type Bytes, millis } from "../../../config/units.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import type { ByteSource } from "../../body/source.ts";
 import type { Coding } from "../../http/accept-encoding.ts";
-import { SHARD_LIMITS } from "../limits.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 import type { SiblingPorts } from "./siblings.ts";
 
 /** Bytes that the encoders and decoders of this isolate hold. */

@@ -6,8 +6,7 @@ import type { After } from "../../../config/timers.ts";
 import { millis } from "../../../config/units.ts";
 import { joined } from "../../../origin/chunks.ts";
 import type { ByteSource } from "../../body/source.ts";
-import { EDGE_LIMITS } from "../../limits.ts";
-import { SHARD_LIMITS } from "../limits.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
 
 /** What the first bytes of a body show. */
 export type Peeked =

@@ -15,9 +15,9 @@ import { decideReuse } from "../../http/reuse.ts";
 import type { Policy } from "../../http/terms.ts";
 import { evaluateConditions, notModifiedFields } from "../../http/validate.ts";
 import { variantKey } from "../../http/vary.ts";
+import type { Entry } from "../../store/entry.ts";
 import type { CacheKey, UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
-import type { Entry } from "../store/entry.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 
 export interface SiblingPorts {

@@ -8,13 +8,13 @@ import { discard } from "../../body/source.ts";
 import { decideStore } from "../../http/store.ts";
 import { answersFor, conditionsOf, mergeNotModified, withoutOwnFields } from "../../http/validate.ts";
 import { GUEST_COOKIES_FIELD, withoutGuestCookies } from "../../sharing/guest-cookies.ts";
+import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
+import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import { staysCurrent } from "../shelf/row.ts";
-import type { Entry } from "../store/entry.ts";
 import type { FillResult } from "./flight.ts";
 import { type Fetched, type Fill, type FillPorts, keep, listing, relay, wouldReplaceByError } from "./keep.ts";
 import { lessonOfAnswer } from "./learn.ts";
-import { bornAtOfAnswer } from "./origin-answer.ts";
 import { concludePart } from "./part-fill.ts";
 import { ownByVary, selection, withheldOf, withheldToReport, withWithheld } from "./selection.ts";
 

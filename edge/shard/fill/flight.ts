@@ -6,8 +6,8 @@ import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Spool } from "../../body/spool.ts";
+import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
-import type { Entry } from "../store/entry.ts";
 
 /** The result of a fill, known as soon as its answer's head is. */
 export type FillResult =

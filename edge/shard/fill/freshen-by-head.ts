@@ -10,12 +10,12 @@ import { tagsOf } from "../../http/tags.ts";
 import { ageAt } from "../../http/terms.ts";
 import { headSays, mergeNotModified } from "../../http/validate.ts";
 import { variantKey, varyOf } from "../../http/vary.ts";
+import type { Entry } from "../../store/entry.ts";
+import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import { isSettling } from "../purges/settling.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { Entry } from "../store/entry.ts";
 import type { FillResult } from "./flight.ts";
 import type { FillPorts } from "./keep.ts";
-import { bornAtOfAnswer } from "./origin-answer.ts";
 
 /** Applies an answer to HEAD, if it is for all clients, to the stored response of its variant. */
 export function applyHead(

@@ -6,10 +6,10 @@ import { isForBrowsers, type Lesson, lessonOf, outlineOf } from "../../sharing/d
 import { guestCookiesOf } from "../../sharing/guest-cookies.ts";
 import { asFill } from "../../sharing/visitor.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
+import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { FillResult } from "./flight.ts";
 import type { FillPorts } from "./keep.ts";
-import { bornAtOfAnswer } from "./origin-answer.ts";
 
 /** What an answer shows about sharing its URL with visitors like that of the request. */
 export const lessonOfAnswer = (

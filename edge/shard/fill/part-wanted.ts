@@ -5,10 +5,10 @@ import { type Body, NO_BODY } from "../../body/source.ts";
 import { equalsStrongly } from "../../http/entity-tag.ts";
 import { type ByteRange, selectRange } from "../../http/range.ts";
 import { alignedRange } from "../../segments/segments.ts";
+import type { Entry } from "../../store/entry.ts";
 import type { TierRequest } from "../../tier/tier.ts";
 import type { Found } from "../request/lookup-result.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { Entry } from "../store/entry.ts";
 
 /**
  * The range that a fill requests. `aligned`: one segment, which all requests for bytes in it share; `verbatim`: the

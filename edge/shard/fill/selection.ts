@@ -16,10 +16,10 @@ import {
   withheldFrom,
 } from "../../http/withheld.ts";
 import { CONTENT_FIELDS } from "../../request/content.ts";
+import type { Entry } from "../../store/entry.ts";
 import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseFacts } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { Entry } from "../store/entry.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import type { FillResult } from "./flight.ts";
 import { type PartWanted, partToAsk } from "./part-wanted.ts";

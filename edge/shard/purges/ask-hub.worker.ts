@@ -10,8 +10,8 @@ import type { Millis } from "../../../config/units.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { SyncRequest, SyncResponse } from "../../../control-plane/purge/wire.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 import { shardTally } from "../../observe/tally.worker.ts";
-import { SHARD_LIMITS } from "../limits.ts";
 
 interface AskingOfHub {
   readonly env: Environment;

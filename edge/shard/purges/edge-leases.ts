@@ -8,8 +8,8 @@
 
 import { hash32 } from "../../../config/hash.ts";
 import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/units.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, EdgesBefore } from "../../tier/wire.ts";
-import { SHARD_LIMITS } from "../limits.ts";
 import type { Knowledge } from "./purge-knowledge.ts";
 
 export class EdgeLeases {

@@ -10,7 +10,7 @@ import type { RegionId } from "../../../config/world/regions.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { coversAll, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews, RegionRing, SyncResponse } from "../../../control-plane/purge/wire.ts";
-import { SHARD_LIMITS } from "../limits.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 
 type RegionDescription = Pick<SyncResponse, "ring" | "versions">;
 

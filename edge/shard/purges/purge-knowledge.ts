@@ -12,7 +12,7 @@ import type { RegionId } from "../../../config/world/regions.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { coversAll, EMPTY_VECTOR, join, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { ApplyRequest, PurgeNews, RegionRing, SyncResponse } from "../../../control-plane/purge/wire.ts";
-import { SHARD_LIMITS } from "../limits.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 import type { IsolateKnowledge } from "./isolate-knowledge.ts";
 
 /** Under which conditions a request may be answered. */

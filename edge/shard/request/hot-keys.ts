@@ -4,7 +4,7 @@
 
 import { hash32 } from "../../../config/hash.ts";
 import { addMillis, between, type EpochMillis, millis } from "../../../config/units.ts";
-import { SHARD_LIMITS } from "../limits.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 
 export class HotKeys {
   /** By the keys' hashes. A key that is hot is among the first of each window. */

@@ -7,9 +7,9 @@ import { nodesOf } from "../../../config/node/nodes.worker.ts";
 import type { After } from "../../../config/timers.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
 import type { Scope } from "../../../control-plane/purge/event.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 import type { Change, EdgesBefore } from "../../tier/wire.ts";
-import { SHARD_LIMITS } from "../limits.ts";
-import type { ChangeReply } from "./invalidation.ts";
+import type { ChangeReply } from "../../upstream/invalidation.ts";
 
 /** The shard that reports a change. */
 interface ShardSender {

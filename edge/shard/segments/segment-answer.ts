@@ -8,10 +8,10 @@ import type { Body } from "../../body/source.ts";
 import type { Outcome } from "../../http/cache-status.ts";
 import { Fields } from "../../http/fields.ts";
 import { rangeOf, SEGMENT_ABSENT, SEGMENT_CHANGED } from "../../segments/segments.ts";
+import type { Entry } from "../../store/entry.ts";
+import { factsOf, type ReleaseFacts, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
-import { factsOf, type ReleaseFacts, releaseFailure } from "../answer/release.ts";
 import { stampFor } from "../purges/stamp.ts";
-import type { Entry } from "../store/entry.ts";
 import type { WantedSegment } from "./wanted-segment.ts";
 
 export type SegmentAnswer =

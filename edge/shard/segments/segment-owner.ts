@@ -4,22 +4,22 @@
 // changed, and the owner then invalidates it in its region.
 
 import type { Vector } from "../../../control-plane/purge/vector.ts";
+import { InFlight, waitFor } from "../../body/in-flight.ts";
 import { pump } from "../../body/pump.ts";
 import { received } from "../../body/received.ts";
 import { discard } from "../../body/source.ts";
 import { bodyFrom, Spool } from "../../body/spool.ts";
 import { Fields } from "../../http/fields.ts";
 import { isOriginError } from "../../http/store.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 import { isSegment, mismatchOf, rangeOf, SEGMENT_ABSENT } from "../../segments/segments.ts";
+import type { Entry } from "../../store/entry.ts";
+import { FAILURES, SEGMENT_FAILURES, segmentOriginFailed } from "../../tier/failures.ts";
 import type { KeyedRequest, UpstreamAnswer, UpstreamResult } from "../../tier/tier.ts";
 import type { Change, SegmentAsked } from "../../tier/wire.ts";
-import { FAILURES, SEGMENT_FAILURES, segmentOriginFailed } from "../answer/failures.ts";
-import { bornAtOfAnswer } from "../fill/origin-answer.ts";
-import { SHARD_LIMITS } from "../limits.ts";
-import { InFlight, waitFor } from "../request/in-flight.ts";
-import { changeTo } from "../request/invalidation.ts";
+import { changeTo } from "../../upstream/invalidation.ts";
+import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import { forwarded } from "../request/lookup-result.ts";
-import type { Entry } from "../store/entry.ts";
 import { type NoSegment, type SegmentAnswer, segmentEntry } from "./segment-answer.ts";
 import type { SegmentStore } from "./segment-store.ts";
 import { mayBeStored, type SegmentPorts, type WantedSegment } from "./wanted-segment.ts";

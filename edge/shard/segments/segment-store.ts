@@ -3,8 +3,8 @@
 
 import { between, millis, seconds, toMillis } from "../../../config/units.ts";
 import { policyOf } from "../../http/terms.ts";
+import type { Entry } from "../../store/entry.ts";
 import { bodyOf } from "../fill/part-wanted.ts";
-import type { Entry } from "../store/entry.ts";
 import { placeOfSegment, type SoughtSegment } from "../store/shard-store.ts";
 import { type SegmentAnswer, type Stamp, segmentEntry } from "./segment-answer.ts";
 import type { SegmentPorts, WantedSegment } from "./wanted-segment.ts";

@@ -1,9 +1,9 @@
-// Which rows leave a full shelf. As in memory (`../store/worth.ts`), a row's worth grows with how often its key is
+// Which rows leave a full shelf. As in memory (`../../store/worth.ts`), a row's worth grows with how often its key is
 // requested and falls with its size, and the one that is worth least among a random sample goes. Ids are hashes, so
 // neighbours are such a sample.
 
 import type { Bytes } from "../../../config/units.ts";
-import { SHARD_LIMITS } from "../limits.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 import type { Frequencies } from "./frequencies.ts";
 import { keyHashOf, type ShelfRows } from "./row.ts";
 

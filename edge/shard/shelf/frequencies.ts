@@ -3,7 +3,7 @@
 // write or an eviction, never a response. This is a count-min sketch with ageing, as in TinyLFU (Einziger, Friedman and
 // Manes 2017).
 
-import { SHARD_LIMITS } from "../limits.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 
 const MOST = 255;
 

@@ -11,10 +11,10 @@ import type { Vector } from "../../../control-plane/purge/vector.ts";
 import { Fields } from "../../http/fields.ts";
 import { tagsOf } from "../../http/tags.ts";
 import type { Policy, StoredResponse, Terms } from "../../http/terms.ts";
+import type { ItemPlace } from "../../store/entries.ts";
+import type { Entry } from "../../store/entry.ts";
 import type { CacheKey } from "../../tier/tier.ts";
 import type { SegmentSet } from "../../tier/wire.ts";
-import type { ItemPlace } from "../store/entries.ts";
-import type { Entry } from "../store/entry.ts";
 
 /** Where an entry belongs in its shard. */
 export type RowPlace = Omit<ItemPlace, "shard">;

@@ -13,12 +13,12 @@ import type { Hold } from "../../body/flight-memory.ts";
 import type { Fields } from "../../http/fields.ts";
 import type { Policy } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
+import { type Entry, isHead } from "../../store/entry.ts";
+import { bytesHeld } from "../../store/held-bytes.ts";
 import type { CacheKey } from "../../tier/tier.ts";
 import type { Change, RequestContext } from "../../tier/wire.ts";
-import { SHARD_LIMITS } from "../limits.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
-import { type Entry, isHead } from "../store/entry.ts";
-import { bytesHeld } from "../store/held-bytes.ts";
 import { Eviction } from "./eviction.ts";
 import type { Frequencies } from "./frequencies.ts";
 import {

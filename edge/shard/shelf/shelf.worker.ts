@@ -8,7 +8,7 @@ import { log } from "../../../config/log.worker.ts";
 import type { Tally } from "../../../config/metrics/tally.ts";
 import type { After } from "../../../config/timers.ts";
 import { addMillis, type Bytes, bytes, type EpochMillis, MiB, millis } from "../../../config/units.ts";
-import { SHARD_LIMITS } from "../limits.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 import type { ShelfRow, ShelfRows } from "./row.ts";
 import { Shelf, type ShelfPorts } from "./shelf.ts";
 

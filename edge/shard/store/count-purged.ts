@@ -6,7 +6,7 @@ import type { Scope } from "../../../control-plane/purge/event.ts";
 import { PurgeSet, type Verdict } from "../../../control-plane/purge/purge-set.ts";
 import { EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts";
 import type { DryRunResponse, PurgeNews } from "../../../control-plane/purge/wire.ts";
-import type { Entry } from "./entry.ts";
+import type { Entry } from "../../store/entry.ts";
 
 const SEVERITY: Readonly<Record<Verdict, number>> = { alive: 0, soft: 1, hard: 2 };
 

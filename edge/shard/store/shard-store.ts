@@ -8,13 +8,13 @@ import type { Verdict } from "../../../control-plane/purge/purge-set.ts";
 import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Policy } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
+import type { EntryStore } from "../../store/entries.ts";
+import type { Entry } from "../../store/entry.ts";
 import type { Change, RequestContext } from "../../tier/wire.ts";
-import { SHARD_LIMITS } from "../limits.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import type { RowPlace } from "../shelf/row.ts";
 import type { Shelf, Sought } from "../shelf/shelf.ts";
-import type { EntryStore } from "./entries.ts";
-import type { Entry } from "./entry.ts";
 
 /** A request for a response. */
 interface Asked extends Pick<Sought, "key" | "url" | "policy"> {

@@ -8,12 +8,14 @@ import { addMillis, between, type EpochMillis, type Millis, millis } from "../..
 import type { RegionId } from "../../../config/world/regions.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 import { KnownRings, type ShardPlace } from "../../ring/known-rings.ts";
 import { askInOrder, mustArriveOnce } from "../../route/ask-in-order.ts";
 import { routeNamed } from "../../route/match-route.ts";
 import { RegionHealth } from "../../route/region-health.ts";
 import { shieldsByHealth, shieldsToTry } from "../../route/shields.ts";
 import { ownedKey } from "../../segments/segments.ts";
+import { SHIELD_FAILURES } from "../../tier/failures.ts";
 import {
   type RegionReply,
   type ShardReply,
@@ -22,8 +24,6 @@ import {
   type UpstreamResult,
 } from "../../tier/tier.ts";
 import type { RequestContext } from "../../tier/wire.ts";
-import { SHIELD_FAILURES } from "../answer/failures.ts";
-import { SHARD_LIMITS } from "../limits.ts";
 import { withBudget } from "../request/shard-request.ts";
 
 export interface ShieldPorts {

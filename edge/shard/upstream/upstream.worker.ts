@@ -22,21 +22,21 @@ import { pageOf } from "../../../origin/origin.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import type { Fields } from "../../http/fields.ts";
 import { tagsOf } from "../../http/tags.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 import { lostRegions } from "../../regions/lost-regions.worker.ts";
 import type { ShardPlace } from "../../ring/known-rings.ts";
 import { knownRings } from "../../ring/known-rings.worker.ts";
-import { askShard } from "../../tier/ask-shard.worker.ts";
 import { arriving } from "../../tier/message.worker.ts";
-import { isAlive, reach } from "../../tier/reach.worker.ts";
 import type { ShardReply, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
+import { askOrigin, isForWhole, noteTransition } from "../../upstream/ask-origin.worker.ts";
+import { askShard } from "../../upstream/ask-shard.worker.ts";
+import { rankOf } from "../../upstream/demand.ts";
+import { isAlive, reach } from "../../upstream/reach.worker.ts";
 import { codersWith } from "../coding/encode.worker.ts";
 import { Negotiation } from "../coding/negotiation.ts";
-import { SHARD_LIMITS } from "../limits.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
-import { rankOf } from "../request/demand.ts";
 import { withBudget } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
-import { askOrigin, isForWhole, noteTransition } from "./ask-origin.worker.ts";
 import { ShieldAsker } from "./ask-shield.ts";
 
 /** What the shell needs of its shard. */

@@ -12,10 +12,10 @@ import { coversAll, EMPTY_VECTOR, type Vector } from "../../../control-plane/pur
 import { Judge } from "../../../edge/shard/judge.ts";
 import { IsolateKnowledge } from "../../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../../edge/shard/purges/purge-knowledge.ts";
-import { EntryStore } from "../../../edge/shard/store/entries.ts";
-import type { Entry } from "../../../edge/shard/store/entry.ts";
 import { Predictor } from "../../../edge/shard/store/predictor.ts";
 import { ShardStore } from "../../../edge/shard/store/shard-store.ts";
+import { EntryStore } from "../../../edge/store/entries.ts";
+import type { Entry } from "../../../edge/store/entry.ts";
 
 const HUBS = ["weur.aaaa", "enam.bbbb", "oc.cccc"] as const;
 const ROOMY = { records: 1_000_000, bytes: 1024 * MiB };

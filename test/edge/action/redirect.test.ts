@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { actionsSchema } from "../../../config/schema/action-schema.ts";
 import { routeSchema } from "../../../config/schema/schema.ts";
 import { redirectOf, redirectRules } from "../../../edge/action/redirect.ts";
-import { originPath } from "../../../edge/action/rewrite.ts";
+import { originPath } from "../../../edge/request/rewrite.ts";
 
 const rules = (redirect: object) => {
   const parsed = actionsSchema.parse({ redirect }).redirect;

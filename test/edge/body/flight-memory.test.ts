@@ -7,7 +7,7 @@ import { bytes, KiB, MiB } from "../../../config/units.ts";
 import { FlightMemory, flightMemory, ObjectMemory } from "../../../edge/body/flight-memory.ts";
 import { Spool } from "../../../edge/body/spool.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { EntryStore } from "../../../edge/shard/store/entries.ts";
+import { EntryStore } from "../../../edge/store/entries.ts";
 import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 
 const { hold } = flightMemory;

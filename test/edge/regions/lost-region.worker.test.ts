@@ -8,7 +8,7 @@ import type { RegionId } from "../../../config/world/regions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { RegionAsker, type RegionPorts } from "../../../edge/regions/ask-regions.ts";
 import { admit } from "../../../edge/request/admit.ts";
-import { isAlive, reach } from "../../../edge/tier/reach.worker.ts";
+import { isAlive, reach } from "../../../edge/upstream/reach.worker.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 import { VirtualTime } from "../../sim/scheduler.ts";
 

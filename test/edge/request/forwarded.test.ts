@@ -4,14 +4,14 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
-import { withoutRemoved } from "../../../edge/action/fields.ts";
-import { originPath } from "../../../edge/action/rewrite.ts";
 import { actionsOf } from "../../../edge/action/route-actions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { candidateNames, variantKey } from "../../../edge/http/vary.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
+import { withoutRemoved } from "../../../edge/request/field-rules.ts";
 import { type ForwardInput, forwardedFields } from "../../../edge/request/forwarded.ts";
 import { isPersonal } from "../../../edge/request/keyed-fields.ts";
+import { originPath } from "../../../edge/request/rewrite.ts";
 
 const route = (rules: object = {}): Route => routeSchema.parse({ name: "pages", origin: "shop", ...rules });
 type Lines = readonly (readonly [string, string])[];

@@ -9,8 +9,8 @@ import { CONTINENTS } from "../../../config/world/continents.ts";
 import { countryCodes, countryPlace } from "../../../config/world/country-places.ts";
 import type { Trip } from "../../../config/world/expected-trip.ts";
 import { REGION_IDS, type RegionId } from "../../../config/world/regions.ts";
-import type { Place } from "../../../edge/geo/place.ts";
 import { type ChoiceInput, chooseRegion } from "../../../edge/route/choose-region.ts";
+import type { Place } from "../../../edge/route/geo/place.ts";
 
 const NONE: ReadonlySet<RegionId> = new Set();
 const configOf = (...regions: RegionId[]) => ({

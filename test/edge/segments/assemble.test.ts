@@ -5,8 +5,8 @@
 import { describe, expect, test } from "vitest";
 import { once } from "../../../edge/body/body-parts.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { assemble, type OpenedSegment, SegmentError } from "../../../edge/segments/assemble.ts";
-import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
 import type { SegmentSet } from "../../../edge/tier/wire.ts";
 
 const SIZE = SHARD_LIMITS.segmentBytes;

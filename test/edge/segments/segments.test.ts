@@ -3,6 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import {
   alignedRange,
   countOf,
@@ -12,7 +13,6 @@ import {
   segmentsOf,
   wholeSegmentsIn,
 } from "../../../edge/segments/segments.ts";
-import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
 import { fieldsOf } from "../http/exchange.ts";
 
 const set = (total: number, size: number) => ({ total, size, etag: '"1"', variant: "", tags: [] });

@@ -2,8 +2,8 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { segmentsWith, shareOf } from "../../../edge/segments/stored-share.ts";
-import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
 import { bytesOf, LargeOrigin, taken, untilDone } from "../../fixtures/large-origin.ts";
 import { ShardWorld, statusOf } from "../../fixtures/shard-world.ts";
 

@@ -3,8 +3,8 @@
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { Cancellation } from "../../../edge/shard/fill/flights.ts";
-import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
 import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 

@@ -2,7 +2,7 @@
 // request has to travel is not one of them.
 
 import { expect, test } from "vitest";
-import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=600" };

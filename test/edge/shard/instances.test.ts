@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/units.ts";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { Instances } from "../../../edge/shard/instances.ts";
-import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
 
 function isolate() {
   const held = { flights: 0, coders: 0 };

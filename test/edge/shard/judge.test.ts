@@ -6,12 +6,12 @@ import { millis } from "../../../config/units.ts";
 import type { Scope, Severity } from "../../../control-plane/purge/event.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import type { FillResult } from "../../../edge/shard/fill/flight.ts";
 import { Judge } from "../../../edge/shard/judge.ts";
-import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
 import { type ShardRequest, shardRequestOf } from "../../../edge/shard/request/shard-request.ts";
-import type { Entry } from "../../../edge/shard/store/entry.ts";
 import { Predictor } from "../../../edge/shard/store/predictor.ts";
+import type { Entry } from "../../../edge/store/entry.ts";
 import type { UpstreamAnswer } from "../../../edge/tier/tier.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
 

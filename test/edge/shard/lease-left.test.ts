@@ -4,7 +4,7 @@
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { epochMillis } from "../../../config/units.ts";
-import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 
 /** A shard that holds a page, with this much of its lease left. */

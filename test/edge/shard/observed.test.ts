@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { Observed } from "../../../edge/shard/observed.ts";
 import type { TierRequest, TierResponse } from "../../../edge/tier/tier.ts";
 import type { Answered, RequestContext } from "../../../edge/tier/wire.ts";

@@ -11,7 +11,7 @@ import { variantKey } from "../../../edge/http/vary.ts";
 import { Frequencies } from "../../../edge/shard/shelf/frequencies.ts";
 import { idsOfKey, type RowPlace, rowId } from "../../../edge/shard/shelf/row.ts";
 import { Shelf } from "../../../edge/shard/shelf/shelf.ts";
-import type { Entry } from "../../../edge/shard/store/entry.ts";
+import type { Entry } from "../../../edge/store/entry.ts";
 import { MemoryRows } from "../../fixtures/memory-rows.ts";
 import { plainEntry } from "../../fixtures/plain-entry.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";

@@ -7,7 +7,7 @@ import { KiB, MiB } from "../../../config/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { policyOf } from "../../../edge/http/terms.ts";
-import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { idsOfKey, rowId } from "../../../edge/shard/shelf/row.ts";
 import { rememberAbsent } from "../../../edge/shard/shelf/shelf.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { epochMillis, MiB, millis } from "../../../config/units.ts";
 import { policyOf } from "../../../edge/http/terms.ts";
-import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { Frequencies } from "../../../edge/shard/shelf/frequencies.ts";
 import { ShelfShell } from "../../../edge/shard/shelf/shelf.worker.ts";
 import { plainEntry } from "../../fixtures/plain-entry.ts";

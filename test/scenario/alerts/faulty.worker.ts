@@ -12,12 +12,12 @@ import { PURGE_SET_LIMITS } from "../../../control-plane/purge/room.ts";
 import { coversAll, EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { Meter as RealMeter } from "../../../edge/local.worker.ts";
+import { Meter as RealMeter } from "../../../edge/local/local.worker.ts";
 import { CONTEXT_FIELD } from "../../../edge/tier/wire.ts";
 import { Shard as RealShard } from "../../../edge/worker.ts";
 
-export * from "../../../edge/local.worker.ts";
-export { default } from "../../../edge/local.worker.ts";
+export * from "../../../edge/local/local.worker.ts";
+export { default } from "../../../edge/local/local.worker.ts";
 
 Object.assign(EDGE_LIMITS, { selfCheckMillis: 1_000 });
 Object.assign(PURGE_SET_LIMITS, { records: 1_000 });

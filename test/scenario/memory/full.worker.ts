@@ -10,8 +10,8 @@ import { actionPorts } from "../../../edge/action/ports.worker.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { EntryStore } from "../../../edge/shard/store/entries.ts";
-import type { Entry } from "../../../edge/shard/store/entry.ts";
+import { EntryStore } from "../../../edge/store/entries.ts";
+import type { Entry } from "../../../edge/store/entry.ts";
 import edge from "../../../edge/worker.ts";
 
 export { Hub, Meter, Shard } from "../../../edge/worker.ts";

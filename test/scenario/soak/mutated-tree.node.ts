@@ -26,6 +26,6 @@ export async function mutatedTree(mutant: Mutant): Promise<MutatedTree> {
   await symlink(join(ROOT, "node_modules"), join(folder, "node_modules"));
   const { file, source } = mutatedFile(mutant);
   await writeFile(join(folder, file), source);
-  const workerEntry = join(folder, "edge", "local.worker.ts");
+  const workerEntry = join(folder, "edge/local/local.worker.ts");
   return { workerEntry, remove: () => rm(folder, { recursive: true, force: true }) };
 }

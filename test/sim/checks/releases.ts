@@ -13,7 +13,7 @@ import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { covers, coversAll, join, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { Body, ByteSource } from "../../../edge/body/source.ts";
-import { SHARD_LIMITS } from "../../../edge/shard/limits.ts";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer } from "../../../edge/tier/tier.ts";
 import type { ResponseFacts } from "../../../edge/tier/wire.ts";
 import type { Findings } from "../findings.ts";

@@ -6,7 +6,7 @@ import { type EpochMillis, epochMillis, millis } from "../../../../config/units.
 import { PurgeSet } from "../../../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../../../control-plane/purge/vector.ts";
 import type { SyncResponse } from "../../../../control-plane/purge/wire.ts";
-import { SHARD_LIMITS } from "../../../../edge/shard/limits.ts";
+import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import { IsolateKnowledge } from "../../../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../../../edge/shard/purges/purge-knowledge.ts";
 

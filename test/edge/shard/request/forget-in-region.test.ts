@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import { millis } from "../../../../config/units.ts";
 import { forgetInRegion, type Notified } from "../../../../edge/shard/request/forget-in-region.ts";
-import { changeTo } from "../../../../edge/shard/request/invalidation.ts";
+import { changeTo } from "../../../../edge/upstream/invalidation.ts";
 
 const CHANGE = changeTo("http://site.test/a");
 const NO_EDGES = { copied: false, leasedFor: millis(0) };

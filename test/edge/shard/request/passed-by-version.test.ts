@@ -12,7 +12,7 @@ import {
   withSettings,
 } from "../../../../config/version/settings.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
-import { changeOf } from "../../../../edge/shard/request/invalidation.ts";
+import { changeOf } from "../../../../edge/upstream/invalidation.ts";
 
 const PAGES = { name: "pages", origin: "shop" };
 const ACCOUNT = { name: "account", match: { paths: ["/me/*"] }, origin: "shop", mode: "bypass" as const };

@@ -7,7 +7,7 @@ import { LIMITS } from "../../../../config/limits.ts";
 import { sharesOf } from "../../../../config/memory-budget.ts";
 import { MiB } from "../../../../config/units.ts";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
-import { SHARD_LIMITS } from "../../../../edge/shard/limits.ts";
+import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import { bodyOf, bytesOf, LargeOrigin, taken, untilDone } from "../../../fixtures/large-origin.ts";
 import { CONFIG, ShardWorld, statusOf } from "../../../fixtures/shard-world.ts";
 

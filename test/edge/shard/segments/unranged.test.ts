@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { MiB } from "../../../../config/units.ts";
-import { SHARD_LIMITS } from "../../../../edge/shard/limits.ts";
+import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import type { TierResponse } from "../../../../edge/tier/tier.ts";
 import {
   bytesOf,

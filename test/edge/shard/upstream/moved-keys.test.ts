@@ -4,8 +4,8 @@
 import { expect, test } from "vitest";
 import type { Scope } from "../../../../control-plane/purge/event.ts";
 import type { RegionRing } from "../../../../control-plane/purge/wire.ts";
+import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import { OwnRing } from "../../../../edge/ring/own-ring.ts";
-import { SHARD_LIMITS } from "../../../../edge/shard/limits.ts";
 import type { OtherShards } from "../../../../edge/shard/upstream/moved-keys.ts";
 import type { ShardReply, TierRequest, TierResponse } from "../../../../edge/tier/tier.ts";
 import type { RequestContext } from "../../../../edge/tier/wire.ts";

@@ -1,0 +1,60 @@
+// The clock of a region in the local run, which `meridian chaos clock:REGION:SECONDS` sets wrong. All code of a region
+// runs in one isolate and reads the time with `Date.now`, so that is what changes: for the edge, the shards, the hub,
+// the meter and the control API. The runtime's clock stays right. It measures durations, which no wrong clock changes,
+// and starts alarms, whose times are translated here.
+
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { verifyMac } from "../../config/node/peer-signature.worker.ts";
+import { Hub, Meter, Shard } from "../worker.ts";
+
+const runtimeNow = Date.now;
+let aheadMillis = 0;
+Date.now = () => runtimeNow() + aheadMillis;
+
+/**
+ * Sets the clock so much ahead of the runtime's.
+ * @public A generated entry calls it, to open recorded state at the time of its recording.
+ */
+export function setAhead(millis: number): void {
+  aheadMillis = millis;
+}
+
+/**
+ * Answers `POST /clock?ahead=MILLISECONDS&mac=MAC` from the launcher, signed with the cluster key. A negative number
+ * sets the clock back. Undefined for any other request.
+ */
+export async function setClock(request: Request, env: Environment): Promise<Response | undefined> {
+  const { pathname, searchParams } = new URL(request.url);
+  if (request.method !== "POST" || pathname !== "/clock") return undefined;
+  const ahead = searchParams.get("ahead") ?? "";
+  const isSigned = await verifyMac(env.CLUSTER_KEY, `clock ${ahead}`, searchParams.get("mac") ?? "");
+  if (!isSigned || !/^-?\d{1,8}$/.test(ahead)) return new Response("not from the launcher\n", { status: 401 });
+  setAhead(Number(ahead));
+  return new Response(null, { status: 204 });
+}
+
+/** The same state, whose alarms are set by the region's clock. */
+function withOwnClock(ctx: DurableObjectState): DurableObjectState {
+  const { storage } = ctx;
+  const setAlarm = storage.setAlarm.bind(storage);
+  storage.setAlarm = (at, options) => setAlarm(Number(at) - aheadMillis, options);
+  return ctx;
+}
+
+export class LocalHub extends Hub {
+  constructor(ctx: DurableObjectState, env: Environment) {
+    super(withOwnClock(ctx), env);
+  }
+}
+
+export class LocalShard extends Shard {
+  constructor(ctx: DurableObjectState, env: Environment) {
+    super(withOwnClock(ctx), env);
+  }
+}
+
+export class LocalMeter extends Meter {
+  constructor(ctx: DurableObjectState, env: Environment) {
+    super(withOwnClock(ctx), env);
+  }
+}

@@ -1,0 +1,72 @@
+// The Worker script for the local run, where each region is a separate process. An address database places the clients,
+// and the control API and peers have ports of their own instead of a hostname. The database is read from disk instead
+// of being a module, because Miniflare needs a second more to start each process with eight more megabytes of script.
+
+import { WorkerEntrypoint } from "cloudflare:workers";
+import { TOKEN_IMPORT_PATH } from "../../config/legacy/tokens.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { nodesOf, ownRegion } from "../../config/node/nodes.worker.ts";
+import { verifyMac } from "../../config/node/peer-signature.worker.ts";
+import { controlFetch } from "../../control-plane/worker.ts";
+import { countryReader } from "../route/geo/database.worker.ts";
+import { explain } from "../serve/explain/explain.worker.ts";
+import { answerOwnRequest, isOwnRequest } from "../serve/own-requests.worker.ts";
+import { serve } from "../serve/serve.worker.ts";
+import { warm } from "../serve/warm.worker.ts";
+import { setClock } from "./local-clock.worker.ts";
+
+export { Internal } from "../worker.ts";
+export { LocalHub as Hub, LocalMeter as Meter, LocalShard as Shard } from "./local-clock.worker.ts";
+
+type CountryOf = (address: string) => string | undefined;
+let reader: CountryOf | undefined;
+
+/**
+ * The database, read by the first request. Concurrent requests read it too, because the requests of an isolate cannot
+ * wait for each other. The launcher sends each region a request before it opens the front door, so that there are
+ * hardly any.
+ */
+async function addressReader(env: Environment): Promise<CountryOf> {
+  if (reader === undefined) {
+    const answer = await env.GEO?.fetch("http://disk/addresses.mmdb");
+    if (!answer?.ok) throw new Error("the local launcher provided no address database");
+    reader = countryReader(await answer.arrayBuffer());
+  }
+  return reader;
+}
+
+export class Control extends WorkerEntrypoint<Environment> {
+  override async fetch(request: Request): Promise<Response> {
+    const changed = (await setClock(request, this.env)) ?? (await importToken(request, this.env));
+    if (changed !== undefined) return changed;
+    const countryOf = await addressReader(this.env);
+    return controlFetch(request, this.env, this.ctx, {
+      explain: (query) => explain(this.env, query, countryOf),
+      warm: (query) => warm(this.env, query, countryOf),
+      probe: async (region, urls) => (await import("../serve/probe.worker.ts")).probe(this.env, region, urls),
+    });
+  }
+}
+
+export default {
+  async fetch(request, env, ctx) {
+    if (isOwnRequest(request)) return answerOwnRequest(request, env);
+    return serve(request, env, (work) => ctx.waitUntil(work), await addressReader(env));
+  },
+} satisfies ExportedHandler<Environment>;
+
+// Takes a token of an earlier release from the launcher (config/legacy/tokens.ts). The control API cannot, because it
+// makes every secret itself, and only the digest of such a token is known. Deployments do not have this code.
+
+/** Passes a command that is signed with the cluster key to the region's hub. Undefined for any other path. */
+async function importToken(request: Request, env: Environment): Promise<Response | undefined> {
+  const { pathname, searchParams } = new URL(request.url);
+  const region = ownRegion(env);
+  if (request.method !== "POST" || pathname !== TOKEN_IMPORT_PATH || region === undefined) return undefined;
+  // It is in the query, so that no body is read for an unknown sender.
+  const body = searchParams.get("command") ?? "";
+  if (!(await verifyMac(env.CLUSTER_KEY, `token ${body}`, searchParams.get("mac") ?? ""))) {
+    return new Response("not from the launcher\n", { status: 401 });
+  }
+  return nodesOf(env).hub(region).fetch("http://hub/tokens", { method: "POST", body });
+}

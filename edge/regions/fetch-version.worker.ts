@@ -1,0 +1,54 @@
+// Gets a version of the configuration from a region's hub. Versions never change, so each isolate reads one at most
+// once.
+
+import { log } from "../../config/log.worker.ts";
+import { askNode } from "../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
+import type { Config } from "../../config/schema/schema.ts";
+import type { After } from "../../config/timers.ts";
+import { type VersionContent, type VersionId, versionContent } from "../../config/version/version.ts";
+import type { RegionId } from "../../config/world/regions.ts";
+import { SHARD_LIMITS } from "../limits.ts";
+import type { WholeVersion } from "./known-versions.ts";
+
+/** Versions that this isolate's release cannot use. */
+const unusable = new Set<VersionId>();
+
+export const isUnusable = (id: VersionId): boolean => unusable.has(id);
+
+/** The whole configuration; undefined if the hub does not have it, or if this release cannot use it. Never rejects. */
+export async function fetchVersion(
+  env: Environment,
+  region: RegionId,
+  after: After,
+  id: VersionId,
+): Promise<WholeVersion | undefined> {
+  if (unusable.has(id)) return undefined;
+  try {
+    const asked = { path: `/versions/${id}`, timeoutMillis: SHARD_LIMITS.syncTimeoutMillis, after };
+    const content = await askNode<VersionContent>(nodesOf(env).hub(region), asked);
+    const config = await readVersion(env, id, content);
+    return config && { config, content: versionContent(content) };
+  } catch {
+    // An unreachable hub is an expected state: the sender of the request then does without this node.
+    return undefined;
+  }
+}
+
+/** Validates a version. Undefined if this release cannot use it, which is logged once. */
+export async function readVersion(
+  env: Environment,
+  id: VersionId,
+  content: VersionContent,
+): Promise<Config | undefined> {
+  // Loaded here, because without such a version an isolate needs no schema (control-plane/worker.ts).
+  const { configOfVersion } = await import("../../config/version/settings.ts");
+  const result = configOfVersion(configOf(env), id, content);
+  if (result.kind === "valid") return result.config;
+  const { errors } = result;
+  const error = errors.map(({ path, detail }) => `${path} ${detail}`.trim())[0];
+  if (!unusable.has(id)) log("error", "a node cannot use a version of the configuration", { id, error, errors });
+  if (unusable.size < SHARD_LIMITS.unusableVersions) unusable.add(id);
+  return undefined;
+}

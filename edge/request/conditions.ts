@@ -1,0 +1,49 @@
+// Whether a request meets a route's conditions beyond its URL (config/schema/conditions.ts).
+
+import { hash32 } from "../../config/hash.ts";
+import type { Conditions } from "../../config/schema/conditions.ts";
+import type { Fields } from "../http/fields.ts";
+import { deviceOf } from "./device.ts";
+import { cookieValue } from "./keyed-fields.ts";
+
+/** What conditions depend on. */
+export interface ConditionSubject {
+  readonly fields: Fields;
+  /** ISO 3166 code. */
+  readonly country: string | undefined;
+}
+
+/** Whether all conditions hold. Without a value, a field or cookie matches no pattern, not even `*`. */
+export function meets(conditions: Conditions, { fields, country }: ConditionSubject): boolean {
+  const { fields: wanted = {}, cookies = {}, countries, devices, share } = conditions;
+  return (
+    Object.entries(wanted).every(([name, patterns]) => matchesAny(patterns, fields.get(name.toLowerCase()))) &&
+    Object.entries(cookies).every(([name, patterns]) => matchesAny(patterns, cookieValue(fields, name))) &&
+    (countries === undefined || countries.includes(country ?? "XX")) &&
+    (devices === undefined || devices.includes(deviceOf(fields))) &&
+    (share === undefined || isInShare(share, cookieValue(fields, share.cookie)))
+  );
+}
+
+function matchesAny(patterns: readonly string[], value: string | undefined): boolean {
+  if (value === undefined) return false;
+  const text = value.toLowerCase();
+  return patterns.some((pattern) => matches(pattern.toLowerCase(), text));
+}
+
+function matches(pattern: string, text: string): boolean {
+  if (pattern === "*") return true;
+  const isOpen = pattern.startsWith("*");
+  const isUnfinished = pattern.endsWith("*");
+  const part = pattern.slice(isOpen ? 1 : 0, isUnfinished ? -1 : undefined);
+  if (isOpen && isUnfinished) return text.includes(part);
+  if (isOpen) return text.endsWith(part);
+  return isUnfinished ? text.startsWith(part) : text === part;
+}
+
+/** A visitor always has the same place among 100 percent, whatever region or isolate answers. */
+function isInShare({ test, from, to }: NonNullable<Conditions["share"]>, visitor: string | undefined): boolean {
+  if (visitor === undefined || visitor === "") return false;
+  const place = (hash32(`${test} ${visitor}`) / 2 ** 32) * 100;
+  return from <= place && place < to;
+}

@@ -1,0 +1,45 @@
+// Fields that a route removes, sets and adds: in the client's request (as if they had not been sent), in the origin's
+// request, and in the response to the client. The order is always: remove, set, add. The allowed names are checked with
+// the configuration (config/schema/action-fields.ts). On shared fills the values are constants or facts in the key:
+// callers of `toOrigin` pass only those, and an unknown fact sets nothing.
+
+import type { Actions } from "../../config/schema/action-schema.ts";
+import { passesFor } from "../../config/schema/reserved-fields.ts";
+import { Fields } from "../http/fields.ts";
+import type { Device } from "./device.ts";
+
+/** Facts about a client that the origin may be sent. */
+export interface ClientFacts {
+  readonly country?: string | undefined;
+  readonly device?: Device | undefined;
+  readonly address?: string | undefined;
+  readonly scheme: "http" | "https";
+  readonly host: string;
+}
+
+/** The client's request without the fields that the route removes. */
+export function withoutRemoved(fields: Fields, names: readonly string[]): Fields {
+  const gone = new Set(names);
+  return Fields.from([...fields].filter(([name]) => !gone.has(name)));
+}
+
+/** Sets and adds the route's fields in the origin's request. If a fact is unknown, `set` removes the field. */
+export function toOrigin(fields: Fields, rules: NonNullable<Actions["request"]>, facts: ClientFacts): void {
+  for (const [name, value] of Object.entries(rules.set ?? {})) {
+    const text = typeof value === "string" ? value : facts[value.client];
+    // Also removes other spellings by the client, which gateways in front of an origin would read as the same field.
+    for (const [other] of [...fields]) if (passesFor(other, name.toLowerCase())) fields.delete(other);
+    if (text !== undefined) fields.set(name, text);
+  }
+  for (const [name, value] of Object.entries(rules.add ?? {})) {
+    const text = typeof value === "string" ? value : facts[value.client];
+    if (text !== undefined) fields.append(name, text);
+  }
+}
+
+/** Applies the route's rules to a response's fields. */
+export function toClient(fields: Fields, rules: NonNullable<Actions["response"]>): void {
+  for (const name of rules.remove ?? []) fields.delete(name.toLowerCase());
+  for (const [name, value] of Object.entries(rules.set ?? {})) fields.set(name, value);
+  for (const [name, value] of Object.entries(rules.add ?? {})) fields.append(name, value);
+}

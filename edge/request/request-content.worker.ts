@@ -1,0 +1,114 @@
+// How a request with content is handled. An upload is forwarded as it arrives. If a request may be cached by its
+// content (request/content.ts), the edge reads the content, within limits, and decides whether the cache can answer. If
+// it cannot, the request is forwarded like any other upload. An edge that learns of another version of the
+// configuration serves a request once more, so it reads the content once and keeps it.
+
+import { hex } from "../../config/digest.worker.ts";
+import { now } from "../../config/node/timers.worker.ts";
+import { type Millis, millis } from "../../config/units.ts";
+import { flightMemory } from "../body/flight-memory.ts";
+import { HeldContents, type Reservation } from "../body/held-contents.ts";
+import type { Fields } from "../http/fields.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import {
+  type Admitted,
+  type AdmittedRequest,
+  CONTENT_OF_GET,
+  passageWithoutCache,
+  type RefusedRequest,
+} from "./admit.ts";
+import { fieldsWithContent, keyedBytes, onlyReads } from "./content.ts";
+import { contentOf, GET_PATIENCE, type ReadContent, UPLOAD_PATIENCE, wholeContentOf } from "./content.worker.ts";
+
+/** A request with what is known of its content. */
+export type SettledRequest = Omit<AdmittedRequest, "requestId" | "arrivedAt">;
+
+const memory = new HeldContents(EDGE_LIMITS.keyedContentsBytes, millis(EDGE_LIMITS.keyedContentHeldMillis), (size) =>
+  flightMemory.hold(size),
+);
+
+/** The content of one client's request. */
+export class RequestContent {
+  readonly #request: Request;
+  /** A body can be read only once, but the request may be served again. With an upload it never is. */
+  #read: ReadContent | undefined;
+  #memory: Reservation | undefined;
+
+  constructor(request: Request) {
+    this.#request = request;
+  }
+
+  /** The admitted request with its content, or why it cannot be served. */
+  async settle(admitted: Admitted, fields: Fields): Promise<SettledRequest | RefusedRequest> {
+    const request = this.#request;
+    const { method } = request;
+    const asked = { admitted, method, fields };
+    if (admitted.passage === "by-content") {
+      this.#read ??= await this.#begin();
+      return byContent(asked, this.#read);
+    }
+    // Content of a GET has no meaning (RFC 9110 section 9.3.1): a cached response cannot depend on it, and `fetch`
+    // cannot forward it.
+    const isBodiless = method === "GET" || method === "HEAD";
+    if (isBodiless && (admitted.passage === "cached" || admitted.passage === "connection")) return asked;
+    const upload = await this.#upload(isBodiless ? GET_PATIENCE : UPLOAD_PATIENCE);
+    if (upload === null) return asked;
+    return isBodiless ? CONTENT_OF_GET : { ...asked, upload };
+  }
+
+  /** The content as it is forwarded; null if there is none. */
+  async #upload(patience: Millis): Promise<ReadableStream | null> {
+    if (this.#read?.kind === "whole") return streamed(this.#read.bytes);
+    const content = await contentOf(this.#request, patience);
+    if (content.kind !== "none") return content.body;
+    this.#read = { kind: "whole", bytes: new Uint8Array() };
+    return null;
+  }
+
+  /** Returns its memory. Call it when the response begins. */
+  release(): void {
+    this.#memory?.end();
+  }
+
+  async #begin(): Promise<ReadContent> {
+    const most = EDGE_LIMITS.keyedContentBytes;
+    const { body, headers } = this.#request;
+    const size = Number(headers.get("content-length") ?? most);
+    if (body !== null && size <= most) {
+      this.#memory = memory.reserve(size, now());
+      if (this.#memory === undefined) return { kind: "contents-full", body };
+    }
+    const read = await wholeContentOf(this.#request, most, millis(EDGE_LIMITS.keyedContentMillis));
+    if (read.kind === "whole") this.#memory?.shrink(read.bytes.byteLength);
+    return read;
+  }
+}
+
+/** Decides whether a request is cached by its content, which is now known. */
+export async function byContent(
+  { admitted, method, fields }: SettledRequest,
+  content: ReadContent,
+): Promise<SettledRequest> {
+  const { route } = admitted;
+  const forwarded = (unkeyed: string, upload: ReadableStream | null): SettledRequest => ({
+    admitted: { ...admitted, passage: passageWithoutCache(method, route), unkeyed },
+    method,
+    fields,
+    upload: upload ?? undefined,
+  });
+  if (content.kind !== "whole") return forwarded(content.kind, content.body);
+  const { bytes } = content;
+  if (!onlyReads(method, route, fields, bytes)) return forwarded("not-a-query", streamed(bytes));
+  const digest = hex(await crypto.subtle.digest("SHA-256", keyedBytes(fields, bytes) as BufferSource));
+  const keyed = { method: method === "QUERY" ? "QUERY" : "POST", digest, length: bytes.byteLength } as const;
+  return {
+    admitted: { ...admitted, passage: "cached", content: keyed },
+    method: "GET",
+    fields: fieldsWithContent(method, route, fields),
+    content: bytes,
+  };
+}
+
+/** Content that was read, as an upload; null if it is empty. */
+const streamed = (bytes: Uint8Array): ReadableStream | null =>
+  bytes.byteLength === 0 ? null : new Response(bytes as BufferSource).body;

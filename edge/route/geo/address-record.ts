@@ -1,0 +1,43 @@
+// Reads a record of a MaxMind-format file. Files differ in shape: GeoLite2 and GeoIP2 nest country and location, the
+// free lists of ip-location-db are flat, and some have coordinates as text. Users choose the file, so records are
+// validated like any outside input: unknown shapes are ignored.
+
+import type { Coordinates } from "../../../config/world/regions.ts";
+
+/** The country (ISO 3166 code) and the point in a record. */
+export interface AddressRecord {
+  readonly country?: string;
+  readonly point?: Coordinates;
+}
+
+/** Reads one record; empty if it contains nothing known. */
+export function readAddressRecord(record: unknown): AddressRecord {
+  const top = objectOf(record);
+  // The country where the address is used takes precedence over the country of registration, which may be the
+  // provider's.
+  const country = [top.country_code, objectOf(top.country).iso_code, objectOf(top.registered_country).iso_code].find(
+    isCountryCode,
+  );
+  const point = pointOf(objectOf(top.location)) ?? pointOf(top);
+  return { country, point };
+}
+
+const objectOf = (value: unknown): Readonly<Record<string, unknown>> =>
+  typeof value === "object" && value !== null ? (value as Record<string, unknown>) : {};
+
+/** Some files use `ZZ` for "unknown". `EU` and `AP` in old ones are not countries, and no place is found for them. */
+const isCountryCode = (value: unknown): value is string =>
+  typeof value === "string" && /^[A-Z]{2}$/.test(value) && value !== "ZZ";
+
+function pointOf(record: Readonly<Record<string, unknown>>): Coordinates | undefined {
+  const latitude = degreesOf(record.latitude, 90);
+  const longitude = degreesOf(record.longitude, 180);
+  // Flat files write 0,0 for "unknown"; that point is in the sea.
+  if (latitude === undefined || longitude === undefined || (latitude === 0 && longitude === 0)) return undefined;
+  return { latitude, longitude };
+}
+
+function degreesOf(value: unknown, most: number): number | undefined {
+  const degrees = typeof value === "string" && value.trim() !== "" ? Number(value) : value;
+  return typeof degrees === "number" && Math.abs(degrees) <= most ? degrees : undefined;
+}

@@ -1,0 +1,109 @@
+// Where a client is, from the best available source: its own claim in local mode, the platform's `request.cf`, its
+// address in the MaxMind database, or else the place of the region that it reached. The result always names its source.
+// Which facts are trusted has been decided before (request/client.ts).
+
+import { isContinent } from "../../../config/world/continents.ts";
+import { countryPlace } from "../../../config/world/country-places.ts";
+import { dataCentre, nearestDataCentre } from "../../../config/world/data-centres.ts";
+import { parseMeridianFrom } from "../../../config/world/meridian-from.ts";
+import { type Coordinates, REGIONS, type RegionId } from "../../../config/world/regions.ts";
+import type { Place } from "./place.ts";
+
+/** The client's place in `request.cf`, as text. Country T1 is Tor, XX is unknown. */
+export interface CfPlace {
+  readonly country?: string | undefined;
+  readonly continent?: string | undefined;
+  readonly latitude?: string | undefined;
+  readonly longitude?: string | undefined;
+  /** The code of the data centre that accepted the connection. */
+  readonly colo?: string | undefined;
+}
+
+/** An address database. Its functions return undefined for unknown addresses. */
+export interface Database {
+  readonly countryOf: (address: string) => string | undefined;
+  /** City databases have a point, which is more precise than the country's. */
+  readonly pointOf?: (address: string) => Coordinates | undefined;
+}
+
+export interface LocateInput extends Database {
+  /** The value of `Meridian-From`, if it is trusted. */
+  readonly from?: string | undefined;
+  readonly cf?: CfPlace | undefined;
+  readonly address?: string | undefined;
+  /** The region that the client reached; undefined in production, where an edge belongs to none. */
+  readonly region: RegionId | undefined;
+}
+
+/** `Meridian-From` names no place. Other invalid values are skipped in favour of the next source. */
+export interface NoPlace {
+  readonly kind: "invalid";
+  readonly detail: string;
+}
+
+/** The client's place, or what is wrong with its `Meridian-From`. */
+export function locate(input: LocateInput): Place | NoPlace {
+  const claimed = input.from === undefined ? undefined : placeFrom(input.from, input);
+  const place =
+    claimed ?? placeOfCf(input.cf) ?? placeOfAddress(input.address, input, "database") ?? placeOfRegion(input.region);
+  if ("kind" in place || input.region !== undefined) return place;
+  return { ...place, dataCentre: dataCentre(input.cf?.colo ?? "") ?? nearestDataCentre(place.coordinates) };
+}
+
+/** Undefined for an address that the database does not contain; the next source is then used. */
+function placeFrom(text: string, database: Database): Place | NoPlace | undefined {
+  const from = parseMeridianFrom(text);
+  switch (from.kind) {
+    case "coordinates":
+      return { coordinates: from.coordinates, source: "meridian-from" };
+    case "address":
+      return placeOfAddress(from.address, database, "meridian-from");
+    case "country":
+      return (
+        placeOfCountry(from.country, "meridian-from") ?? {
+          kind: "invalid",
+          detail: `Meridian-From: ${from.country} is not the code of a country (ISO 3166)`,
+        }
+      );
+    case "invalid":
+      return from;
+  }
+}
+
+function placeOfCf(cf: CfPlace | undefined): Place | undefined {
+  if (cf === undefined) return undefined;
+  const known = placeOfCountry(cf.country, "cf");
+  const latitude = degrees(cf.latitude, 90);
+  const longitude = degrees(cf.longitude, 180);
+  // One coordinate alone is ignored: the country's point is better than one at the equator or the prime meridian.
+  if (latitude === undefined || longitude === undefined) return known;
+  const continent = cf.continent !== undefined && isContinent(cf.continent) ? cf.continent : known?.continent;
+  return { coordinates: { latitude, longitude }, country: known?.country, continent, source: "cf" };
+}
+
+function degrees(text: string | undefined, most: number): number | undefined {
+  if (text === undefined || text.trim() === "") return undefined;
+  const value = Number(text);
+  return Math.abs(value) <= most ? value : undefined;
+}
+
+function placeOfAddress(address: string | undefined, database: Database, source: Place["source"]): Place | undefined {
+  if (address === undefined) return undefined;
+  const known = placeOfCountry(database.countryOf(address), source);
+  const point = database.pointOf?.(address);
+  return point === undefined ? known : { ...known, coordinates: point, source };
+}
+
+function placeOfCountry(code: string | undefined, source: Place["source"]): Place | undefined {
+  const known = code === undefined ? undefined : countryPlace(code);
+  return known && { ...known, country: code as string, source };
+}
+
+/**
+ * A point only: the region that a client reached says nothing about its country, which keys and preferences use.
+ * Without a region: western Europe, near the centre of the hemisphere with the most land, which minimises the error.
+ */
+const placeOfRegion = (region: RegionId | undefined): Place => ({
+  coordinates: REGIONS[region ?? "weur"].place,
+  source: "region",
+});

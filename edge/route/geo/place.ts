@@ -1,0 +1,21 @@
+// Where a client is: a point, and the source of that information. locate.ts creates places, choose-region.ts uses them,
+// and `explain` shows the source, so that a guess is not mistaken for a fact.
+
+import type { Continent } from "../../../config/world/continents.ts";
+import type { DataCentre } from "../../../config/world/data-centres.ts";
+import type { Coordinates } from "../../../config/world/regions.ts";
+
+/** A client's place. Country and continent are absent if only a point is known. */
+export interface Place {
+  readonly coordinates: Coordinates;
+  /** ISO 3166 code (XK for Kosovo). */
+  readonly country?: string;
+  readonly continent?: Continent;
+  /** Where the client's connection ends. Absent in the local run, which emulates distances from the client itself. */
+  readonly dataCentre?: DataCentre;
+  /**
+   * `meridian-from`: the client's claim, in local mode; `cf`: the platform's `request.cf`; `database`: its address in
+   * the MaxMind database; `region`: nothing is known, so the place of the region that it reached is used.
+   */
+  readonly source: "meridian-from" | "cf" | "database" | "region";
+}

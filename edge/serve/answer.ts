@@ -1,0 +1,68 @@
+// Final response headers, added just before the client: removes the fields that control caches and tiers, and adds
+// those that explain the response, from the facts that the tiers reported.
+
+import { type EpochMillis, type Millis, millis } from "../../config/units.ts";
+import type { RegionId } from "../../config/world/regions.ts";
+import type { Fields } from "../http/fields.ts";
+import { isEndToEnd, isInternal, via } from "../http/forwardable.ts";
+import { isToken } from "../http/list.ts";
+import { isControlField } from "../http/tags.ts";
+import { ageAt } from "../http/terms.ts";
+import { type ResponseFacts, timeSpent } from "../tier/wire.ts";
+
+export interface Answering {
+  /** Absent if neither a region nor an origin has made the response. */
+  readonly facts?: ResponseFacts | undefined;
+  readonly region: RegionId | undefined;
+  readonly requestId: string;
+  readonly arrivedAt: EpochMillis;
+  readonly now: EpochMillis;
+  /** From sending the request to the region that answered until the response's header. */
+  readonly regionTook?: Millis;
+}
+
+export function answerFields(fields: Fields, answering: Answering): Fields {
+  const { facts, now } = answering;
+  const isForwarded = isEndToEnd(fields);
+  const answer = fields.only((name) => isForwarded(name) && !isInternal(name) && !isControlField(name));
+  if (facts !== undefined) {
+    // Members are in the order of RFC 9211 section 2: the cache nearest to the origin comes first.
+    answer.set("cache-status", listed(answer.get("cache-status"), facts.cacheStatus.join(", ")));
+    if (facts.bornAt !== undefined) answer.set("age", `${Math.floor(ageAt(now, facts.bornAt) / 1000)}`);
+  }
+  if (!answer.has("date")) answer.set("date", new Date(now).toUTCString());
+  answer.set("via", via(answer.get("via")));
+  answer.set("server-timing", listed(answer.get("server-timing"), serverTiming(timingsOf(answering))));
+  if (answering.region !== undefined) answer.set("meridian-region", answering.region);
+  answer.set("meridian-request-id", answering.requestId);
+  return answer;
+}
+
+/** Our own members of a list, after those that the field has already. */
+const listed = (before: string | undefined, own: string): string =>
+  before === undefined || before === "" ? own : own === "" ? before : `${before}, ${own}`;
+
+/**
+ * Each tier's own time, so that the parts add up to the total. The rest of the region's time is the network in between.
+ */
+function timingsOf({ facts, arrivedAt, now, regionTook = millis(0) }: Answering): Record<string, Millis> {
+  const tiers = facts?.timings ?? {};
+  return {
+    edge: millis(Math.max(0, now - arrivedAt - regionTook)),
+    route: millis(Math.max(0, regionTook - timeSpent(tiers))),
+    ...tiers,
+  };
+}
+
+// `Server-Timing` (W3C): the time that each tier took, shown by browsers' developer tools. Missing and impossible
+// values are omitted, never shown as zero. Milliseconds have one decimal, because clocks here are no more precise.
+
+/** The field's value in the order of the keys; empty if nothing was measured. Names that are not tokens are omitted. */
+export function serverTiming(timings: Readonly<Record<string, Millis | undefined>>): string {
+  const metrics: string[] = [];
+  for (const [name, took] of Object.entries(timings)) {
+    if (took === undefined || !Number.isFinite(took) || took < 0 || !isToken(name)) continue;
+    metrics.push(`${name};dur=${Math.round(took * 10) / 10}`);
+  }
+  return metrics.join(", ");
+}

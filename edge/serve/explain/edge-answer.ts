@@ -1,0 +1,33 @@
+// What the edge answers to a request by itself, because of the route's actions: a refusal, a redirect, a preflight. An
+// explanation runs the same code as a request, but counts for no client. So rate limits and waiting rooms, which depend
+// on earlier requests, let it pass.
+
+import type { Explanation } from "../../../config/explanation.ts";
+import { epochMillis } from "../../../config/units.ts";
+import type { Before, BeforePorts } from "../../action/before.ts";
+import { RateTable } from "../../action/rate-limit.ts";
+
+/** The actions' ports for an explanation: it takes no request from a client's rate, and no turn of a waiting room. */
+export const countingNobody = (ports: BeforePorts): BeforePorts => ({
+  ...ports,
+  rates: new RateTable(1),
+  mayPass: async () => true,
+  room: (route, rule) => ({ ...ports.room(route, rule), turn: async () => ({ turn: epochMillis(0) }) }),
+});
+
+/** The edge's answer; undefined if the request goes on to a region or to the origin. */
+export function edgeAnswer(before: Before): Explanation["edgeAnswer"] {
+  switch (before.kind) {
+    case "on":
+      return undefined;
+    case "refused": {
+      const { status, code, detail } = before.refusal;
+      return { status, reason: code, text: detail };
+    }
+    case "answered": {
+      const { what: reason, status, fields } = before;
+      const text = reason === "redirect" ? `Redirects to ${fields.get("location")}` : "Answers the preflight.";
+      return { status, reason, text };
+    }
+  }
+}

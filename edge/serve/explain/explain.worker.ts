@@ -1,0 +1,190 @@
+// Explains which region and shard would serve a URL to a client at some place, with which key and rules. It uses the
+// same functions as real requests, asks no origin and stores nothing. It asks hubs for drains and rings. On request,
+// every region reports what it has stored.
+
+import type { Explained, ExplainedRegion, ExplainQuery, Explanation } from "../../../config/explanation.ts";
+import { LIMITS } from "../../../config/limits.ts";
+import { askNode } from "../../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+import { nodesOf, ownRegion } from "../../../config/node/nodes.worker.ts";
+import { after, now } from "../../../config/node/timers.worker.ts";
+import { originGroup } from "../../../config/schema/origin-group.ts";
+import { pathStart } from "../../../config/spelling/normal-url.ts";
+import { greatCircle } from "../../../config/world/distance.ts";
+import { parseIpAddress } from "../../../config/world/ip-address.ts";
+import { regionPlace, regionsOf } from "../../../config/world/places.ts";
+import type { RegionId } from "../../../config/world/regions.ts";
+import type { RegionRing } from "../../../control-plane/purge/wire.ts";
+import { actBefore } from "../../action/before.ts";
+import { actionPorts } from "../../action/ports.worker.ts";
+import { actionsOf } from "../../action/route-actions.ts";
+import { Fields } from "../../http/fields.ts";
+import { withoutInternal } from "../../http/forwardable.ts";
+import { edgeConfig } from "../../regions/edge-version.worker.ts";
+import { readVersion } from "../../regions/fetch-version.worker.ts";
+import { lostRegions } from "../../regions/lost-regions.worker.ts";
+import { learnDrained, regionsFor } from "../../regions/regions.worker.ts";
+import { type Admitted, admit } from "../../request/admit.ts";
+import { keyOfAdmitted } from "../../request/cache-key.ts";
+import { byContent } from "../../request/request-content.worker.ts";
+import { newRequestId } from "../../request/request-id.worker.ts";
+import { originPath } from "../../request/rewrite.ts";
+import { knownRings } from "../../ring/known-rings.worker.ts";
+import { ringWith } from "../../ring/ring.ts";
+import { shieldRegions } from "../../route/shields.ts";
+import { originOrder } from "../../upstream/origin-order.ts";
+import { countingNobody, edgeAnswer } from "./edge-answer.ts";
+import { storedInRegions } from "./stored.worker.ts";
+
+/** The explanation, or the query parameter that is invalid. */
+export async function explain(
+  env: Environment,
+  query: ExplainQuery,
+  countryOf: (address: string) => string | undefined,
+): Promise<Explained> {
+  const { version } = query;
+  const config = (version && (await readVersion(env, version.id, version))) ?? edgeConfig(env);
+  const sent = withoutInternal(Fields.from(query.fields ?? []));
+  const asked = Fields.from(sent);
+  if (query.from !== undefined) asked.set("meridian-from", query.from);
+  const { url } = query;
+  // An explanation needs a token, so a place may be given in production too.
+  const arrived = admit({
+    method: query.method,
+    url,
+    fields: asked,
+    cf: undefined,
+    assertedAddress: undefined,
+    local: true,
+    region: ownRegion(env),
+    countryOf,
+    config,
+  });
+  if (arrived.kind === "refused") {
+    const parameter =
+      arrived.code === "bad-meridian-from" ? "from" : arrived.code === "purge-not-here" ? "method" : "url";
+    return { kind: "invalid", parameter, detail: arrived.detail };
+  }
+  const { edgeAnswer, ...request } = await act(env, arrived, query, sent);
+  const content = { kind: "whole", bytes: new TextEncoder().encode(query.content) } as const;
+  const settled = arrived.passage === "by-content" ? await byContent(request, content) : request;
+  const { admitted, fields } = settled;
+  const { route, place } = admitted;
+  const own = config.origins[route.origin];
+  if (own === undefined) return { kind: "invalid", parameter: "url", detail: `route ${route.name} has no origin` };
+  const states = new Map(regionsOf(config).map((region) => [region, hubState(env, region)]));
+  // What this isolate knows of drains may be old: it learns of them from responses to clients.
+  learnDrained((await firstOf([...states.values()]))?.drained);
+  const choices = regionsFor(admitted);
+  const { key } = keyOfAdmitted(admitted, fields);
+  const [first] = choices;
+  const [shield] = shieldRegions(own, config, route.residency);
+  const [state] = await Promise.all([first && states.get(first.region), shield && states.get(shield)]);
+  const earlier = first && state?.ring?.before && ringWith(first.region, state.ring.before).owner(key);
+  const cached = admitted.passage === "cached";
+  const origins = cached ? originOrder(route.origin, config, key) : originGroup(route.origin, config);
+  const [origin = { name: route.origin, url: own.url }, ...otherOrigins] = origins.map((name) => ({
+    name,
+    url: config.origins[name]?.url ?? "",
+  }));
+  const ownerIn = (region: RegionId) => ({ region, index: knownRings.of(config, region).owner(key) });
+  const isDirect = admitted.passage === "direct" || admitted.passage === "connection";
+  const path = admitted.url.slice(pathStart(admitted.url));
+  const rewritten = originPath(route, path);
+  const serving = { ...settled, requestId: newRequestId(), arrivedAt: now() };
+  return {
+    kind: "explained",
+    explanation: {
+      url: admitted.url,
+      method: query.method,
+      route: route.name,
+      mode: cached ? "cache" : "bypass",
+      cause: admitted.privateBy ?? admitted.unkeyed,
+      key: cached ? key : undefined,
+      client: {
+        coordinates: place.coordinates,
+        source: place.source,
+        country: place.country,
+        dataCentre: place.dataCentre?.code,
+      },
+      edgeAnswer,
+      regions: choices.map(({ region, reason, roundTrip, source }) => ({
+        region,
+        reason,
+        distanceKm: greatCircle(place.coordinates, regionPlace(config, region)),
+        rttMillis: roundTrip,
+        rttSource: source,
+        avoided: avoidedSince(region),
+      })),
+      excluded: excludedFrom(regionsOf(config), choices, route.residency),
+      shard: isDirect
+        ? undefined
+        : first && {
+            ...ownerIn(first.region),
+            ring: knownRings.of(config, first.region).version,
+            earlierIndex: earlier,
+          },
+      shield: isDirect ? undefined : shield && ownerIn(shield),
+      origin,
+      originPath: rewritten === path ? undefined : rewritten,
+      otherOrigins: otherOrigins.length > 0 ? otherOrigins : undefined,
+      live: query.live === true ? await storedInRegions(env, serving, key, { shield, edgeAnswer }) : undefined,
+      rules: { ttl: route.ttl, key: route.key, whenCutOff: route.whenCutOff, residency: route.residency },
+    },
+  };
+}
+
+/** The request as the route's actions leave it, or what the edge answers to it. */
+async function act(env: Environment, admitted: Admitted, { url, method, from }: ExplainQuery, fields: Fields) {
+  const unchanged = { admitted, method, fields, edgeAnswer: undefined };
+  const actions = actionsOf(admitted.route);
+  if (actions === undefined) return unchanged;
+  const scheme = url.startsWith("https:") ? "https" : "http";
+  const client = { ...admitted.client, scheme, address: parseIpAddress(from ?? "")?.text } as const;
+  const local = ownRegion(env) !== undefined;
+  const arriving = { admitted: { ...admitted, client }, method, fields, askedUrl: url, local, now: now() };
+  const before = await actBefore(actions, arriving, countingNobody(actionPorts(env)));
+  if (before.kind !== "on") return { ...unchanged, edgeAnswer: edgeAnswer(before) };
+  return { ...unchanged, admitted: { ...admitted, url: before.admitted.url }, fields: before.fields };
+}
+
+function avoidedSince(region: RegionId): ExplainedRegion["avoided"] {
+  const avoided = lostRegions.avoided(region, now());
+  return avoided && { since: new Date(avoided.since).toISOString(), because: avoided.because };
+}
+
+function excludedFrom(
+  all: readonly RegionId[],
+  choices: readonly { readonly region: RegionId }[],
+  residency: readonly RegionId[] | undefined,
+): Explanation["excluded"] {
+  const excluded = all
+    .filter((region) => choices.every((choice) => choice.region !== region))
+    .map((region) => ({ region, because: (residency?.includes(region) ?? true) ? "drained" : "residency" }) as const);
+  return excluded.length === 0 ? undefined : excluded;
+}
+
+/** The part of a hub's state that an explanation uses. */
+interface DescribedState {
+  readonly drained?: readonly RegionId[];
+  readonly ring?: Pick<RegionRing, "weights" | "before">;
+}
+
+/** The first state that arrives; undefined if no hub answers. */
+const firstOf = (states: readonly Promise<DescribedState | undefined>[]): Promise<DescribedState | undefined> =>
+  Promise.any(states.map(async (state) => (await state) ?? Promise.reject(new Error("no answer")))).catch(
+    () => undefined,
+  );
+
+/** The state of a region's hub, whose ring this isolate then uses as well. Undefined if the hub does not answer. */
+async function hubState(env: Environment, region: RegionId): Promise<DescribedState | undefined> {
+  try {
+    const asked = { path: "/state", timeoutMillis: LIMITS.gatherTimeoutMillis, after };
+    const state = await askNode<DescribedState>(nodesOf(env).hub(region), asked);
+    knownRings.learn(region, state.ring?.weights);
+    return state;
+  } catch {
+    // The explanation then shows the ring that this isolate knows.
+    return undefined;
+  }
+}

@@ -1,0 +1,75 @@
+// Asks the owner of a key in every region what it has stored, all at once and for a bounded time. Only descriptions of
+// responses leave a region, never content. A region that a route's residency excludes is not asked, because it cannot
+// have anything.
+
+import type { LiveRegion } from "../../../config/explanation.ts";
+import { LIMITS } from "../../../config/limits.ts";
+import { NODE_URL } from "../../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+import { nodesOf } from "../../../config/node/nodes.worker.ts";
+import { after, within } from "../../../config/node/timers.worker.ts";
+import { millis } from "../../../config/units.ts";
+import { regionsOf } from "../../../config/world/places.ts";
+import { contextOf } from "../../regions/ask-regions.ts";
+import type { AdmittedRequest } from "../../request/admit.ts";
+import type { ShardPlace } from "../../ring/known-rings.ts";
+import { knownRings } from "../../ring/known-rings.worker.ts";
+import type { Inspection } from "../../shard/inspect.ts";
+import { toNodeInit } from "../../tier/message.worker.ts";
+import { type Beyond, type InspectedRegion, nextResponse } from "./next-response.ts";
+
+/** Every region's report, in the order of `regionsOf`. `shield`: the region through which fills reach the origin. */
+export async function storedInRegions(
+  env: Environment,
+  serving: AdmittedRequest,
+  key: string,
+  { shield, edgeAnswer }: Pick<Beyond, "shield" | "edgeAnswer">,
+): Promise<LiveRegion[]> {
+  const { config, route } = serving.admitted;
+  const { residency } = route;
+  const reports = await Promise.all(
+    regionsOf(config).map(async (region) => {
+      const place = knownRings.ownerOf(config, region, key);
+      const isExcluded = residency?.includes(region) === false;
+      return { ...place, report: isExcluded ? ("excluded" as const) : await inspect(env, serving, place) };
+    }),
+  );
+  const atShield = reports.find(({ region }) => region === shield)?.report;
+  const isCached = serving.admitted.passage === "cached";
+  const isAtShield = typeof atShield === "object" && (atShield.lookup === "fresh" || atShield.isInAnyCoding);
+  const wholeAtShield = typeof atShield === "object" ? atShield.wholeBy : undefined;
+  const beyond = { edgeAnswer, isCached, shield, isAtShield, wholeAtShield };
+  const drained = reports.flatMap(({ report }) => (typeof report === "object" ? report.drained : []));
+  return reports.map(({ region, shard, report }) => ({
+    region,
+    state: typeof report === "string" ? report : report.trust === "full" ? "alive" : "cut-off",
+    drained: drained.includes(region),
+    shard,
+    stored: typeof report === "string" ? [] : report.stored,
+    next: nextResponse(region, report, beyond),
+  }));
+}
+
+async function inspect(
+  env: Environment,
+  serving: AdmittedRequest,
+  { region, shard }: ShardPlace,
+): Promise<InspectedRegion> {
+  const timeout = millis(LIMITS.gatherTimeoutMillis);
+  const context = contextOf(serving, knownRings.of(serving.admitted.config, region).version, timeout);
+  const { method, fields, content } = serving;
+  const init = toNodeInit({ method, fields, context, content });
+  try {
+    return await within(after, timeout, async (signal) => {
+      const response = await nodesOf(env)
+        .shard(region, shard)
+        .fetch(`${NODE_URL}/inspect`, { ...init, signal });
+      if (response.ok) return await response.json<Inspection>();
+      await response.body?.cancel();
+      return "silent";
+    });
+  } catch {
+    // A region that cannot be reached is an expected state, and the answer says so.
+    return "silent";
+  }
+}

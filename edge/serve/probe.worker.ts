@@ -1,0 +1,253 @@
+// Probes the platform for `meridian doctor`: how deep calls may go, how many connections an object has, and what an
+// object receives from an origin (config/node/probe-facts.ts). It observes, and judges nothing.
+// **Decided: each run has Durable Objects of its own.** An object's calls are charged to its newest request, so a shard
+// that took part would fail its clients' requests. They store nothing, and so cease to exist once they are idle. They
+// belong to the meters' class, because another class would need a migration in every wrangler.toml.
+
+import { LIMITS } from "../../config/limits.ts";
+import { askNode } from "../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { parseObjectName, probeObject } from "../../config/node/nodes.worker.ts";
+import {
+  PROBE_REQUESTS,
+  PROBED_FIELDS,
+  type ProbedCalls,
+  type ProbedReply,
+  type ProbedUrl,
+  type ProbeFacts,
+  type ProbeFault,
+  type UrlProbe,
+} from "../../config/node/probe-facts.ts";
+import { after, now, objectTimers } from "../../config/node/timers.worker.ts";
+import { originBinding } from "../../config/schema/origin-binding.ts";
+import type { Origin } from "../../config/schema/schema.ts";
+import type { After } from "../../config/timers.ts";
+import { millis } from "../../config/units.ts";
+import type { RegionId } from "../../config/world/regions.ts";
+import { originSender } from "../../origin/fetch.worker.ts";
+import { withKnownHost } from "../../origin/own-host.worker.ts";
+import { resolveOrigin } from "../../origin/resolve-origin.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import { edgeConfig, renewVersion } from "../regions/edge-version.worker.ts";
+import { CHECK_FIELDS } from "../upstream/ask-origin.worker.ts";
+
+/** A URL with the settings of its origin. */
+type ProbeTarget = ProbedUrl & { readonly settings: Origin };
+
+/** Sends a message to an object of one run, by its number. */
+type ProbeCall = <Answer>(index: number, path: string, message?: unknown) => Promise<Answer>;
+
+const callsOf =
+  (env: Environment, region: RegionId, run: string, timers: After): ProbeCall =>
+  (index, path, message = null) =>
+    askNode(probeObject(env, region, index, run), {
+      path,
+      message,
+      timeoutMillis: EDGE_LIMITS.probeMillis,
+      after: timers,
+    });
+
+const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error)).slice(0, 200);
+const faultOf = (error: unknown): ProbeFault => ({ fault: textOf(error) });
+
+/** Runs all probes in a region. Never rejects. */
+export async function probe(env: Environment, region: RegionId, urls: readonly ProbedUrl[]): Promise<ProbeFacts> {
+  const newRun = (): ProbeCall => callsOf(env, region, crypto.randomUUID(), after);
+  const [calls, fetches] = await Promise.all([probeCalls(newRun()), probeFetches(env, newRun(), urls)]);
+  return { ...calls, ...fetches };
+}
+
+/** Two invocations send half of a burst each, so that a limit for each invocation is not taken for the object's. */
+const inHalves = (call: ProbeCall, path: string, message?: unknown): Promise<number[]> =>
+  Promise.all([0, 1].map(() => call<number[]>(0, path, message))).then((halves) => halves.flat());
+
+async function probeCalls(call: ProbeCall): Promise<Pick<ProbeFacts, "chain" | "roundTrips" | "callsAtOnce">> {
+  // The Worker is the first invocation.
+  const chain = await call<ProbedCalls>(0, "/chain", 2).catch(faultOf);
+  const roundTrips = await call<ProbedCalls>(0, "/round-trips").catch(faultOf);
+  const callsAtOnce = await inHalves(call, "/call-burst").then((counts) => Math.max(...counts), faultOf);
+  return { chain, roundTrips, callsAtOnce };
+}
+
+async function probeFetches(
+  env: Environment,
+  call: ProbeCall,
+  asked: readonly ProbedUrl[],
+): Promise<Pick<ProbeFacts, "urls" | "fetchMillis">> {
+  await renewVersion(env);
+  const { origins } = edgeConfig(env);
+  const targets = asked.map((url) =>
+    Object.hasOwn(origins, url.origin) ? { ...url, settings: origins[url.origin] as Origin } : undefined,
+  );
+  const urls = await Promise.all(
+    targets.map((target) =>
+      target === undefined
+        ? { fault: "no such origin is configured" }
+        : call<UrlProbe>(0, "/url", target).catch(faultOf),
+    ),
+  );
+  const target = targets.at(-1);
+  if (target === undefined) return { urls, fetchMillis: { fault: "no origin was asked" } };
+  if (target.settings.maxConcurrent < LIMITS.probeBurst)
+    return { urls, fetchMillis: { fault: `the origin's maxConcurrent is below ${LIMITS.probeBurst}` } };
+  const burst = () => inHalves(call, "/fetch-burst", target);
+  // The first burst opens the connections, which would otherwise look like waiting.
+  return { urls, fetchMillis: await burst().then(burst).catch(faultOf) };
+}
+
+/** Requests that wait for each other. */
+class Meeting {
+  readonly #expected: number;
+  readonly #after: After;
+  #open: { arrived: number; cancelTimer?: () => void; readonly over: PromiseWithResolvers<number> } | undefined;
+
+  constructor(expected: number, timers: After) {
+    this.#expected = expected;
+    this.#after = timers;
+  }
+
+  /** Resolves with the number of arrivals once all are there, or none has come for a while. */
+  arrive(): Promise<number> {
+    const open = this.#open ?? { arrived: 0, over: Promise.withResolvers<number>() };
+    const end = (): void => {
+      this.#open = undefined;
+      open.over.resolve(open.arrived);
+    };
+    this.#open = open;
+    open.arrived += 1;
+    open.cancelTimer?.();
+    if (open.arrived === this.#expected) end();
+    else open.cancelTimer = this.#after(millis(EDGE_LIMITS.probeQuietMillis), end);
+    return open.over.promise;
+  }
+}
+
+/** One object of a run. Only `probe` and the run's other objects know its name. */
+export class ProbeObject {
+  readonly #env: Environment;
+  readonly #after = objectTimers();
+  readonly #call: ProbeCall;
+  readonly #halves = new Meeting(2, this.#after);
+  readonly #held = new Meeting(LIMITS.probeBurst, this.#after);
+  /** Takes the call that ends a round trip, and resolves when that call may be answered. */
+  #takeReturn: (() => Promise<void>) | undefined;
+
+  constructor({ id: { name = "" } }: DurableObjectState, env: Environment) {
+    this.#env = env;
+    this.#call = callsOf(env, parseObjectName(name).region, name.slice(name.lastIndexOf(":") + 1), this.#after);
+  }
+
+  async fetch(request: Request): Promise<Response> {
+    try {
+      return Response.json((await this.#answer(new URL(request.url).pathname, await request.json())) ?? null);
+    } catch (error) {
+      return new Response(textOf(error), { status: 502 });
+    }
+  }
+
+  #answer(path: string, message: unknown): Promise<unknown> | undefined {
+    switch (path) {
+      case "/chain":
+        return this.#chain(message as number);
+      case "/round-trips":
+        return this.#roundTrips();
+      case "/bounce":
+        return this.#call(0, "/return");
+      case "/return":
+        return this.#takeReturn?.();
+      case "/call-burst":
+        return this.#half(() => this.#call(1, "/hold"));
+      case "/hold":
+        return this.#held.arrive();
+      case "/fetch-burst":
+        return this.#half(() => this.#timeHead(message as ProbeTarget));
+      case "/url":
+        return this.#probeUrl(message as ProbeTarget);
+      default:
+        throw new Error(`a probe has no path ${path}`);
+    }
+  }
+
+  /** Each call occupies a connection until the chain ends, so several objects share them. */
+  async #chain(reached: number): Promise<ProbedCalls> {
+    if (reached >= EDGE_LIMITS.probeDepth) return { reached };
+    const next = this.#call<ProbedCalls>((reached - 1) % EDGE_LIMITS.probeObjects, "/chain", reached + 1);
+    return next.catch((error) => ({ reached, error: textOf(error) }));
+  }
+
+  /**
+   * Calls another object, which calls back. No call causes the next round, so the depth grows only if the platform
+   * charges a call to the object's newest request. That request stays open until the next one has arrived.
+   */
+  async #roundTrips(): Promise<ProbedCalls> {
+    const releases: (() => void)[] = [];
+    let reached = 0;
+    try {
+      for (; reached < EDGE_LIMITS.probeDepth / 2; reached += 1) {
+        const [returned, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+        releases.push(released.resolve);
+        this.#takeReturn = () => {
+          returned.resolve();
+          return released.promise;
+        };
+        await Promise.race([returned.promise, this.#call(1, "/bounce")]);
+        releases.at(-2)?.();
+      }
+      return { reached };
+    } catch (error) {
+      return { reached, error: textOf(error) };
+    } finally {
+      for (const release of releases) release();
+    }
+  }
+
+  async #half(send: () => Promise<number>): Promise<number[]> {
+    if ((await this.#halves.arrive()) < 2) throw new Error("the two halves of a burst did not arrive together");
+    return Promise.all(Array.from({ length: LIMITS.probeBurst / 2 }, send));
+  }
+
+  async #timeHead(target: ProbeTarget): Promise<number> {
+    const sentAt = now();
+    const reply = await this.#send(target, { method: "HEAD", fields: {} });
+    if ("fault" in reply) throw new Error(reply.fault);
+    if (reply.status >= 500) throw new Error(`status ${reply.status}`);
+    return now() - sentAt;
+  }
+
+  async #probeUrl(target: ProbeTarget): Promise<UrlProbe> {
+    const replies: ProbedReply[] = [];
+    for (const request of PROBE_REQUESTS) {
+      const reply = await this.#send(target, request);
+      replies.push(reply);
+      if ("fault" in reply) break;
+    }
+    const isBound = this.#env[originBinding(target.origin)] !== undefined;
+    const named = withKnownHost(this.#env, target.settings, target.clientHost);
+    const resolved = resolveOrigin(named, "/", isBound ? "binding" : "global-fetch");
+    if (resolved.kind === "refused" || resolved.resolveOverride === undefined) return { replies };
+    // Without the override the request may reach another server, which must not get the secret.
+    const open = { ...named, secretHeader: undefined, s3: undefined };
+    const ask = (settings: Origin) => this.#send({ ...target, settings }, PROBE_REQUESTS[0]);
+    const first = await ask(open);
+    const without = await ask({ ...open, url: resolved.url, host: undefined });
+    return { replies, override: { with: [first, await ask(open)], without } };
+  }
+
+  /** Sends a request as a shard does, but past its gate and breaker, and reads only the response's header. */
+  async #send(
+    { origin, settings, path, clientHost, fields }: ProbeTarget,
+    request: { readonly method: string; readonly fields: ProbeTarget["fields"] },
+  ): Promise<ProbedReply> {
+    const all = [...CHECK_FIELDS, ...Object.entries({ ...fields, ...request.fields })];
+    const send = originSender(this.#env, origin, settings, this.#after);
+    const sending = send({ method: request.method, path, fields: all, clientHost });
+    const cancelTimer = this.#after(millis(EDGE_LIMITS.probeOriginMillis), sending.cancel);
+    const reply = await sending.reply;
+    cancelTimer();
+    if (reply.kind === "error") return { fault: reply.error === "cancelled" ? "no response in time" : reply.error };
+    // A body that has already failed needs no cancelling.
+    await reply.body?.cancel().catch(() => undefined);
+    const reported = reply.fields.filter(([name]) => PROBED_FIELDS.some((field) => field === name));
+    return { status: reply.status, fields: Object.fromEntries(reported) };
+  }
+}

@@ -1,0 +1,58 @@
+// Which variants of a URL a prefetch requests. Its first request accepts anything, as a script's does. That response's
+// type and `Vary`, and the route's key, show whether browsers would get other variants. Values of Accept and classes of
+// devices are few, so those of common browsers are all requested. Languages are many: one is requested, and reported.
+
+import { BROWSER_ACCEPT, BROWSER_LANGUAGE, destinationOf } from "../../config/browser-fields.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import type { EpochMillis } from "../../config/units.ts";
+import { Fields } from "../http/fields.ts";
+import { policyOf, type StoredResponse } from "../http/terms.ts";
+import { ownNames, varyOf } from "../http/vary.ts";
+import type { Admitted } from "../request/admit.ts";
+import { lessonOf } from "../sharing/decision.ts";
+import { visitorOf } from "../sharing/visitor.ts";
+
+/** Request fields, by lower-case name. */
+export type VariantFields = Readonly<Record<string, string>>;
+
+/** The fields of the first request for a URL. */
+export const FIRST_VARIANT: VariantFields = { accept: "*/*", "accept-encoding": "gzip, br" };
+
+/** Whether browsers would not get this response although it is stored, as with a page that has only an entity tag. */
+export function lacksLifetime(
+  { url, route, config }: Admitted,
+  { status, fields }: Pick<StoredResponse, "status" | "fields">,
+  now: EpochMillis,
+): boolean {
+  const browser = { ...visitorOf(new Fields(), { url }, route), unkeyed: "usual" } as const;
+  const policy = policyOf(route, config.maxRetentionSeconds);
+  const lesson = lessonOf({ status, fields, bornAt: now, receivedAt: now }, browser, policy);
+  return lesson.kind === "private" && lesson.reason === "no-freshness";
+}
+
+export interface BrowserVariants {
+  /** The requests to send after the first one; at most six. */
+  readonly requests: readonly VariantFields[];
+  /** The only language that they cover, if the URL varies by language. */
+  readonly onlyLanguage: string | undefined;
+}
+
+/** The variants that browsers need besides the first one, whose response has these fields. */
+export function browserVariants(route: Route, response: Fields): BrowserVariants {
+  const vary = varyOf(response);
+  const keyed = route.key.headers.map((name) => name.toLowerCase());
+  const selecting = new Set([...(vary.kind === "fields" ? vary.names : []), ...ownNames(route), ...keyed]);
+  const destination = destinationOf(response.get("content-type") ?? "");
+  // A URL that gives scripts JSON or text may give browsers a page.
+  const negotiated = destination === "empty" ? ["*/*", ...BROWSER_ACCEPT.document] : BROWSER_ACCEPT[destination];
+  const onlyLanguage = selecting.has("accept-language") ? BROWSER_LANGUAGE : undefined;
+  const language: VariantFields = onlyLanguage === undefined ? {} : { "accept-language": onlyLanguage };
+  const desktop = (selecting.has("accept") ? negotiated : ["*/*"]).map((accept) => ({
+    ...FIRST_VARIANT,
+    ...language,
+    accept,
+  }));
+  const mobile = route.key.device ? desktop.map((fields) => ({ ...fields, "sec-ch-ua-mobile": "?1" })) : [];
+  const others = desktop.filter(({ accept }) => accept !== FIRST_VARIANT.accept || onlyLanguage !== undefined);
+  return { requests: [...others, ...mobile], onlyLanguage };
+}

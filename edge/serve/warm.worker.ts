@@ -1,0 +1,192 @@
+// Requests a URL like a client, so that a region's caches store it before clients request it. Admission, key, owner,
+// shard, shield and gate are those of a client's request, without any client's data. The body is read to its end,
+// because only then is the entry complete. A route's other actions at the edge (redirects, signatures) are skipped,
+// because no client is served.
+
+import { LIMITS } from "../../config/limits.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { ownRegion } from "../../config/node/nodes.worker.ts";
+import { after, now } from "../../config/node/timers.worker.ts";
+import { listOf } from "../../config/structured.ts";
+import { bytes, millis } from "../../config/units.ts";
+import type { Warmed, WarmQuery } from "../../config/warming.ts";
+import { joined } from "../../origin/chunks.ts";
+import type { Body } from "../body/source.ts";
+import { Fields } from "../http/fields.ts";
+import { edgeConfig } from "../regions/edge-version.worker.ts";
+import { askRegions } from "../regions/regions.worker.ts";
+import { type Admitted, admit } from "../request/admit.ts";
+import { withoutRemoved } from "../request/field-rules.ts";
+import { newRequestId } from "../request/request-id.worker.ts";
+import {
+  type BrowserVariants,
+  browserVariants,
+  FIRST_VARIANT,
+  lacksLifetime,
+  type VariantFields,
+} from "./warm-variants.ts";
+
+/**
+ * Warms the variants of one URL that browsers request, in one region, or returns why that failed. No further variant is
+ * started after the time of one request.
+ */
+export async function warm(
+  env: Environment,
+  query: WarmQuery,
+  countryOf: (address: string) => string | undefined,
+): Promise<Warmed> {
+  // A body that the caller wants is read here, so it is requested without a coding.
+  const variant = query.keep === undefined ? FIRST_VARIANT : { "accept-encoding": "identity" };
+  const first = await warmVariant(env, { ...query, variant }, countryOf);
+  if (first.kind !== "answered" || query.keep !== undefined || !isWarm(first)) return first;
+  let all = first;
+  for (const variant of first.others.requests) {
+    if (all.took > LIMITS.requestBudgetMillis) return { kind: "failed", detail: "its variants took too long" };
+    const next = await warmVariant(env, { ...query, variant }, countryOf);
+    // An API may refuse a browser's request for a page.
+    if (next.kind === "answered" && next.status === 406) continue;
+    if (next.kind !== "answered" || !isWarm(next)) return next;
+    const outcome = next.outcome === "hit" ? all.outcome : next.outcome;
+    all = { ...next, outcome, bytes: bytes(all.bytes + next.bytes), took: millis(all.took + next.took) };
+  }
+  return { ...all, onlyLanguage: first.others.onlyLanguage };
+}
+
+type VariantQuery = WarmQuery & { readonly variant: VariantFields };
+type AnsweredVariant = Extract<Warmed, { kind: "answered" }> & { readonly others: BrowserVariants };
+
+const isWarm = ({ status, stored }: AnsweredVariant): boolean => status < 400 && stored !== false;
+
+async function warmVariant(
+  env: Environment,
+  query: VariantQuery,
+  countryOf: (address: string) => string | undefined,
+): Promise<AnsweredVariant | Exclude<Warmed, { kind: "answered" }>> {
+  const arrivedAt = now();
+  const asked = admitted(env, query, countryOf);
+  if (asked.kind !== "admitted") return asked;
+  const { residency } = asked.route;
+  if (query.region !== undefined && residency !== undefined && !residency.includes(query.region)) {
+    return { kind: "passed-over", reason: "residency" };
+  }
+  if (asked.passage !== "cached" && query.keep === undefined) return { kind: "passed-over", reason: "not-cached" };
+  const removed = asked.route.actions?.request?.remove ?? [];
+  const served = await askRegions(
+    env,
+    {
+      admitted: asked,
+      method: "GET",
+      fields: withoutRemoved(
+        Fields.from(Object.entries(query.variant)),
+        removed.map((name) => name.toLowerCase()),
+      ),
+      sharing: { fill: { cookies: [] } },
+      requestId: newRequestId(),
+      arrivedAt,
+    },
+    { only: query.region },
+  );
+  if (served.kind === "refused") return { kind: "failed", detail: served.detail };
+  const { answer, region } = served;
+  const read = await readToEnd(answer.body, query.keep);
+  if (read === undefined) return { kind: "failed", detail: "the body ended early" };
+  const outcome = answer.facts?.answered.outcome ?? "bypass";
+  const location = answer.status >= 300 && answer.status < 400 ? answer.fields.get("location") : undefined;
+  return {
+    kind: "answered",
+    region,
+    status: answer.status,
+    outcome,
+    ...storageOf(outcome, answer.facts?.cacheStatus.at(-1)),
+    ...(lacksLifetime(asked, answer, now()) && { stored: false, cause: "no-freshness" }),
+    redirect:
+      location !== undefined && URL.canParse(location, asked.url) ? new URL(location, asked.url).href : undefined,
+    originHosts: originHostsOf(asked),
+    others: browserVariants(asked.route, answer.fields),
+    bytes: bytes(read.length),
+    took: millis(now() - arrivedAt),
+    content: read.content,
+  };
+}
+
+function originHostsOf({ config, route }: Admitted): string[] {
+  const origin = config.origins[route.origin];
+  if (origin === undefined) return [];
+  const { url, host = "client" } = origin;
+  return [new URL(url).host, ...(host === "client" ? [] : [host.toLowerCase()])];
+}
+
+function admitted(
+  env: Environment,
+  query: VariantQuery,
+  countryOf: (address: string) => string | undefined,
+): Admitted | Extract<Warmed, { readonly kind: "invalid" }> {
+  const fields = Fields.from(Object.entries(query.variant));
+  if (query.from !== undefined) fields.set("meridian-from", query.from);
+  if (query.after !== undefined) fields.set("meridian-min-purge", query.after);
+  const admission = admit({
+    method: "GET",
+    url: query.url,
+    fields,
+    cf: undefined,
+    assertedAddress: undefined,
+    // Only holders of a token can warm URLs, so a place may be given in production too.
+    local: true,
+    region: ownRegion(env),
+    countryOf,
+    config: edgeConfig(env),
+  });
+  if (admission.kind === "refused") {
+    const { code, detail } = admission;
+    const parameter = code === "bad-meridian-from" ? "from" : code === "bad-min-purge" ? "after" : "url";
+    return { kind: "invalid", parameter, detail };
+  }
+  const scheme = admission.url.startsWith("https:") ? "https" : "http";
+  return { ...admission, client: { scheme } };
+}
+
+/**
+ * The length of a body, and the body itself if it is wanted and small enough. Undefined if it failed or took too long.
+ */
+async function readToEnd(
+  body: Body,
+  keep: number | undefined,
+): Promise<{ readonly length: number; readonly content?: Uint8Array } | undefined> {
+  switch (body.kind) {
+    case "none":
+      return { length: 0, content: keep === undefined ? undefined : new Uint8Array() };
+    case "bytes": {
+      const { bytes: content } = body;
+      return { length: content.length, content: keep !== undefined && content.length <= keep ? content : undefined };
+    }
+    case "stream":
+      break;
+  }
+  const source = body.open();
+  const kept: Uint8Array[] = [];
+  let length = 0;
+  const stop = after(millis(LIMITS.warmBodyMillis), () => source.cancel());
+  try {
+    for (let chunk = await source.read(); chunk !== undefined; chunk = await source.read()) {
+      length += chunk.length;
+      if (keep !== undefined && length <= keep) kept.push(chunk);
+    }
+  } catch {
+    // The body is truncated, and no tier stores it.
+    return undefined;
+  } finally {
+    stop();
+  }
+  if (body.length !== undefined && length < body.length) return undefined;
+  if (keep === undefined || length > keep) return { length };
+  return { length, content: joined(kept, length) };
+}
+
+/** Whether the region's shard stores it now, by the shard's member of Cache-Status (RFC 9211 section 2.5). */
+function storageOf(outcome: string, member: string | undefined): Pick<AnsweredVariant, "stored" | "cause"> {
+  if (outcome === "hit" || outcome === "revalidated") return { stored: true };
+  const parameters = member === undefined ? undefined : listOf(member)?.[0]?.[1];
+  if (parameters?.get("stored") === true) return { stored: true };
+  const cause = outcome === "stale" ? "stale" : parameters?.get("detail")?.toString();
+  return parameters?.get("collapsed") === true && cause === undefined ? {} : { stored: false, cause };
+}

@@ -1,0 +1,185 @@
+// By which version of the configuration a shard handles a request: by that of the edge, which travels with it. So a
+// fill gets what it asks for, even from a shield in a region that uses another version. The shard has one core for each
+// version; they share everything that is stored. Residency is stricter. Under a version that no region uses any more, a
+// shard stores nothing, and it answers only if the present version lets its region see the response. When the rules
+// change that keep responses out of the region, the shard deletes what it has stored. It stores a response only if
+// every version in use caches the URL: a change by an unsafe method is not reported by an edge whose version bypasses
+// the cache. For that, the version before counts as in use until no edge can use it any more.
+
+import { shortHash } from "../../config/hash.ts";
+import type { Config } from "../../config/schema/schema.ts";
+import { type EpochMillis, epochMillis } from "../../config/units.ts";
+import {
+  type ActiveVersions,
+  COMPILED,
+  type HandledUnder,
+  type VersionId,
+  versionIn,
+} from "../../config/version/version.ts";
+import type { RegionId } from "../../config/world/regions.ts";
+import { SHARD_LIMITS } from "../limits.ts";
+import { type KnownVersions, versionsInUse, type WholeVersion } from "../regions/known-versions.ts";
+import { mayBeStored } from "../request/cache-key.ts";
+import type { TierRequest } from "../tier/tier.ts";
+import type { VersionAsked, VersionTold } from "../tier/wire.ts";
+import type { Knowledge } from "./purges/purge-knowledge.ts";
+import { exclusionsOf, mayHold } from "./residency.ts";
+
+interface ShardVersionsContext<Parts> {
+  readonly compiled: Config;
+  readonly region: RegionId;
+  /** What outlives the object. */
+  readonly storage: { get(name: string): Promise<unknown>; put(name: string, value: unknown): Promise<unknown> };
+  readonly known: KnownVersions;
+  readonly knowledge: Knowledge;
+  now(): EpochMillis;
+  /** Gets a version from the region's hub. Undefined if that fails, or if this release cannot use it. Never rejects. */
+  fetch(id: VersionId): Promise<WholeVersion | undefined>;
+  /** `mayStore`: whether a response for this URL may be stored under this version. */
+  make(config: Config, mayStore: (url: string) => boolean): Parts;
+  /** Deletes everything that the shard has stored. */
+  clear(): void;
+}
+
+/** Under this name a shard remembers the versions in use. */
+const TAKEN_OVER = "versions";
+
+interface TakenOver {
+  readonly active: ActiveVersions;
+  readonly since: EpochMillis;
+  /** The versions that were in use before. */
+  readonly before: readonly VersionId[];
+  /** The rules that keep responses out of the shard's region, of each version in use. */
+  readonly exclusions: readonly (string | undefined)[];
+}
+
+const COMPILED_ONLY: TakenOver = { active: {}, since: epochMillis(0), before: [COMPILED], exclusions: [] };
+
+function exclusionsToStore(config: Config, region: RegionId): string {
+  const rules = exclusionsOf(config, region);
+  return rules.length > SHARD_LIMITS.exclusionCharacters ? shortHash(rules) : rules;
+}
+
+/** One version, and what handles requests under it. */
+interface VersionParts<Parts> {
+  readonly config: Config;
+  readonly parts: Parts;
+}
+
+export class ShardVersions<Parts> {
+  readonly #context: ShardVersionsContext<Parts>;
+  readonly #made = new Map<VersionId, VersionParts<Parts>>();
+  /** The versions for which `#adopt` has run. */
+  #adopted: ActiveVersions | undefined;
+  #inUse: ReadonlySet<VersionId> = new Set([COMPILED]);
+  /**
+   * The configurations of the versions before, which edges may use until then; undefined in place of an unknown one.
+   */
+  #late: { readonly until: number; readonly configs: readonly (Config | undefined)[] } = { until: 0, configs: [] };
+  readonly #fetching = new Map<VersionId, Promise<WholeVersion | undefined>>();
+
+  /** The parts for the compiled configuration, for what depends on no route. */
+  readonly any: Parts;
+
+  constructor(context: ShardVersionsContext<Parts>) {
+    this.#context = context;
+    this.any = this.#partsOf(COMPILED, context.compiled).parts;
+  }
+
+  /** Those of every version, because a change by an unsafe method concerns all of them. */
+  get all(): readonly Parts[] {
+    return [...this.#made.values()].map(({ parts }) => parts);
+  }
+
+  /** The version for a request; undefined if this shard must not answer it, or lacks the version. */
+  async for({ context }: TierRequest): Promise<VersionParts<Parts> | undefined> {
+    const { knowledge, region } = this.#context;
+    if (knowledge.leaseLeft === 0) await knowledge.ensure(context.vector);
+    if (this.#adopted !== knowledge.versions && !(await this.takeOver())) return undefined;
+    const id = context.handledUnder?.version ?? COMPILED;
+    const known = this.#made.get(id);
+    if (known !== undefined && this.#inUse.has(id)) return known;
+    const present = await this.#config(versionIn(knowledge.versions, region));
+    if (!this.#inUse.has(id) && (present === undefined || !mayHold(present, region, context.url))) return undefined;
+    const config = await this.#config(id);
+    return config && this.#partsOf(id, config);
+  }
+
+  /** The version that the edge should use, if it is another one than that of its request. */
+  newsFor({ handledUnder }: { readonly handledUnder?: HandledUnder }): VersionId | undefined {
+    if (handledUnder === undefined) return undefined;
+    const version = versionIn(this.#context.knowledge.versions, handledUnder.region);
+    return version === handledUnder.version ? undefined : version;
+  }
+
+  /** Takes over which versions are in use. False if this region's cannot be had now. */
+  async takeOver(): Promise<boolean> {
+    const { compiled, region, storage, clear, knowledge, now } = this.#context;
+    const { versions: active } = knowledge;
+    if (this.#adopted === active) return true;
+    const inUse = versionsInUse(active, compiled);
+    const present = await this.#config(versionIn(active, region));
+    if (present === undefined) return false;
+    const configs = await Promise.all([...inUse].map((id) => this.#config(id)));
+    const own = exclusionsToStore(present, region);
+    const stored = ((await storage.get(TAKEN_OVER)) as TakenOver | undefined) ?? COMPILED_ONLY;
+    const isNew = JSON.stringify(active) !== JSON.stringify(stored.active);
+    const { since, before } = isNew ? { since: now(), before: [...versionsInUse(stored.active, compiled)] } : stored;
+    const exclusions = [...new Set(configs.map((config) => config && exclusionsToStore(config, region)))].sort();
+    this.#inUse = inUse;
+    this.#late = {
+      until: since + SHARD_LIMITS.versionLateMillis,
+      configs: await Promise.all(before.map((id) => this.#config(id))),
+    };
+    // Responses may have been stored under any of the versions that were in use before.
+    if (own !== "" && stored.exclusions.some((one) => one !== own)) clear();
+    const taken: TakenOver = { active, since, before, exclusions };
+    if (JSON.stringify(taken) !== JSON.stringify(stored)) await storage.put(TAKEN_OVER, taken);
+    this.#adopted = active;
+    return true;
+  }
+
+  #mayStore(id: VersionId, url: string): boolean {
+    if (!this.#inUse.has(id)) return false;
+    const { until, configs } = this.#late;
+    const isLate = this.#context.now() < until;
+    if (this.#inUse.size === 1 && !isLate) return true;
+    const inUse = [...this.#inUse].map((one) => this.#context.known.get(one)?.config);
+    // mutant: stored-before-every-edge-reports-changes
+    const all = [...inUse, ...(isLate ? configs : [])];
+    return all.every((config) => config !== undefined && mayBeStored(config.routes)(url));
+  }
+
+  /** Tells an edge which version it should use, with its content if the edge has another one. */
+  async tell({ handledUnder }: VersionAsked): Promise<VersionTold> {
+    const { knowledge } = this.#context;
+    await knowledge.ensure({});
+    const version = versionIn(knowledge.versions, handledUnder.region);
+    if (version === handledUnder.version) return { v: 1, version };
+    const content = (await this.#version(version))?.content;
+    return { v: 1, version, content };
+  }
+
+  async #version(id: VersionId): Promise<WholeVersion | undefined> {
+    const { fetch, known } = this.#context;
+    const here = known.get(id);
+    if (here !== undefined) return here;
+    const fetching = this.#fetching.get(id) ?? fetch(id);
+    this.#fetching.set(id, fetching);
+    const version = await fetching;
+    this.#fetching.delete(id);
+    if (version !== undefined && known.get(id) === undefined) known.add(id, version);
+    return version;
+  }
+
+  #config = async (id: VersionId): Promise<Config | undefined> => (await this.#version(id))?.config;
+
+  #partsOf(id: VersionId, config: Config): VersionParts<Parts> {
+    const known = this.#made.get(id);
+    if (known !== undefined) return known;
+    for (const old of this.#made.keys()) if (old !== COMPILED && !this.#inUse.has(old)) this.#made.delete(old);
+    const made = { config, parts: this.#context.make(config, (url) => this.#mayStore(id, url)) };
+    this.#made.set(id, made);
+    return made;
+  }
+}

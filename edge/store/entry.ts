@@ -1,0 +1,47 @@
+// What a store holds for a key: a response with its stamp.
+
+import type { EpochMillis } from "../../config/units.ts";
+import type { PurgeTarget } from "../../control-plane/purge/purge-target.ts";
+import type { Vector } from "../../control-plane/purge/vector.ts";
+import type { StoredResponse } from "../http/terms.ts";
+
+import type { SegmentSet } from "../tier/wire.ts";
+
+/** A stored response and what decides whether it is alive. Immutable except for the last fields. */
+export interface Entry {
+  readonly kind: "entry";
+  readonly response: StoredResponse;
+  readonly body: Uint8Array | undefined;
+  /** The segments that contain the body, if this is the head of a large object. */
+  readonly segments?: SegmentSet | undefined;
+  /** The part of the object that the body is, if not all of it. */
+  readonly part?: HeldPart | undefined;
+  /** The length of the object of which the body is a segment. */
+  readonly objectBytes?: number;
+  /** What was known of purges when its origin fetch began. */
+  readonly seen: Vector;
+  readonly target: PurgeTarget;
+  readonly storedAt: EpochMillis;
+  /** A client's reload fetched or confirmed it, although its predecessor was fresh. */
+  readonly isReloaded?: true | undefined;
+  /**
+   * The purge set's version at the last check that found it alive. While the version is unchanged, a check is one
+   * comparison.
+   */
+  checkedVersion: number;
+  /** How often it was used, including half of its predecessor's uses. Its successor's fill is ranked by this. */
+  uses: number;
+  /** Whether it is on the shard's shelf, or was not worth a row there. */
+  isShelved?: boolean | undefined;
+}
+
+/** Where a part begins, and the total length of its object. */
+export interface HeldPart {
+  readonly first: number;
+  readonly total: number;
+}
+
+/** The entry of an object that is stored in segments. */
+export type Head = Entry & { readonly segments: SegmentSet };
+
+export const isHead = (entry: Entry): entry is Head => entry.segments !== undefined;

@@ -1,0 +1,174 @@
+// Builds responses from entries: the client's conditions and range are applied to a stored response (RFC 9110 sections
+// 13 and 14), HEAD gets no body, and every response carries its facts. It decides nothing about freshness or purges:
+// the caller has just checked both.
+
+import type { Millis } from "../../config/units.ts";
+import type { RegionId } from "../../config/world/regions.ts";
+import type { Vector } from "../../control-plane/purge/vector.ts";
+import { canReadInOrder, lengthOf, partOf, partsOf } from "../body/body-parts.ts";
+import { type Body, discard, NO_BODY } from "../body/source.ts";
+import { cacheStatusMember, type Outcome } from "../http/cache-status.ts";
+import { Fields } from "../http/fields.ts";
+import { problem } from "../http/problem.ts";
+import { selectRange } from "../http/range.ts";
+import type { StoredResponse } from "../http/terms.ts";
+import { evaluateConditions, notModifiedFields } from "../http/validate.ts";
+import { isCausedByClient } from "../tier/failures.ts";
+import type { TierRequest, TierResponse, UpstreamFailure } from "../tier/tier.ts";
+import type { Answered, ResponseFacts, Tier, Timings } from "../tier/wire.ts";
+import type { Entry } from "./entry.ts";
+
+/** What every response of a shard reports at the moment of release. */
+export interface ReleaseFacts {
+  readonly outcome: Outcome;
+  readonly vector: Vector;
+  readonly drained: readonly RegionId[];
+  /** The weights of the region's shards, if the request named another version of its ring. */
+  readonly ring?: readonly number[] | undefined;
+  /** Facts of the next tier's response, if it was asked. */
+  readonly upstream?: ResponseFacts | undefined;
+  readonly timings: Timings;
+  /** The time left on the lease under which it is released. */
+  readonly validFor?: Millis | undefined;
+  /** The fields it was selected by, and those withheld from its origin. */
+  readonly chosen?: Pick<ResponseFacts, "selectedBy" | "withheld">;
+}
+
+const NAMES = { edge: "meridian-edge", shard: "meridian-shard", shield: "meridian-shield" } as const satisfies Record<
+  Tier,
+  string
+>;
+/** The facts of a response from this tier. */
+export function factsOf(
+  tier: Tier,
+  releasing: ReleaseFacts,
+  entry?: Pick<Entry, "seen"> & { bornAt: ResponseFacts["bornAt"] },
+): ResponseFacts {
+  return {
+    v: 1,
+    answered: answeredBy(tier, releasing.outcome, releasing.upstream),
+    cacheStatus: [...(releasing.upstream?.cacheStatus ?? []), cacheStatusMember(NAMES[tier], releasing.outcome)],
+    vector: releasing.vector,
+    drained: releasing.drained,
+    ring: releasing.ring,
+    timings: releasing.timings,
+    ...releasing.chosen,
+    seen: entry?.seen,
+    validFor: entry && releasing.validFor,
+    bornAt: entry?.bornAt,
+  };
+}
+
+/**
+ * The outcome as metrics name it, and the tier that the response comes from: this one, or the one further up that
+ * answered.
+ */
+function answeredBy(tier: Tier, outcome: Outcome, upstream: ResponseFacts | undefined): Answered {
+  switch (outcome.kind) {
+    case "hit":
+    case "stale":
+      return { outcome: outcome.kind, by: tier };
+    case "failed":
+      return { outcome: isCausedByClient(outcome.detail) ? "refused" : "error", by: "none" };
+    case "forwarded": {
+      const by = upstream?.answered.by ?? "origin";
+      if (outcome.collapsed) return { outcome: "collapsed", by };
+      if (outcome.reason === "bypass" || outcome.reason === "method") return { outcome: "bypass", by };
+      return { outcome: outcome.status === 304 ? "revalidated" : "miss", by };
+    }
+  }
+}
+
+/** A response from an entry. `body` is the entry's body, or its stream if it is still arriving. */
+export function releaseEntry(request: TierRequest, entry: Entry, body: Body, releasing: ReleaseFacts): TierResponse {
+  const stored = entry.response;
+  const facts = factsOf(request.context.tier, releasing, { seen: entry.seen, bornAt: stored.terms.bornAt });
+  return { ...answerFrom({ ...request, requestId: request.context.requestId }, stored, body), facts };
+}
+
+/** A request, as far as it selects what a response contains. */
+interface Selecting {
+  readonly method: string;
+  readonly fields: Fields;
+  readonly requestId: string;
+}
+
+function bodiless(status: number, fields: Fields, body: Body): Omit<TierResponse, "facts"> {
+  discard(body);
+  return { status, fields, body: NO_BODY };
+}
+
+/** A stored response for this request: its conditions and range are applied, and HEAD gets no body. */
+export function answerFrom(request: Selecting, stored: StoredResponse, body: Body): Omit<TierResponse, "facts"> {
+  switch (evaluateConditions(request.fields, stored)) {
+    case "not-modified":
+      return bodiless(304, notModifiedFields(stored.fields), body);
+    case "precondition-failed":
+      return bodiless(412, new Fields(), body);
+    case "pass":
+      return selectContent(request, stored, body);
+  }
+}
+
+/** A whole response for a request whose conditions have passed: its range is applied, and HEAD gets no body. */
+export function selectContent(
+  request: Selecting,
+  stored: Pick<StoredResponse, "status" | "fields">,
+  body: Body,
+): Omit<TierResponse, "facts"> {
+  const answer = (status: number, fields: Fields, part: Body) =>
+    request.method === "HEAD"
+      ? bodiless(status, withLength(status, fields, part), body)
+      : { status, fields, body: part };
+  const length = lengthOf(body);
+  if (request.method !== "GET" || length === undefined) return answer(stored.status, stored.fields, body);
+  const range = selectRange(request.fields.get("range"), request.fields.get("if-range"), stored, length);
+  switch (range.kind) {
+    case "whole":
+      return answer(stored.status, stored.fields, body);
+    case "unsatisfiable": {
+      return bodiless(416, Fields.from([["content-range", `bytes */${length}`]]), body);
+    }
+    case "part": {
+      const fields = Fields.from(stored.fields);
+      fields.set("content-range", `bytes ${range.first}-${range.last}/${length}`);
+      fields.set("content-length", `${range.last - range.first + 1}`);
+      return answer(206, fields, partOf(body, range));
+    }
+    case "parts": {
+      if (!canReadInOrder(body, range.parts)) return answer(stored.status, stored.fields, body);
+      const { fields: of } = stored;
+      // The bytes were written before this request had an id, so the boundary cannot occur in them.
+      const several = partsOf(body, range.parts, { fields: of, length }, `meridian-${request.requestId}`);
+      const fields = Fields.from(of);
+      fields.set("content-type", several.contentType);
+      fields.set("content-length", `${several.length}`);
+      return answer(206, fields, several.body);
+    }
+  }
+}
+
+/**
+ * Adds the length of a body that HEAD does not send. An encoded body has no length field of its own; the platform adds
+ * one to the response to GET. Responses that cannot have a body have no length (RFC 9110 section 8.6).
+ */
+function withLength(status: number, fields: Fields, body: Body): Fields {
+  const length = body.kind === "none" || status === 204 ? undefined : lengthOf(body);
+  if (length === undefined || fields.has("content-length")) return fields;
+  const withLengthField = Fields.from(fields);
+  withLengthField.set("content-length", `${length}`);
+  return withLengthField;
+}
+
+/** This shard's own error, as a problem document that is never cached. */
+export function releaseFailure(request: TierRequest, failure: UpstreamFailure, releasing: ReleaseFacts): TierResponse {
+  const { status, fields, body } = problem(failure);
+  if (failure.retryAfterSeconds !== undefined) fields.set("retry-after", `${Math.ceil(failure.retryAfterSeconds)}`);
+  const bytes = new TextEncoder().encode(body);
+  return {
+    status,
+    fields,
+    body: request.method === "HEAD" ? NO_BODY : { kind: "bytes", bytes },
+    facts: { ...factsOf(request.context.tier, releasing), personal: true },
+  };
+}

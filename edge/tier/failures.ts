@@ -1,0 +1,210 @@
+// Every error of a shard, as its client sees it: its own, those of a shield or an origin that gave no usable response,
+// and those of missing parts of large objects.
+
+import { LIMITS } from "../../config/limits.ts";
+import type { OriginFailure } from "../../origin/failure.ts";
+import type { UpstreamFailure } from "./tier.ts";
+
+const failure = (
+  status: UpstreamFailure["status"],
+  code: string,
+  proxyError: string,
+  detail: string,
+  retryAfterSeconds?: number,
+): UpstreamFailure => ({ kind: "failure", status, code, proxyError, detail, retryAfterSeconds });
+
+export const FAILURES = {
+  loop: failure(
+    508,
+    "loop",
+    "proxy_loop_detected",
+    "This request has already passed through Meridian (CDN-Loop) and may be part of the fetch that it would wait for: an origin's url or host may lead back to it.",
+  ),
+  /** During a deploy two versions of the code run side by side, and this one may have other routes. */
+  unknownRoute: failure(
+    502,
+    "unknown-route",
+    "proxy_configuration_error",
+    "This node does not have the request's route.",
+  ),
+  unknownPurge: failure(
+    503,
+    "purge-unknown",
+    "proxy_internal_error",
+    "This region has not yet received a purge that the request requires.",
+    1,
+  ),
+  cutOff: failure(
+    503,
+    "cut-off",
+    "proxy_internal_error",
+    "This region is cut off from new purges, and its route refuses to serve without them.",
+    1,
+  ),
+  notCached: failure(
+    504,
+    "not-cached",
+    "proxy_internal_response",
+    "The request allows only a stored response, and none is usable.",
+  ),
+  overloaded: failure(
+    503,
+    "too-many-fills",
+    "connection_limit_reached",
+    "The shard has reached its limit of concurrent fills.",
+    1,
+  ),
+  broken: failure(502, "fill-broken", "proxy_internal_error", "The next tier's answer could not be read."),
+  crashed: failure(502, "shard-failed", "proxy_internal_error", "A shard failed while it answered this request."),
+  tooLate: failure(504, "fill-timeout", "http_response_timeout", "The next tier did not answer in time."),
+  /** Never sent. */
+  clientGone: failure(
+    502,
+    "client-gone",
+    "connection_terminated",
+    "The client disconnected before there was a response.",
+  ),
+  alwaysPurged: failure(
+    503,
+    "purged-while-filling",
+    "proxy_internal_error",
+    "Each fetched response was purged before it could be sent.",
+    1,
+  ),
+} as const;
+
+const BY_CLIENT = new Set(
+  [FAILURES.loop, FAILURES.unknownPurge, FAILURES.notCached, FAILURES.clientGone].map(({ code }) => code),
+);
+
+/**
+ * Whether a request causes this failure by its own fields, such as `Cache-Control: only-if-cached`, or by ending. It
+ * does not count as an error: otherwise any client could raise alerts.
+ */
+export const isCausedByClient = (code: string): boolean => BY_CLIENT.has(code);
+
+/** Why no region of the shield answered (`askInOrder`). */
+export const SHIELD_FAILURES = {
+  lost: failure(
+    502,
+    "shield-unreachable",
+    "destination_unavailable",
+    "No region that may contact this origin can be reached.",
+  ),
+  "broke-off": failure(
+    502,
+    "shield-broke-off",
+    "connection_terminated",
+    "The origin's shield is running, but closed this request before it answered.",
+  ),
+  "lost-on-the-way": failure(
+    502,
+    "lost-on-the-way",
+    "connection_terminated",
+    "The origin's shield was lost while it processed this request. It may have been carried out, so it is not sent again.",
+  ),
+  overloaded: failure(
+    503,
+    "shield-overloaded",
+    "connection_limit_reached",
+    "The origin's shield has more requests than it can process.",
+    1,
+  ),
+  "other-release": failure(
+    503,
+    "shield-not-updated",
+    "destination_unavailable",
+    "A deployment is in progress, and the origin's shield cannot handle this request yet.",
+    1,
+  ),
+  late: failure(504, "shield-timeout", "http_response_timeout", "The origin's shield did not answer in time."),
+  behind: failure(
+    503,
+    "shield-behind",
+    "proxy_internal_error",
+    "The origin's shield could not be notified of a purge that this request knows of.",
+    1,
+  ),
+} as const;
+
+export const SEGMENT_FAILURES = {
+  lost: failure(
+    502,
+    "segment-lost",
+    "destination_unavailable",
+    "The shard that stores a part of the object could not be reached.",
+  ),
+  overloaded: failure(
+    503,
+    "segment-overloaded",
+    "connection_limit_reached",
+    "The shard that stores a part of the object has more requests than it can process.",
+    1,
+  ),
+  unavailable: failure(
+    502,
+    "segment-unavailable",
+    "http_response_incomplete",
+    "A part of the object could not be fetched.",
+  ),
+  broken: failure(
+    502,
+    "segment-broken",
+    "http_response_incomplete",
+    "A part of the object broke off before its first byte.",
+  ),
+  refused: failure(
+    502,
+    "segment-refused",
+    "http_protocol_error",
+    "The origin sends neither this part of the object nor the whole of it.",
+  ),
+} as const;
+
+/** The origin answered a request for a part of a large object with an error. */
+export const segmentOriginFailed = (status: number): UpstreamFailure =>
+  failure(
+    502,
+    `segment-origin-${status}`,
+    "http_response_incomplete",
+    "The origin failed while a part of the object was fetched.",
+  );
+
+/** Why an origin's response cannot be used. */
+export const ORIGIN_FAILURES = {
+  notModifiedUnasked: failure(
+    502,
+    "origin-not-modified-unasked",
+    "http_protocol_error",
+    "The origin answered 304 to a request without conditions: it has to send the content, or an error.",
+  ),
+  partUnasked: failure(
+    502,
+    "origin-part-unasked",
+    "http_protocol_error",
+    "The origin answered 206 to a request without Range: it has to send the whole content, with 200.",
+  ),
+  errorBroken: failure(502, "origin-body-broken", "http_response_incomplete", "The origin's error response broke off."),
+} as const;
+
+/** Details for failures whose name does not say enough. */
+const DETAILS: Partial<Record<OriginFailure["error"], string>> = {
+  tls_certificate_error:
+    "The origin's certificate has expired, is for another name, or has an unknown issuer. A local run trusts your own issuer with NODE_EXTRA_CA_CERTS=FILE.",
+  "upload-too-slow": `The first ${LIMITS.uploadHeadBytes / 1024} KiB of the upload, or all of it, must arrive within ${LIMITS.uploadHeadMillis / 1000} seconds. The origin was not asked.`,
+  "upload-broken": "The upload broke off at its beginning. The origin was not asked.",
+  "upload-below-rate": `Once an upload has begun, ${LIMITS.leastRateBytes / 1024} KiB of it must arrive in every ${LIMITS.leastRateMillis / 1000} seconds. The origin has received a part of it.`,
+  "uploads-full":
+    "Too many uploads, of this client or of all, are beginning at once: try again shortly. The origin was not asked.",
+};
+
+/** Why the origin gave no answer. It is named as in the configuration, so that its address is not disclosed. */
+export const originFailed = (outcome: OriginFailure, origin: string): UpstreamFailure =>
+  failure(
+    outcome.status,
+    `origin-${outcome.error.replaceAll("_", "-")}`,
+    outcome.proxyError,
+    DETAILS[outcome.error] ??
+      `The origin "${origin}" gave no answer that could be used: ${outcome.error.replaceAll(/[_-]/g, " ")}.`,
+    outcome.retryAfterSeconds,
+  );

@@ -1,0 +1,236 @@
+// Sends a request to its origin, or to another one of the same site, and counts it: what is sent, and what the outcome
+// means for the tier that asked. Shields use it for fills, and edges for requests in which no cache takes part. Gate,
+// breaker and retries belong to the clients (origin/origin.ts) that the caller passes, and failover is decided in
+// origin/failover.ts.
+
+import { log } from "../../config/log.worker.ts";
+import type { Tally } from "../../config/metrics/tally.ts";
+import { originGroup } from "../../config/schema/origin-group.ts";
+import type { Config, Origin, Route } from "../../config/schema/schema.ts";
+import { targetOfUrl } from "../../config/spelling/normal-url.ts";
+import { epochMillis, millis } from "../../config/units.ts";
+import { countFailure, countReply, countTransition } from "../../origin/count.ts";
+import { askInTurn, type Tried } from "../../origin/failover.ts";
+import { FAILURES } from "../../origin/failure.ts";
+import type { WorkerOriginClient } from "../../origin/fetch.worker.ts";
+import type { OriginCheck, OriginMetric, OriginRequest } from "../../origin/ports.ts";
+import { resendable } from "../../origin/resend.worker.ts";
+import { discard } from "../body/source.ts";
+import { Fields } from "../http/fields.ts";
+import { PSEUDONYM, via } from "../http/forwardable.ts";
+import { wholeTarget } from "../request/cache-key.ts";
+import { withoutPlatformCookies } from "../request/cookies.ts";
+import { forwardedFields } from "../request/forwarded.ts";
+import { originPath } from "../request/rewrite.ts";
+import { nameSite, presentAsSameOrigin } from "../request/site-names.ts";
+import { originFailed } from "../tier/failures.ts";
+import { scriptBodyOf } from "../tier/message.worker.ts";
+import type { UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
+import { clientToCharge, rankOf } from "./demand.ts";
+import { orderKey, originOrder } from "./origin-order.ts";
+import { compareStatus, hasRoomFor, isShadowed } from "./shadow.ts";
+
+/** What a request to origins needs besides the request. */
+export interface OriginAccess {
+  readonly config: Config;
+  readonly tally: Tally;
+  /** The client of an origin, by its name. */
+  readonly clientOf: (origin: string) => WorkerOriginClient;
+  /** Keeps the invocation alive for a request for which nobody waits. */
+  readonly waitUntil: (work: Promise<unknown>) => void;
+}
+
+/** The response of the route's origin, or of another one of its site, or why there is none. Never rejects. */
+export async function askOrigin(request: UpstreamRequest, route: Route, access: OriginAccess): Promise<UpstreamResult> {
+  const own = access.config.origins[route.origin];
+  if (own === undefined) throw new Error(`origin ${route.origin} is not configured`);
+  const answer =
+    originGroup(route.origin, access.config).length === 1
+      ? (await attempt(route.origin, request, route, access)).answer
+      : await askSite(request, route, own, access);
+  if (own.shadow !== undefined && answer.kind === "answer")
+    sendShadow(own.shadow, answer.status, request, route, access);
+  return answer;
+}
+
+/** Sends a copy of a safe request to an origin that is being tried out, unless that one is busy. */
+function sendShadow(
+  shadow: NonNullable<Origin["shadow"]>,
+  status: number,
+  request: UpstreamRequest,
+  route: Route,
+  access: OriginAccess,
+): void {
+  const { origin } = shadow;
+  const { context, method, fields } = request;
+  const isSafe = (method === "GET" || method === "HEAD") && !fields.has("upgrade");
+  if (!isSafe || !isShadowed(shadow, context.requestId)) return;
+  if (!hasRoomFor(access.clientOf(origin).state, context.tier)) return;
+  const copy = { ...request, signal: undefined, context: { ...context, demand: { uses: 0, waits: false } } };
+  const compare = async (): Promise<void> => {
+    const { answer } = await attempt(origin, copy, route, access);
+    access.tally.count("meridian_shadow_requests_total", { origin, compared: compareStatus(status, answer) });
+    discardAnswer(answer);
+  };
+  access.waitUntil(compare());
+}
+
+/** The response of the first origin of a site that gives a usable one. */
+async function askSite(
+  request: UpstreamRequest,
+  route: Route,
+  own: Origin,
+  access: OriginAccess,
+): Promise<UpstreamResult> {
+  const { config, clientOf, tally, waitUntil } = access;
+  const names = originOrder(route.origin, config, orderKey(request, own.sticky));
+  const { method, upload, context, signal } = request;
+  const until = Date.now() + context.budgetMillis;
+  const check = { fields: CHECK_FIELDS, clientHost: context.client.host };
+  const reopen =
+    upload === undefined
+      ? undefined
+      : resendable(upload as ReadableStream<Uint8Array>, request.fields.get("content-length"));
+  const whole = (): UpstreamRequest => (reopen === undefined ? request : { ...request, upload: reopen() });
+  const isSafe = upload === undefined && (method === "GET" || method === "HEAD");
+  const { answer, by } = await askInTurn(
+    names.map((name) => ({
+      name,
+      readiness: () => clientOf(name).readiness,
+      ask: (others) => attempt(name, whole(), route, access, others > 0 ? check : undefined),
+      isAlive: () => clientOf(name).isAlive(check),
+    })),
+    {
+      kind: isSafe ? "safe" : upload === undefined || reopen !== undefined ? "resendable" : "upload",
+      hasTime: () => Date.now() < until && signal?.aborted !== true,
+      isResponse: ({ kind }) => kind === "answer",
+      discard: discardAnswer,
+      waitUntil,
+    },
+  );
+  const [first = by] = names;
+  // If all of them fail, the breakers and the client's error report that.
+  if (by !== first && answer.kind === "answer") {
+    tally.count("meridian_origin_failovers_total", { origin: first });
+    log("warn", "a request went to another origin", { requestId: context.requestId, origin: first, instead: by });
+  }
+  return answer.kind === "failure" || by === route.origin ? answer : { ...answer, origin: by };
+}
+
+function discardAnswer(answer: UpstreamResult): void {
+  if (answer.kind === "answer") discard(answer.body);
+}
+
+/** The fields of a check: as on a shared fill, nothing in it comes from a client. */
+export const CHECK_FIELDS = [
+  ["user-agent", "Meridian"],
+  ["cdn-loop", PSEUDONYM],
+  ["via", via(undefined)],
+] as const;
+
+/** Sends the request to one origin, and counts the outcome. */
+async function attempt(
+  origin: string,
+  request: UpstreamRequest,
+  route: Route,
+  { config, tally, clientOf }: OriginAccess,
+  check?: OriginCheck,
+): Promise<Tried<UpstreamResult>> {
+  const { context } = request;
+  // Requests that bypass the cache keep the URL as the client wrote it.
+  const target = context.passes
+    ? targetOfUrl(context.url)
+    : route.forward === "all"
+      ? wholeTarget(context.url, route)
+      : request.keyed.forwardPath;
+  const method = context.content?.method ?? request.method;
+  const named = { config, route, origin: config.origins[origin] as Origin, site: context.client, method, target };
+  const sent = fieldsFor(request, route, config, new URL(named.origin.url).host);
+  presentAsSameOrigin(sent, named);
+  const sentAt = Date.now();
+  const outcome = await clientOf(origin).request({
+    method: request.method,
+    path: originPath(route, target),
+    fields: sent,
+    body: (request.upload as ReadableStream<Uint8Array> | undefined) ?? null,
+    content: contentFor(request),
+    clientHost: context.client.host,
+    holdSlot: context.passes ? "header" : "body",
+    takesWhole: isForWhole(request),
+    signal: request.signal,
+    client: clientToCharge(context),
+    rank: rankOf(context.demand),
+    until: epochMillis(sentAt + context.budgetMillis),
+    check,
+  });
+  if (outcome.kind === "failure") {
+    countFailure(tally, origin, outcome.error);
+    return { answer: originFailed(outcome, origin), elsewhere: FAILURES[outcome.error].elsewhere };
+  }
+  const given = Fields.from(outcome.fields);
+  // A response for one client keeps the platform's cookies: one of them binds the client to a server.
+  const fields = context.passes || request.isOwn ? given : withoutPlatformCookies(given);
+  nameSite(fields, outcome.status, named);
+  countReply(tally, origin, outcome.status, fields);
+  const answer = {
+    kind: "answer",
+    status: outcome.status,
+    fields,
+    body: scriptBodyOf(outcome.whole ?? outcome.body, fields.get("content-length") ?? null),
+    requestAt: outcome.requestAt,
+    responseAt: outcome.responseAt,
+    timings: { origin: millis(outcome.responseAt - sentAt) },
+    upgrade: outcome.socket,
+  } as const;
+  const { failoverStatuses } = config.origins[route.origin] as Origin;
+  return { answer, elsewhere: failoverStatuses.includes(outcome.status) ? "safe" : "none" };
+}
+
+/**
+ * The content that is in the request's key, with the client's method. Without it, the origin would answer another
+ * question.
+ */
+function contentFor({ content, context }: UpstreamRequest): OriginRequest<never>["content"] {
+  if (context.content === undefined) return undefined;
+  if (content?.byteLength !== context.content.length) throw new Error("a request has lost its content");
+  return { method: context.content.method, bytes: content };
+}
+
+/**
+ * Whether a response with status 200 will be stored or relayed as a whole, so that a short body is best read at once.
+ */
+export const isForWhole = ({ method, fields, context }: UpstreamRequest): boolean =>
+  method === "GET" && !context.passes && !fields.has("range");
+
+/** The fields sent to the origin, including the conditions and range of this fill. */
+function fieldsFor(request: UpstreamRequest, route: Route, { telemetry }: Config, originHost: string): Fields {
+  const { client, requestId, passes, content } = request.context;
+  const { selecting, isOwn } = request;
+  const fields = forwardedFields({
+    request: request.fields,
+    route,
+    client,
+    requestId,
+    tracedPercent: telemetry.traces?.percent,
+    originHost,
+    loop: PSEUDONYM,
+    selecting,
+    hasContent: content !== undefined,
+    extent: passes || isOwn ? "everything" : undefined,
+  });
+  for (const name of ["if-none-match", "if-modified-since", "range", "if-range"]) {
+    const value = request.fields.get(name);
+    // To a POST whose entity tag has not changed, an origin would answer 412 instead of 304 (RFC 9110 section 13.1.2).
+    if (value === undefined || content?.method === "POST") fields.delete(name);
+    else fields.set(name, value);
+  }
+  return fields;
+}
+
+/** Counts and logs the transitions of one origin's breaker. */
+export function noteTransition(tally: Tally, origin: string, metric: OriginMetric): void {
+  countTransition(tally, origin, metric);
+  if (metric === "breaker-opened" || metric === "breaker-closed") {
+    log("warn", "a breaker changed", { origin, breaker: metric.slice("breaker-".length) });
+  }
+}

@@ -1,0 +1,79 @@
+// Sends a tier's request to a shard and decodes the answer. Edges ask the shards of a region, shards ask their shield
+// and each other. The callers decide whom to ask, in which order and with what. A shard that has more requests than it
+// can process is not sent any (shedding.ts).
+
+import type { Tally } from "../../config/metrics/tally.ts";
+import type { Environment } from "../../config/node/environment.worker.ts";
+import { nodesOf } from "../../config/node/nodes.worker.ts";
+import { now } from "../../config/node/timers.worker.ts";
+import { STORAGE_FAILED_STATUS, storageFault } from "../../config/storage-fault.ts";
+import { sendAlong } from "../observe/tally.worker.ts";
+import type { ShardPlace } from "../ring/known-rings.ts";
+import { readNodeAnswer, toNodeInit } from "../tier/message.worker.ts";
+import { type ShardReply, type TierRequest, timeOnTheWay } from "../tier/tier.ts";
+import { type BehindResponse, OTHER_RELEASE_STATUS } from "../tier/wire.ts";
+import { type NodeRequest, reach } from "./reach.worker.ts";
+import { SheddingByNode } from "./shedding.ts";
+
+interface ShardCall extends Pick<NodeRequest, "patience" | "signal" | "after"> {
+  /** Counts refusals because of overload. */
+  readonly tally: Tally;
+}
+
+/** What this isolate's requests show of each shard's load. */
+const shedding = new SheddingByNode();
+
+/** The shard's answer within the request's budget, or why there is none. Never rejects. */
+export async function askShard(
+  env: Environment,
+  place: ShardPlace,
+  request: TierRequest,
+  { tally, patience, signal, after }: ShardCall,
+): Promise<ShardReply> {
+  const { region, shard } = place;
+  const { budgetMillis, segment, demand } = request.context;
+  const requestAt = now();
+  const load = shedding.of(`${region}:${shard}`);
+  // Each download waits for its segment before it requests another, and refusing one would waste all before it.
+  const isContinued = segment !== undefined && demand?.waits !== false;
+  if (!isContinued && !load.admits(requestAt)) return overloaded(request, tally);
+  const { init, arrived } = sendAlong(place, toNodeInit(request));
+  const isAnswering = (): boolean => load.isAnswering(now());
+  const call = { path: "/request", init, budgetMillis, patience, signal, after, isAnswering };
+  const reached = await reach(() => nodesOf(env).shard(region, shard), call);
+  switch (reached.kind) {
+    case "late":
+      return reached;
+    case "overloaded":
+      return overloaded(request, tally);
+    case "unreachable":
+      // A shard whose database cannot be opened does not start: its region is reachable, but the shard does not answer.
+      return storageFault(reached.cause) === undefined ? { kind: "lost" } : { kind: "lost", storage: true };
+    case "broken":
+      return { kind: "refused", sent: reached.sent };
+    case "response":
+      break;
+  }
+  const { response } = reached;
+  const answer = readNodeAnswer(response, requestAt, now());
+  if (answer !== undefined) {
+    arrived();
+    // How long an upload takes depends on its client.
+    const onTheWay = request.upload === undefined ? timeOnTheWay(answer) : undefined;
+    if (onTheWay !== undefined) load.answered(onTheWay, answer.responseAt);
+    return { kind: "answer", answer };
+  }
+  if (response.status === 409) {
+    const behind = await response.json<BehindResponse>().catch(() => undefined);
+    return behind === undefined ? { kind: "refused" } : { kind: "behind", vector: behind.vector };
+  }
+  await response.body?.cancel();
+  if (response.status === OTHER_RELEASE_STATUS) return { kind: "other-release" };
+  if (response.status === STORAGE_FAILED_STATUS) return { kind: "lost", storage: true };
+  return { kind: "refused" };
+}
+
+function overloaded({ context }: TierRequest, tally: Tally): ShardReply {
+  tally.count("meridian_overloads_total", { node: context.tier === "shield" ? "shield" : "shard" });
+  return { kind: "overloaded" };
+}

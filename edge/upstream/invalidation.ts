@@ -1,0 +1,161 @@
+// Invalidation by unsafe methods (RFC 9111 section 4.4, RFC 9875): which URLs and groups an answer invalidates, under
+// the key rules of the routes that GET them. On routes that opt in, the tier that talked to the origin also sends the
+// change everywhere as a purge. A rate limits that, so that a client's requests cannot fill every hub's log.
+
+import type { Route } from "../../config/schema/schema.ts";
+import { groupsIn } from "../../config/tag-fields.ts";
+import { type Bucket, takeFrom } from "../../config/token-bucket.ts";
+import type { EpochMillis } from "../../config/units.ts";
+import type { Scope } from "../../control-plane/purge/event.ts";
+import type { Fields } from "../http/fields.ts";
+import { invalidatedGroups, invalidatedUrls } from "../http/invalidate.ts";
+import { SHARD_LIMITS } from "../limits.ts";
+import { canonicalUrls, earlierUrls, mayBeStored } from "../request/cache-key.ts";
+import type { Entry } from "../store/entry.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { Change, EdgesBefore } from "../tier/wire.ts";
+
+/**
+ * What an answer to a request for `url` (normalised, absolute) invalidates; undefined if nothing that may be stored.
+ */
+export function changeOf(
+  method: string,
+  url: string,
+  answer: Pick<UpstreamAnswer, "status" | "fields">,
+  routes: readonly Route[],
+  request?: Fields,
+): Change | undefined {
+  const changed = invalidatedUrls(method, answer.status, url, answer.fields);
+  if (method === "POST" && changed.length > 0) changed.push(...urlsOfFormAction(url, request, answer.fields));
+  const isStored = mayBeStored(routes);
+  // Also as they are written: another version of the configuration may keep other parameters of the query.
+  const stored = changed.filter(isStored).flatMap((each) => [...canonicalUrls(routes)(each), ...asWritten(each)]);
+  const urls = [...stored, ...changed.flatMap(earlierUrls(routes))];
+  const groups = invalidatedGroups(method, answer.status, answer.fields);
+  if (urls.length === 0 && groups.length === 0) return undefined;
+  return { urls: [...new Set(urls)], site: `${new URL(url).origin}/`, groups };
+}
+
+const asWritten = canonicalUrls([]);
+
+/** A change of the one resource that is stored under this canonical URL. */
+export const changeTo = (url: string): Change => ({ urls: [url], site: `${new URL(url).origin}/`, groups: [] });
+
+/**
+ * Whether a change invalidates a response by one of its groups. Only `Cache-Groups` makes it a member (RFC 9875 section
+ * 2): other tags of the same name do not, and the shelf relies on that. URLs are looked up directly in the store.
+ */
+export const matchesGroup = ({ site, groups }: Change, { target, response }: Entry): boolean =>
+  groups.length > 0 &&
+  target.url.startsWith(site) &&
+  groupsIn(response.fields.get("cache-groups")).some((group) => groups.includes(group));
+
+export interface ChangePorts {
+  readonly now: () => EpochMillis;
+  /**
+   * Invalidates what this region's shards store of a changed resource. "failed": not all of them answered. Never
+   * rejects.
+   */
+  readonly invalidate: (change: Change) => Promise<"done" | "failed">;
+  /** Submits a purge to a hub; `by` names the requester. Never rejects. */
+  readonly purgeEverywhere: (scopes: readonly Scope[], by: string) => Promise<"accepted" | "failed">;
+}
+
+const RATE = { burst: SHARD_LIMITS.invalidationBurst, perSecond: SHARD_LIMITS.invalidationsPerSecond };
+
+/** How far a change is sent. */
+export type ChangeExtent = Exclude<Route["invalidation"], "never">;
+
+/**
+ * How far a successful request of this method is reported as a change; undefined if the route says that it invalidates
+ * nothing.
+ */
+export const extentOf = (method: string, { invalidation, safePost }: Route): ChangeExtent | undefined =>
+  invalidation === "never" || (method === "POST" && safePost === "always") ? undefined : invalidation;
+
+/** A change that an edge reports to one shard of a region, which notifies the others. */
+export interface ChangeReport extends Change {
+  readonly v: 1;
+  /** Name of the route of the request that made the change. */
+  readonly route: string;
+  readonly extent: ChangeExtent;
+}
+
+/** The shard's answer: a failure is a word for `Cache-Status`. */
+export interface ChangeReply {
+  readonly v: 1;
+  readonly failure?: string | undefined;
+  /** From a shard that was only notified. */
+  readonly edges?: EdgesBefore;
+}
+
+/** Applies changes. Each shard has one, because it limits the changes that it sends to all regions. */
+export class Changes {
+  readonly #ports: ChangePorts;
+  #bucket: Bucket | undefined;
+
+  constructor(ports: ChangePorts) {
+    this.#ports = ports;
+  }
+
+  /**
+   * Applies a change in this region or everywhere; `route` is the name of the route that made it. If a shard of the
+   * region does not answer, the change is sent everywhere too, because hubs repeat a purge until every shard has
+   * applied it. Returns undefined, or the failure as a word for `Cache-Status`. Never rejects.
+   */
+  async apply(change: Change, route: string, extent: ChangeExtent): Promise<string | undefined> {
+    const notified = await this.#ports.invalidate(change);
+    if (notified === "done" && extent === "region") return undefined;
+    const { kind, bucket } = takeFrom(this.#bucket, RATE, this.#ports.now());
+    this.#bucket = bucket;
+    if (kind === "refused") return "invalidation-limited";
+    const outcome = await this.#ports.purgeEverywhere(scopesOf(change), `route:${route}`);
+    if (outcome === "failed") return "invalidation-failed";
+    return notified === "done" ? undefined : "invalidation-delayed";
+  }
+}
+
+/**
+ * The change as a purge. A group becomes a tag, which purges other sites' responses with that tag as well: an unneeded
+ * purge costs a refetch. A scope for groups of one site would be unknown to nodes of the previous version, which run
+ * side by side with this one during a deploy, so they would purge too little.
+ */
+const scopesOf = ({ urls, groups }: Change): Scope[] => [
+  ...urls.map((url) => ({ kind: "url", url }) as const),
+  ...groups.map((tag) => ({ kind: "tag", tag }) as const),
+];
+
+// The URLs that a SvelteKit form changes besides its target. A form of `/news` posts to `/news?/save`, and the router
+// then loads `/news/__data.json`, so RFC 9111 section 4.4 alone would show the author the old page. **Decided: other
+// queries do not invalidate their bare path.** Shops post to URLs like `/?wc-ajax=...` on every page view, which would
+// keep their home page out of the cache.
+
+/**
+ * A data URL has a digit for each layout and for the page, which is 1 if the router wants its data. These are all the
+ * values for up to three nested layouts. Each further layout would double their number.
+ */
+const WANTED_DATA: readonly string[] = [2, 3, 4].flatMap((digits) =>
+  Array.from({ length: 2 ** digits - 1 }, (_, index) => (index + 1).toString(2).padStart(digits, "0")),
+);
+
+const namesAction = (parameter: string): boolean => /^(?:\/|%2F)[^=/]+=?$/.test(parameter);
+
+/** The page and data URLs of a POST to a normalised `url`; none unless it is a form action. */
+function urlsOfFormAction(url: string, request: Fields | undefined, response: Fields): string[] {
+  const [page = url] = url.split("?", 1);
+  const parameters = url.slice(page.length + 1).split("&");
+  const isAction =
+    parameters.some(namesAction) || request?.has("x-sveltekit-action") || response.has("x-sveltekit-page");
+  if (!isAction) return [];
+  const query = parameters.filter((parameter) => parameter !== "" && !namesAction(parameter));
+  const data = `${page}${/(?:\/|\.html)$/.test(page) ? "" : "/"}__data.json`;
+  const dataQuery = page.endsWith("/") ? [...query, "x-sveltekit-trailing-slash=1"] : query;
+  return [
+    withQuery(page, query),
+    withQuery(data, query),
+    ...WANTED_DATA.map((wanted) => withQuery(data, [...dataQuery, `x-sveltekit-invalidated=${wanted}`])),
+  ];
+}
+
+const withQuery = (url: string, query: readonly string[]): string =>
+  query.length === 0 ? url : `${url}?${query.join("&")}`;

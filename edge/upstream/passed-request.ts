@@ -1,0 +1,64 @@
+// A request in which no cache takes part, at the node that forwards it: the edge, or a shard on the routes that need
+// one. What the request changed is invalidated before its response is released (RFC 9111 section 4.4), so that a client
+// that writes and then reads never gets the old response.
+
+import type { Route } from "../../config/schema/schema.ts";
+import type { Outcome } from "../http/cache-status.ts";
+import { originIfMatch } from "../http/compression.ts";
+import { Fields } from "../http/fields.ts";
+import type { TierRequest, Upstream, UpstreamAnswer, UpstreamFailure, UpstreamRequest } from "../tier/tier.ts";
+import type { Change } from "../tier/wire.ts";
+import { type ChangeExtent, changeOf, extentOf } from "./invalidation.ts";
+
+export interface PassPorts {
+  readonly routes: readonly Route[];
+  readonly upstream: Upstream;
+  /** Invalidates a change. Returns undefined, or the failure as a word for `Cache-Status`. Never rejects. */
+  readonly invalidate: (change: Change, extent: ChangeExtent, answer: UpstreamAnswer) => Promise<string | undefined>;
+}
+
+/** A response that may be released, and what its tier reports about it. */
+export interface Passed {
+  readonly kind: "passed";
+  readonly answer: UpstreamAnswer;
+  readonly outcome: Outcome & { readonly kind: "forwarded" };
+}
+
+/** Forwards the request, and invalidates what it changed. Never rejects. */
+export async function pass(
+  request: UpstreamRequest,
+  route: Route,
+  { routes, upstream, invalidate }: PassPorts,
+): Promise<Passed | UpstreamFailure> {
+  const answer = await upstream(request);
+  if (answer.kind === "failure") return answer;
+  const extent = extentOf(request.method, route);
+  const change = extent && changeOf(request.method, request.context.url, answer, routes, request.fields);
+  const failed = change && (await invalidate(change, extent, answer));
+  const { reason, detail = failed } = bypassReason(request, route);
+  const { status, origin } = answer;
+  const outcome = { kind: "forwarded", reason, status, stored: false, origin, detail } as const;
+  return { kind: "passed", answer, outcome };
+}
+
+/** Why the cache takes no part in a forwarded request, as `Cache-Status` names it. */
+function bypassReason(
+  request: TierRequest,
+  route: Route,
+): { readonly reason: "bypass" | "method"; readonly detail?: string } {
+  if (route.mode === "bypass") return { reason: "bypass" };
+  const { unkeyed, privateBy } = request.context;
+  if (unkeyed !== undefined) return { reason: "method", detail: unkeyed };
+  if (request.method !== "GET" && request.method !== "HEAD") return { reason: "method" };
+  return { reason: "bypass", detail: privateBy };
+}
+
+/** Replaces our entity tag in `If-Match` with the origin's, because the origin does not know ours. */
+export function forOrigin(request: UpstreamRequest, route: Route): UpstreamRequest {
+  if (route.compress === "off" || route.mode !== "cache") return request;
+  const value = request.fields.get("if-match");
+  if (value === undefined) return request;
+  const fields = Fields.from(request.fields);
+  fields.set("if-match", originIfMatch(value));
+  return { ...request, fields };
+}

@@ -1,0 +1,32 @@
+// Shadow traffic: which requests are also sent to an origin that is being tried out, and how its answer compares.
+// Nobody waits for it.
+
+import { hash32 } from "../../config/hash.ts";
+import type { Origin } from "../../config/schema/schema.ts";
+import type { OriginState } from "../../origin/origin.ts";
+import { SHARD_LIMITS } from "../limits.ts";
+import type { UpstreamResult } from "../tier/tier.ts";
+import type { Tier } from "../tier/wire.ts";
+
+/** Whether a request is among the percentage that is copied. Equal ids have equal results. */
+export const isShadowed = ({ percent }: NonNullable<Origin["shadow"]>, requestId: string): boolean =>
+  hash32(requestId, SEED) / 2 ** 32 < percent / 100;
+
+/** Whether the shadow's origin takes another copy at once. What would have to wait is dropped. */
+export const hasRoomFor = ({ running, limit }: Pick<OriginState, "running" | "limit">, tier: Tier): boolean =>
+  running < (tier === "edge" ? limit : Math.min(limit, SHARD_LIMITS.shadows));
+
+/** Makes the choice independent of other uses of the id. */
+const SEED = 0x73686477;
+
+/**
+ * How a shadow's answer compares with the client's. Entity tags and ranges may differ between two origins of the same
+ * content. `failed`: the shadow gave none.
+ */
+export function compareStatus(own: number, shadow: UpstreamResult): "same" | "different" | "failed" {
+  if (shadow.kind === "failure") return "failed";
+  return wholeStatus(own) === wholeStatus(shadow.status) ? "same" : "different";
+}
+
+/** The status for the whole response: 200 for a part of it (206), and for the client's own copy (304). */
+export const wholeStatus = (status: number): number => (status === 206 || status === 304 ? 200 : status);

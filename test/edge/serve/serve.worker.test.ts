@@ -1,0 +1,196 @@
+// What the edge does, and does only once, when the configuration changes during a request.
+
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+import { compiledText } from "../../../config/version/compiled.ts";
+import { settingsText } from "../../../config/version/settings.ts";
+import { COMPILED } from "../../../config/version/version.ts";
+// Compiled here, where no timeout applies.
+import "../../../edge/serve/serve.worker.ts";
+import { FACTS_FIELD, OTHER_RELEASE_STATUS } from "../../../edge/tier/wire.ts";
+
+const originsAt = (host: string) => ({ shop: { url: `https://${host}` } });
+const routes = [{ name: "pages", origin: "shop", mode: "bypass" } as const];
+const NEW_VERSION = {
+  v: 1,
+  version: "weur.a.1",
+  content: { settings: settingsText({ origins: originsAt("new.example"), routes }), kept: {}, neverCached: [] },
+};
+
+/** What happened, in order. */
+let events: string[];
+/** The content that the origin has received. */
+let received: string | undefined;
+let confirm: (version: object) => void;
+let env: Environment;
+let isolates = 0;
+
+let serve: typeof import("../../../edge/serve/serve.worker.ts").serve;
+
+beforeEach(async () => {
+  // Each test has its own isolate. The background work of an earlier test would bring back that test's configuration.
+  vi.resetModules();
+  ({ serve } = await import("../../../edge/serve/serve.worker.ts"));
+  events = [];
+  const told = Promise.withResolvers<object>();
+  confirm = told.resolve;
+  const shard = async (url: string) => {
+    if (url.endsWith("/request")) {
+      events.push("asked a shard");
+      return new Response(null, { status: OTHER_RELEASE_STATUS });
+    }
+    if (!url.endsWith("/version")) return Response.json({ v: 1 });
+    events.push("asked for the version");
+    return Response.json(events.includes("asked a shard") ? NEW_VERSION : await told.promise);
+  };
+  received = undefined;
+  vi.stubGlobal("fetch", async (url: string | URL | Request, init?: RequestInit) => {
+    const { host } = new URL(url instanceof Request ? url.url : url);
+    events.push(`origin ${host}`);
+    if (init?.body) received = await new Response(init.body).text();
+    return new Response("a page", { headers: { "content-type": "text/plain" } });
+  });
+  env = {
+    MERIDIAN_REGION: "weur",
+    CLUSTER_KEY: "k".repeat(43),
+    SHARD: { getByName: () => ({ fetch: shard }) },
+    METER: { getByName: () => ({ fetch: async () => Response.json({ v: 1 }) }) },
+  } as unknown as Environment;
+});
+afterEach(() => vi.unstubAllGlobals());
+
+/** A request at an edge whose compiled configuration has this origin. */
+function ask(host: string, init?: RequestInit, route: object = {}): Promise<Response> {
+  // Another configuration for each request, because an isolate remembers its version.
+  isolates += 1;
+  const config = {
+    origins: originsAt(host),
+    regions: { weur: {} },
+    routes: routes.map((page) => ({ ...page, ...route })),
+    maxRetentionSeconds: 5_000 + isolates,
+  };
+  const configured = { ...env, MERIDIAN_CONFIG: compiledText(config) };
+  return serve(
+    new Request("https://www.example/cart", init),
+    configured,
+    () => undefined,
+    () => undefined,
+  );
+}
+
+test.each(["old.example", "new.example"])(
+  "a bypassed page of %s is requested once, under the new version",
+  async (host) => {
+    const response = ask(host);
+    await vi.waitFor(() => expect(events).toContain("asked for the version"));
+    confirm(NEW_VERSION);
+    expect(await (await response).text()).toBe("a page");
+    expect(events).toEqual(["asked for the version", "origin new.example"]);
+  },
+);
+
+/** Shards that use another version, with this route and origin. They relay private pages, which they number. */
+function useShards(host: string, route: object, versionOf = (): string => `weur.b.${isolates}`): void {
+  const settings = settingsText({ origins: originsAt(host), routes: routes.map((page) => ({ ...page, ...route })) });
+  let pages = 0;
+  const shard = async (url: string): Promise<Response> => {
+    const { pathname } = new URL(url);
+    events.push(pathname);
+    const version = versionOf();
+    if (pathname === "/turns") return Response.json({ turn: 0 });
+    if (pathname !== "/request") return Response.json({ v: 1, version, content: { settings, kept: {} } });
+    const answered = { outcome: "miss", by: "origin" };
+    const facts = { v: 1, answered, cacheStatus: [], timings: {}, personal: true, version };
+    return new Response(`page ${++pages}`, { headers: { [FACTS_FIELD]: JSON.stringify(facts) } });
+  };
+  env = { ...env, SHARD: { getByName: () => ({ fetch: shard }) } } as unknown as Environment;
+}
+const CACHED = { mode: "cache" };
+
+test.each([
+  ["is delivered, and not requested again", "old.example", {}, "page 1"],
+  ["is requested again if the origin is another one", "new.example", {}, "page 2"],
+  ["is withheld from a client that is denied", "old.example", { access: { allow: { countries: ["IS"] } } }, "403"],
+])("a private page that arrives with a new version %s", async (_, host, actions, text) => {
+  useShards(host, { ...CACHED, actions });
+  expect(await (await ask("old.example", {}, CACHED)).text()).toContain(text);
+});
+
+test("a request that is served again is counted once by rate limits and waiting rooms", async () => {
+  const rateLimit = { requests: 1, perSeconds: 60, binding: "RATE" };
+  const route = { ...CACHED, actions: { rateLimit, waitingRoom: { visitorsPerMinute: 10 } } };
+  const limit = vi.fn(async () => ({ success: true }));
+  env = { ...env, RATE: { limit } } as Environment;
+  useShards("new.example", route);
+  expect(await (await ask("old.example", {}, route)).text()).toBe("page 2");
+  expect(events.filter((event) => event === "/turns")).toHaveLength(1);
+  expect(limit).toHaveBeenCalledOnce();
+  expect((await ask("old.example", {}, route)).status).toBe(429);
+});
+
+test("a request ends with 503 if the version never stops changing", async () => {
+  useShards("new.example", CACHED, () => `weur.c.${events.length}`);
+  const response = await ask("old.example", {}, CACHED);
+  expect([response.status, await response.text()]).toEqual([503, expect.stringContaining("version-unsettled")]);
+});
+
+test("an exception becomes a problem document", async () => {
+  // HMAC refuses an empty key.
+  env = { ...env, CLUSTER_KEY: "" };
+  useShards("old.example", CACHED);
+  const response = await ask("old.example", {}, { ...CACHED, actions: { waitingRoom: { visitorsPerMinute: 10 } } });
+  expect([response.status, await response.text()]).toEqual([500, expect.stringContaining("edge-failed")]);
+});
+
+test.each([
+  ["OPTIONS", "0", []],
+  ["OPTIONS", "1", ["0"]],
+  ["OPTIONS", "9".repeat(30), ["2147483647"]],
+  ["OPTIONS", "-1", ["-1"]],
+  ["GET", "0", ["0"]],
+])("%s with Max-Forwards: %s reaches the origin with %j", async (method, value, expected) => {
+  const forwarded: (string | null)[] = [];
+  vi.stubGlobal("fetch", async (url: string, init?: RequestInit) => {
+    forwarded.push(new Request(url, init).headers.get("max-forwards"));
+    return new Response();
+  });
+  confirm({ v: 1, version: COMPILED });
+  expect((await ask("old.example", { method, headers: { "max-forwards": value } })).status).toBe(200);
+  expect(forwarded).toEqual(expected);
+});
+
+test("an upload is sent only to the origin that is in use", async () => {
+  const response = ask("old.example", { method: "POST", body: "an order" });
+  await vi.waitFor(() => expect(events).toContain("asked for the version"));
+  confirm(NEW_VERSION);
+  await response;
+  expect(events).toEqual(["asked for the version", "origin new.example"]);
+});
+
+test("content that was read for a cache key reaches the origin if the new version does not cache the request", async () => {
+  const response = ask("old.example", { method: "POST", body: "a search" }, { mode: "cache", safePost: "always" });
+  confirm({ v: 1, version: COMPILED });
+  expect(await (await response).text()).toBe("a page");
+  expect([events, received]).toEqual([
+    ["asked for the version", "asked a shard", "asked for the version", "origin new.example"],
+    "a search",
+  ]);
+});
+
+test("a request whose body turned out to be empty is served again under the new version", async () => {
+  const body = new ReadableStream({ start: (controller) => controller.close() });
+  const init = { method: "DELETE", body, duplex: "half" } as RequestInit;
+  const response = ask("old.example", init, { residency: ["weur"] });
+  confirm({ v: 1, version: COMPILED });
+  expect(await (await response).text()).toBe("a page");
+  expect(events.slice(1)).toEqual(["asked a shard", "asked for the version", "origin new.example"]);
+});
+
+test("a connection that no origin accepts is logged under its route", async () => {
+  const warn = vi.spyOn(console, "warn").mockReturnValue();
+  vi.stubGlobal("fetch", async () => Promise.reject(new Error("Network connection lost.")));
+  const response = ask("down.example", { headers: { upgrade: "websocket", "sec-websocket-key": "a" } });
+  confirm({ v: 1, version: COMPILED });
+  expect((await response).status).toBe(502);
+  expect(warn.mock.calls.join()).toContain('"route":"pages"');
+});

@@ -1,0 +1,52 @@
+// Requests from nodes of another release, whose configuration has other routes.
+
+import { expect, test } from "vitest";
+import { validate } from "../../../../config/schema/validate.ts";
+import { millis } from "../../../../config/units.ts";
+import { Fields } from "../../../../edge/http/fields.ts";
+import { underOwnRoute } from "../../../../edge/shard/request/own-route.ts";
+
+const shop = { origin: "shop" };
+const checked = validate({
+  origins: { shop: { url: "https://shop.example.com" } },
+  regions: { weur: {} },
+  routes: [
+    { ...shop, name: "account", match: { hosts: ["site.test"], paths: ["/account/*"] }, mode: "bypass" },
+    { ...shop, name: "pages", match: { hosts: ["site.test"] } },
+  ],
+});
+if (checked.kind === "invalid") throw new Error("the test's configuration is invalid");
+const { config } = checked;
+
+const routeOf = (route: string, url: string): string | undefined =>
+  underOwnRoute(config, {
+    method: "GET",
+    fields: new Fields(),
+    context: {
+      v: 1,
+      tier: "shard",
+      url,
+      route,
+      passes: false,
+      ring: "",
+      vector: {},
+      client: { scheme: "http", host: "site.test" },
+      requestId: "",
+      budgetMillis: millis(1_000),
+      visited: [],
+    },
+  })?.context.route;
+
+test.each([
+  ["a route of both releases applies", "pages", "http://site.test/account/1", "pages"],
+  [
+    "a route that only the sender has is replaced by the one that matches the URL",
+    "new",
+    "http://site.test/a",
+    "pages",
+  ],
+  ["also in another spelling of a protected path", "new", "http://site.test/x/..%2Faccount/1", "account"],
+  ["a URL without a route cannot be handled", "new", "http://new.test/a", undefined],
+])("%s", (_, route, url, expected) => {
+  expect(routeOf(route, url)).toBe(expected);
+});

@@ -1,0 +1,215 @@
+// By which version a shard handles a request, and what happens to stored responses when a region's version changes.
+
+import { describe, expect, test } from "vitest";
+import type { ConfigInput } from "../../../config/schema/schema.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { epochMillis, millis } from "../../../config/units.ts";
+import { configOfVersion, settingsText } from "../../../config/version/settings.ts";
+import { type ActiveVersions, COMPILED, type VersionId } from "../../../config/version/version.ts";
+import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
+import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
+import { KnownVersions } from "../../../edge/regions/known-versions.ts";
+import { cacheKey } from "../../../edge/request/cache-key.ts";
+import { IsolateKnowledge } from "../../../edge/shard/purges/isolate-knowledge.ts";
+import { Knowledge } from "../../../edge/shard/purges/purge-knowledge.ts";
+import { ShardVersions } from "../../../edge/shard/shard-versions.ts";
+import type { TierRequest } from "../../../edge/tier/tier.ts";
+
+type Routes = NonNullable<ConfigInput["routes"]>;
+const origins = { shop: { url: "https://shop.example" } };
+const PAGES = { name: "pages", origin: "shop" };
+const EU = { name: "eu", match: { paths: ["/eu/*"] }, origin: "shop", residency: ["weur" as const] };
+const COMPILED_INPUT: ConfigInput = { origins, regions: { weur: {}, enam: {} }, routes: [PAGES] };
+
+/** A shard of `enam`, and a hub that has these versions. */
+class ShardOfVersions {
+  active: ActiveVersions = {};
+  cleared = 0;
+  /** Requests to the hub, by path. */
+  readonly asked: string[] = [];
+  readonly known: KnownVersions;
+  readonly purges: PurgeSet;
+  readonly versions: ShardVersions<{ readonly routes: string; readonly mayStore: (url: string) => boolean }>;
+  readonly stored = new Map<string, unknown>();
+  #now = 0;
+
+  constructor(versions: Readonly<Record<VersionId, Routes>>) {
+    const compiled = validate(COMPILED_INPUT);
+    if (compiled.kind === "invalid") throw new Error(JSON.stringify(compiled.errors));
+    this.known = new KnownVersions(compiled.config, () => this.purges.respell());
+    this.purges = new PurgeSet(this.known.canonicalUrls);
+    const sync = async () => {
+      const news = { v: 1, vector: {}, records: [], drained: [] } as const;
+      return { ...news, versions: this.active, leaseMillis: millis(2_000) };
+    };
+    const knowledge = new Knowledge(sync, () => epochMillis(this.#now), new IsolateKnowledge(this.purges));
+    this.versions = new ShardVersions({
+      compiled: compiled.config,
+      region: "enam",
+      storage: {
+        get: async (key: string) => this.stored.get(key),
+        put: async (key: string, value: unknown) => void this.stored.set(key, value),
+      },
+      now: () => epochMillis(this.#now),
+      fetch: async (id) => {
+        this.asked.push(id);
+        const routes = versions[id];
+        if (routes === undefined) return undefined;
+        const content = { settings: settingsText({ origins, routes }), kept: {}, neverCached: [] };
+        const read = configOfVersion(compiled.config, id, content);
+        return read.kind === "valid" ? { config: read.config, content } : undefined;
+      },
+      known: this.known,
+      knowledge,
+      make: ({ routes }, mayStore) => ({ routes: routes.map(({ name }) => name).join(), mayStore }),
+      clear: () => {
+        this.cleared += 1;
+      },
+    });
+  }
+
+  /** The routes under which a request is handled; undefined if the shard declines it. */
+  async handle(version: VersionId, url = "https://h.example/a"): Promise<string | undefined> {
+    return (await this.#for(version, url))?.parts.routes;
+  }
+
+  async mayStore(version: VersionId, url = "https://h.example/a"): Promise<boolean | undefined> {
+    return (await this.#for(version, url))?.parts.mayStore(url);
+  }
+
+  pass(duration: number): void {
+    this.#now += duration;
+  }
+
+  /** The region changes to these versions, and its leases expire. */
+  change(active: ActiveVersions): void {
+    this.active = active;
+    this.#now += 10_000;
+  }
+
+  #for(version: VersionId, url: string) {
+    const handledUnder = { region: "enam", version };
+    const context = { v: 1, tier: "shard", url, vector: {}, handledUnder } as unknown as TierRequest["context"];
+    return this.versions.for({ method: "GET", fields: new Fields(), context });
+  }
+}
+
+describe("a shard handles a request", () => {
+  test("under the version that it names, also if the region uses another one", async () => {
+    const shard = new ShardOfVersions({ v1: [{ ...PAGES, name: "new" }] });
+    shard.change({ weur: "v1" });
+    expect([await shard.handle("v1"), await shard.handle(COMPILED)]).toEqual(["new", "pages"]);
+    await shard.handle("v1");
+    expect(shard.asked).toEqual(["v1"]);
+  });
+
+  test("not under a version that it cannot get, or that its release cannot use", async () => {
+    const shard = new ShardOfVersions({ v3: [{ ...PAGES, origin: "gone" }] });
+    expect([await shard.handle("v2"), await shard.handle("v3")]).toEqual([undefined, undefined]);
+  });
+
+  test("under an earlier version only if the present one lets the region see the response, and then stores nothing", async () => {
+    const shard = new ShardOfVersions({ v4: [EU, PAGES] });
+    expect(await shard.handle(COMPILED, "https://h.example/eu/a")).toBe("pages");
+    expect(await shard.mayStore(COMPILED)).toBe(true);
+    shard.change({ weur: "v4", enam: "v4" });
+    expect(await shard.handle(COMPILED, "https://h.example/eu/a")).toBeUndefined();
+    expect(await shard.handle(COMPILED)).toBe("pages");
+    expect([await shard.mayStore(COMPILED), await shard.mayStore("v4")]).toEqual([false, true]);
+  });
+});
+
+test("a shard stores what a new version is the first to cache only once no edge can use the one before", async () => {
+  const live = { name: "live", match: { paths: ["/live/*"] }, origin: "shop", mode: "bypass" as const };
+  const shard = new ShardOfVersions({ v1: [live, PAGES], v2: [PAGES] });
+  const url = "https://h.example/live/1";
+  shard.change({ weur: "v1", enam: "v1" });
+  await shard.handle("v1");
+  shard.change({ weur: "v1", enam: "v2" });
+  shard.pass(SHARD_LIMITS.versionLateMillis);
+  expect([await shard.mayStore("v2", url), await shard.mayStore("v2")]).toEqual([false, true]);
+  shard.change({ weur: "v2", enam: "v2" });
+  expect(await shard.mayStore("v2", url)).toBe(false);
+  shard.pass(SHARD_LIMITS.versionLateMillis);
+  expect(await shard.mayStore("v2", url)).toBe(true);
+});
+
+describe("what a shard has stored", () => {
+  const versions = {
+    v5: [EU, PAGES],
+    v6: [EU, { ...PAGES, ttl: { edgeSeconds: 5 } }],
+    v7: [{ ...PAGES, showKey: true }],
+  };
+  test("is deleted if a version keeps responses out of the region that could be stored before", async () => {
+    const shard = new ShardOfVersions(versions);
+    await shard.handle(COMPILED);
+    shard.change({ weur: "v5", enam: "v5" });
+    await shard.handle("v5");
+    expect(shard.cleared).toBe(1);
+  });
+
+  test("is deleted once more when other regions no longer use the version before", async () => {
+    const shard = new ShardOfVersions(versions);
+    await shard.handle(COMPILED);
+    shard.change({ enam: "v5" });
+    await shard.handle(COMPILED);
+    shard.change({ weur: "v5", enam: "v5" });
+    await shard.handle("v5");
+    expect(shard.cleared).toBe(2);
+  });
+
+  test("is deleted when long rules change, which the shard does not store whole", async () => {
+    const paths = Array.from({ length: 50 }, (_, index) => `/${"a".repeat(200)}/${index}`);
+    const long = (last: string): Routes => [
+      ...["a", "b", "c", last].map((name) => ({ ...EU, name, match: { paths: paths.map((path) => path + name) } })),
+      PAGES,
+    ];
+    const shard = new ShardOfVersions({ v9: long("d"), v10: long("e") });
+    shard.change({ weur: "v9", enam: "v9" });
+    await shard.handle("v9");
+    const before = shard.cleared;
+    shard.change({ weur: "v10", enam: "v10" });
+    await shard.handle("v10");
+    expect(shard.cleared).toBe(before + 1);
+    expect(JSON.stringify([...shard.stored]).length).toBeLessThan(1_000);
+  });
+
+  test("stays if those rules are the same, or if there are none", async () => {
+    const shard = new ShardOfVersions(versions);
+    shard.change({ weur: "v5", enam: "v5" });
+    await shard.handle("v5");
+    const before = shard.cleared;
+    shard.change({ weur: "v6", enam: "v6" });
+    await shard.handle("v6");
+    shard.change({ weur: "v7", enam: "v7" });
+    await shard.handle("v7");
+    expect(shard.cleared).toBe(before);
+  });
+});
+
+test("a purge from before a change of versions matches responses under the keys of the new one", async () => {
+  const shard = new ShardOfVersions({ v8: [{ ...PAGES, key: { query: "none" } }] });
+  const url = "https://h.example/a?b=1";
+  const scope = { kind: "url", url } as const;
+  shard.purges.merge({ v: 1, vector: { "weur.aaaa": 1 }, records: [{ scope, hard: { "weur.aaaa": 1 }, soft: {} }] });
+  await shard.handle("v8");
+  const route = shard.known.get("v8")?.config.routes[0];
+  if (route === undefined) throw new Error("no route");
+  const target = purgeTarget(cacheKey({ url, fields: new Fields() }, route).url, []);
+  expect(target.url).toBe("https://h.example/a");
+  expect(shard.purges.verdict(target, {})).toBe("hard");
+  expect(shard.purges.verdict(purgeTarget(url, []), {})).toBe("hard");
+});
+
+test("a version in use is never forgotten, however many others another region tries", async () => {
+  const tried = Array.from({ length: EDGE_LIMITS.versionsKnown }, (_, index) => `t${index}`);
+  const shard = new ShardOfVersions(Object.fromEntries(["used", ...tried].map((id) => [id, [PAGES]])));
+  for (const weur of ["used", ...tried]) {
+    shard.change({ weur, enam: "used" });
+    await shard.handle("used");
+  }
+  // Until it was fetched again, no purge would match what is stored by its key rules.
+  expect(shard.asked).toEqual(["used", ...tried]);
+});

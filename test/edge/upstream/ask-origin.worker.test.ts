@@ -1,0 +1,67 @@
+// What is counted and logged when a site's first origin fails.
+
+import { expect, test, vi } from "vitest";
+import { Tally } from "../../../config/metrics/tally.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { epochMillis, millis } from "../../../config/units.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import type { UpstreamRequest } from "../../../edge/tier/tier.ts";
+import { askOrigin } from "../../../edge/upstream/ask-origin.worker.ts";
+import { originFailure } from "../../../origin/failure.ts";
+import type { WorkerOriginClient } from "../../../origin/fetch.worker.ts";
+
+const URL_A = "http://site.test/a";
+const REQUEST: UpstreamRequest = {
+  method: "GET",
+  fields: new Fields(),
+  keyed: { url: URL_A, key: "k", forwardPath: "/a" },
+  vector: {},
+  context: {
+    ...{ v: 1, tier: "shard", url: URL_A, route: "all", passes: false, ring: "", vector: {}, visited: [] },
+    ...{ client: { scheme: "http", host: "site.test" }, requestId: "r", budgetMillis: millis(10_000) },
+  },
+};
+
+/** The answer of a site whose origin `a` is down and whose backup `b` is up or not, and the counted failovers. */
+async function askSite(backup: "up" | "down") {
+  const validation = validate({
+    origins: { a: { url: "http://a.test", backups: ["b"] }, b: { url: "http://b.test" } },
+    regions: { weur: {} },
+    routes: [{ name: "all", origin: "a" }],
+  });
+  if (validation.kind === "invalid") expect.unreachable();
+  const { config } = validation;
+  const clientOf = (name: string) =>
+    ({
+      name,
+      readiness: "ready",
+      request: async () =>
+        name === "b" && backup === "up"
+          ? {
+              kind: "response",
+              status: 200,
+              fields: [],
+              body: null,
+              requestAt: epochMillis(0),
+              responseAt: epochMillis(0),
+            }
+          : originFailure("connection_terminated"),
+    }) as unknown as WorkerOriginClient;
+  const tally = new Tally("test", "weur");
+  const warn = vi.spyOn(console, "warn").mockImplementation(() => undefined);
+  const answer = await askOrigin(REQUEST, config.routes[0] as never, {
+    config,
+    tally,
+    clientOf,
+    waitUntil: () => undefined,
+  });
+  const logged = warn.mock.calls.length;
+  warn.mockRestore();
+  const counters = Object.entries(tally.takeDeltas()?.deltas.counters ?? {});
+  return { answer: answer.kind, logged, failovers: counters.filter(([name]) => name.includes("failovers")).length };
+}
+
+test("a failover is reported if another origin has answered, and not if all have failed", async () => {
+  expect(await askSite("up")).toEqual({ answer: "answer", logged: 1, failovers: 1 });
+  expect(await askSite("down")).toEqual({ answer: "failure", logged: 0, failovers: 0 });
+});

@@ -1,0 +1,202 @@
+// The effect of an unsafe request: it invalidates by URL and by group in this shard, and everywhere on routes that
+// enable it, within a rate.
+
+import { describe, expect, test } from "vitest";
+import { routeSchema } from "../../../config/schema/schema.ts";
+import type { Scope } from "../../../control-plane/purge/event.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import { changeOf } from "../../../edge/upstream/invalidation.ts";
+import { CONFIG, ShardWorld, statusOf } from "../../fixtures/shard-world.ts";
+
+const FRESH = { "cache-control": "max-age=60" };
+const [ROUTE] = CONFIG.routes;
+const EVERYWHERE = {
+  ...CONFIG,
+  routes: [{ ...ROUTE, name: "pages", origin: "shop", invalidation: "everywhere" as const }],
+};
+
+/** Stores `path` with these fields. */
+async function store(world: ShardWorld, path: string, fields: Record<string, string>): Promise<void> {
+  const first = world.send(path);
+  (await world.only()).answer(200, { ...FRESH, ...fields }, "body");
+  await first;
+  await world.settle();
+}
+
+/** Whether `path` is served from the store. */
+async function isHit(world: ShardWorld, path: string): Promise<boolean> {
+  const answer = world.send(path);
+  await world.settle();
+  const asked = world.asked.splice(0);
+  for (const one of asked) one.answer(200, FRESH, "new");
+  return statusOf(await answer).includes(";hit");
+}
+
+async function post(world: ShardWorld, path: string, status: number, fields: Record<string, string>): Promise<string> {
+  const answer = world.send(path, {}, {}, "POST");
+  (await world.only()).answer(status, fields);
+  return statusOf(await answer);
+}
+
+describe("RFC 9875: a group", () => {
+  test("is invalidated with all its members at the site, and nothing else", async () => {
+    const world = new ShardWorld();
+    await store(world, "/a", { "cache-groups": '"prices"' });
+    await store(world, "/b", { "cache-groups": '"stock", "prices"' });
+    await store(world, "/c", { "cache-groups": '"stock"' });
+    await store(world, "/d", { "cache-tag": "prices" });
+    await post(world, "/order", 200, { "cache-group-invalidation": '"prices"' });
+    expect(await isHit(world, "/a")).toBe(false);
+    expect(await isHit(world, "/b")).toBe(false);
+    expect(await isHit(world, "/c")).toBe(true);
+    // In memory as on disk, where a group's members are never written.
+    expect(await isHit(world, "/d")).toBe(true);
+  });
+
+  test("of another site is not invalidated", async () => {
+    const world = new ShardWorld();
+    const context = { url: "http://other.test/a" };
+    const first = world.send("/a", {}, context);
+    (await world.only()).answer(200, { ...FRESH, "cache-groups": '"prices"' }, "body");
+    await first;
+    await world.settle();
+    await post(world, "/order", 200, { "cache-group-invalidation": '"prices"' });
+    expect(statusOf(await world.send("/a", {}, context))).toContain(";hit");
+  });
+
+  test("is not invalidated by a safe or failed request", async () => {
+    const world = new ShardWorld();
+    await store(world, "/a", { "cache-groups": '"prices"' });
+    await store(world, "/b", { "cache-group-invalidation": '"prices"' });
+    await post(world, "/order", 500, { "cache-group-invalidation": '"prices"' });
+    expect(await isHit(world, "/a")).toBe(true);
+  });
+
+  test("is invalidated for current fills, too", async () => {
+    const world = new ShardWorld();
+    const first = world.send("/a");
+    const asked = await world.only();
+    await post(world, "/order", 200, { "cache-group-invalidation": '"prices"' });
+    asked.answer(200, { ...FRESH, "cache-groups": '"prices"' }, "old");
+    await first;
+    await world.settle();
+    expect(await isHit(world, "/a")).toBe(false);
+  });
+});
+
+describe("RFC 9111 section 4.4: a URL", () => {
+  test("is invalidated under the key rules of the route that GETs it", async () => {
+    const world = new ShardWorld({
+      ...CONFIG,
+      routes: [
+        { name: "forms", origin: "shop", mode: "bypass", match: { methods: ["POST"] } },
+        { name: "pages", origin: "shop", key: { query: { except: ["utm_*"] } } },
+      ],
+    });
+    await store(world, "/a?b=1", {});
+    const answer = world.send("/order", {}, { route: "forms" }, "POST");
+    (await world.only()).answer(303, { location: "/a?utm_source=mail&b=1" });
+    await answer;
+    expect(await isHit(world, "/a?b=1")).toBe(false);
+  });
+});
+
+test("a URL for which nothing can be stored is not invalidated", async () => {
+  const live = { name: "live", origin: "shop", mode: "bypass" as const, match: { paths: ["/live/*"] } };
+  const world = new ShardWorld({
+    ...EVERYWHERE,
+    routes: [{ ...live, invalidation: "everywhere" }, ...EVERYWHERE.routes],
+  });
+  const answer = world.send("/live/a", {}, { route: "live" }, "POST");
+  (await world.only()).answer(200, {});
+  await answer;
+  expect(world.told).toEqual([]);
+});
+
+describe("everywhere", () => {
+  const told = (world: ShardWorld): Scope[][] => world.told.map(({ scopes }) => [...scopes]);
+
+  test("a change is sent as a purge of its URLs and tags if the route says so", async () => {
+    const world = new ShardWorld(EVERYWHERE);
+    await post(world, "/a", 201, { location: "/b", "cache-group-invalidation": '"prices"' });
+    expect(told(world)).toEqual([
+      [
+        { kind: "url", url: "http://site.test/a" },
+        { kind: "url", url: "http://site.test/b" },
+        { kind: "tag", tag: "prices" },
+      ],
+    ]);
+    expect(world.told[0]?.by).toBe("route:pages");
+  });
+
+  test("a change stays in its region by default, and if the request failed", async () => {
+    const world = new ShardWorld();
+    await post(world, "/a", 200, {});
+    expect(world.told).toEqual([]);
+    const opted = new ShardWorld(EVERYWHERE);
+    await post(opted, "/a", 404, {});
+    expect(opted.told).toEqual([]);
+  });
+
+  test("only the tier that asked the origin sends the purge", async () => {
+    const world = new ShardWorld(EVERYWHERE);
+    const answer = world.send("/a", {}, {}, "POST");
+    const facts = { v: 1, answered: { outcome: "bypass", by: "origin" }, cacheStatus: [], timings: {} } as const;
+    (await world.only()).answer(200, {}, "", { facts });
+    await answer;
+    expect(world.told).toEqual([]);
+  });
+
+  test("changes beyond the rate stay here, and the response reports it", async () => {
+    const world = new ShardWorld(EVERYWHERE);
+    for (let count = 0; count < 10; count += 1) expect(await post(world, "/a", 200, {})).not.toContain("detail");
+    expect(await post(world, "/a", 200, {})).toContain("detail=invalidation-limited");
+    expect(world.told).toHaveLength(10);
+    await world.pass(1_000);
+    expect(await post(world, "/a", 200, {})).not.toContain("detail");
+    expect(world.told).toHaveLength(11);
+  });
+
+  test("a change that a shard of the region may have missed becomes a purge, which hubs repeat", async () => {
+    const world = new ShardWorld();
+    world.hasLostShard = true;
+    expect(await post(world, "/a", 200, {})).toContain("detail=invalidation-delayed");
+    expect(told(world)).toEqual([[{ kind: "url", url: "http://site.test/a" }]]);
+    world.takesPurges = false;
+    expect(await post(world, "/a", 200, {})).toContain("detail=invalidation-failed");
+  });
+
+  test("an unreachable hub does not fail the request, and the response reports it", async () => {
+    const world = new ShardWorld(EVERYWHERE);
+    world.takesPurges = false;
+    expect(await post(world, "/a", 200, {})).toContain("detail=invalidation-failed");
+  });
+});
+
+const SITE = "https://site.test";
+const routes = [routeSchema.parse({ name: "pages", origin: "site" })];
+const changedBy = (target: string, status = 200, request = new Fields()): string[] | undefined =>
+  changeOf("POST", SITE + target, { status, fields: new Fields() }, routes, request)?.urls.map((url) =>
+    url.slice(SITE.length),
+  );
+
+test.each([
+  ["/news?/save", "/news", "/news/__data.json?x-sveltekit-invalidated=01"],
+  ["/news?page=2&%2Fsave=", "/news?page=2", "/news/__data.json?page=2&x-sveltekit-invalidated=1111"],
+  ["/?/save", "/", "/__data.json?x-sveltekit-invalidated=11&x-sveltekit-trailing-slash=1"],
+  ["/a.html?/save", "/a.html", "/a.html__data.json?x-sveltekit-invalidated=101"],
+])("a form posted to %s invalidates %s and its data", (target, page, data) => {
+  expect(changedBy(target)).toEqual(expect.arrayContaining([page, data]));
+});
+
+test("an action without a name is recognised by its request field", () => {
+  expect(changedBy("/news", 200, Fields.from([["x-sveltekit-action", "true"]]))).toContain("/news/__data.json");
+});
+
+test.each(["/news", "/?wc-ajax=cart", "/index.php?/cart/add"])("a POST to %s invalidates no other URL", (target) => {
+  expect(changedBy(target)).toEqual([target]);
+});
+
+test("a form that fails invalidates nothing", () => {
+  expect(changedBy("/news?/save", 400)).toBeUndefined();
+});

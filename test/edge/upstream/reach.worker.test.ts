@@ -1,0 +1,267 @@
+// Calls to a node that may be down. The edge, and the shards below a shield, abandon a call only if the node shows no
+// sign of life.
+
+import { describe, expect, test } from "vitest";
+import { after } from "../../../config/node/timers.worker.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { type EpochMillis, epochMillis, millis } from "../../../config/units.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import { RegionAsker } from "../../../edge/regions/ask-regions.ts";
+import { admit } from "../../../edge/request/admit.ts";
+import { ShieldAsker } from "../../../edge/shard/upstream/ask-shield.ts";
+import type { RegionReply, ShardReply, UpstreamAnswer, UpstreamRequest } from "../../../edge/tier/tier.ts";
+import { isAlive, reach } from "../../../edge/upstream/reach.worker.ts";
+import { CONFIG } from "../../fixtures/shard-world.ts";
+
+const checked = validate({ ...CONFIG, regions: { weur: {}, enam: {}, apac: {} } });
+if (checked.kind === "invalid") throw new Error("the test's configuration is invalid");
+const { config } = checked;
+const now = (): EpochMillis => epochMillis(1_000_000);
+
+const node = (alive: boolean) => () => ({
+  fetch: async (url: string) => {
+    if (url.endsWith("/alive") && alive) return new Response("alive");
+    throw new Error("connection closed");
+  },
+});
+
+test("a call without any time left is not sent", async () => {
+  let calls = 0;
+  const counting = () => ({
+    fetch: async () => {
+      calls += 1;
+      return new Response("answer");
+    },
+  });
+  expect(await reach(counting, { path: "/request", init: {}, budgetMillis: 0, after })).toEqual({ kind: "late" });
+  expect(calls).toBe(0);
+});
+
+test("a node that answers others is not probed, and is called unreachable once it has stopped", async () => {
+  let probes = 0;
+  const silent = () => ({
+    fetch: (url: string, init?: RequestInit) => {
+      if (url.endsWith("/alive")) probes += 1;
+      return new Promise<Response>((_resolve, reject) => {
+        init?.signal?.addEventListener("abort", () => reject(new Error("aborted")));
+      });
+    },
+  });
+  // Timers run at once.
+  const soon = (_delay: number, act: () => void) => {
+    const timer = setTimeout(act, 0);
+    return () => clearTimeout(timer);
+  };
+  const seen: number[] = [];
+  const isAnswering = () => seen.push(probes) < 5;
+  const call = { path: "/request", init: {}, budgetMillis: 60_000, after: soon, isAnswering };
+  expect(await reach(silent, call)).toMatchObject({ kind: "unreachable" });
+  expect(seen).toEqual([0, 0, 0, 0, 0]);
+  expect(probes).toBe(1);
+});
+
+describe("a call that fails", () => {
+  test("reports the node as unreachable only if its probe fails", async () => {
+    const call = { path: "/request", init: {}, budgetMillis: 1_000, after };
+    expect(await reach(node(false), call)).toMatchObject({ kind: "unreachable" });
+    expect(await reach(node(true), call)).toMatchObject({ kind: "broken" });
+  });
+});
+
+describe("an error that the platform describes", () => {
+  const call = { path: "/request", init: {}, budgetMillis: 1_000, after };
+  const overloaded = Object.assign(new Error("too many requests"), { overloaded: true, retryable: true });
+  const transient = Object.assign(new Error("the object was reset"), { retryable: true });
+
+  /**
+   * Calls a living node that fails with each of `errors` and then answers. Returns the result and the paths that were
+   * asked.
+   */
+  const reached = async (init: RequestInit, ...errors: Error[]) => {
+    const paths: string[] = [];
+    const failing = () => ({
+      fetch: async (url: string) => {
+        paths.push(new URL(url).pathname);
+        const error = url.endsWith("/alive") ? undefined : errors.shift();
+        if (error !== undefined) throw error;
+        return new Response("answer");
+      },
+    });
+    return [(await reach(failing, { ...call, init })).kind, ...paths];
+  };
+
+  test.each([
+    ["an overloaded node is neither probed nor asked again", {}, [overloaded], ["overloaded", "/request"]],
+    ["a transient error is retried once", {}, [transient], ["response", "/request", "/request"]],
+    ["a second one is not", {}, [transient, transient], ["broken", "/request", "/request", "/alive"]],
+    ["a node may become overloaded meanwhile", {}, [transient, overloaded], ["overloaded", "/request", "/request"]],
+    ["a POST is never sent again", { method: "POST" }, [transient], ["broken", "/request", "/alive"]],
+    ["nor is an upload", { method: "PUT", body: "x" }, [transient], ["broken", "/request", "/alive"]],
+  ] as const)("%s", async (_case, init, errors, expected) => {
+    expect(await reached(init, ...errors)).toEqual(expected);
+  });
+
+  test("an overloaded node counts as alive, so that its clients are not sent to another region", async () => {
+    expect(await isAlive({ fetch: async () => Promise.reject(overloaded) }, after)).toBe(true);
+    expect(await isAlive({ fetch: async () => Promise.reject(transient) }, after)).toBe(false);
+  });
+});
+
+describe("the edge", () => {
+  const arrival = (fields: Fields) => ({
+    method: "GET",
+    url: "http://site.test/a",
+    fields,
+    cf: undefined,
+    assertedAddress: undefined,
+    local: true,
+    region: "weur" as const,
+    countryOf: () => undefined,
+    config,
+  });
+  const serve = async (asker: RegionAsker, ...first: readonly RegionReply<UpstreamAnswer>[]) => {
+    const replies = [...first];
+    const admitted = admit(arrival(new Fields()));
+    if (admitted.kind === "refused") throw new Error(admitted.detail);
+    return asker.ask(
+      { admitted, method: "GET", fields: new Fields(), requestId: "0".repeat(32), arrivedAt: now() },
+      { request: async () => replies.shift() ?? { kind: "late" }, isAlive: async () => true },
+    );
+  };
+  const nearest = (asker: RegionAsker): string | undefined => {
+    const admitted = admit(arrival(new Fields()));
+    return admitted.kind === "admitted" ? asker.regionsFor(admitted)[0]?.region : undefined;
+  };
+
+  test("reports a storage failure if one of the regions without an answer cannot use its storage", async () => {
+    const full = { kind: "lost", storage: true } as const;
+    const answer = await serve(new RegionAsker(now), full, { kind: "lost" }, full);
+    expect(answer).toMatchObject({ kind: "refused", status: 503, code: "storage-failed" });
+    const lost = await serve(new RegionAsker(now), { kind: "lost" }, { kind: "lost" }, { kind: "lost" });
+    expect(lost).toMatchObject({ kind: "refused", code: "regions-lost" });
+  });
+
+  test("does not avoid a living region because of a single request's failure", async () => {
+    const asker = new RegionAsker(now);
+    const first = nearest(asker);
+    await serve(asker, { kind: "refused" });
+    expect(nearest(asker)).toBe(first);
+    const other = new RegionAsker(now);
+    await serve(other, { kind: "lost" });
+    expect(nearest(other)).not.toBe(first);
+  });
+
+  test("answers 503 if a region is overloaded, and names the region", async () => {
+    const answer = await serve(new RegionAsker(now), { kind: "overloaded" }, { kind: "late" });
+    expect(answer).toMatchObject({ status: 503, code: "region-overloaded", region: "weur" });
+  });
+
+  test("asks no third region after two living ones aborted the request, and considers neither lost", async () => {
+    const broken = { kind: "refused" } as const;
+    expect(await serve(new RegionAsker(now), broken, broken)).toMatchObject({ code: "region-broke-off", status: 502 });
+    expect(await serve(new RegionAsker(now), broken, { kind: "late" })).toMatchObject({ code: "too-late" });
+    const lost = { kind: "lost" } as const;
+    expect(await serve(new RegionAsker(now), lost, lost, lost)).toMatchObject({ code: "regions-lost" });
+  });
+
+  test("refuses more fields than its own tiers can forward", () => {
+    const field = (length: number) => Fields.from([["x", "a".repeat(length)]]);
+    expect(admit(arrival(field(64 * 1024 - 5))).kind).toBe("admitted");
+    expect(admit(arrival(field(64 * 1024 - 4)))).toMatchObject({ kind: "refused", status: 431 });
+  });
+});
+
+describe("a request that must not arrive twice", () => {
+  const post = (upload?: unknown): UpstreamRequest => ({
+    method: "POST",
+    fields: new Fields(),
+    vector: {},
+    keyed: { key: "pages http://site.test/a", url: "http://site.test/a", forwardPath: "/a" },
+    ...(upload === undefined ? {} : { upload }),
+    context: {
+      v: 1,
+      tier: "shard",
+      url: "http://site.test/a",
+      route: "pages",
+      passes: true,
+      ring: "",
+      vector: {},
+      client: { scheme: "http", host: "site.test" },
+      requestId: "",
+      budgetMillis: millis(1_000),
+      visited: [],
+    },
+  });
+  const below = (replies: ShardReply[], dead = 0) => {
+    const asked: string[] = [];
+    let probes = 0;
+    const asker = new ShieldAsker({
+      config,
+      region: "apac",
+      now,
+      newsSince: () => ({ v: 1, vector: {}, records: [] }) as never,
+      apply: async () => "applied",
+      isAlive: async () => {
+        probes += 1;
+        return probes > dead;
+      },
+      origin: async () => {
+        asked.push("origin");
+        return { kind: "failure", status: 502, code: "x", detail: "", proxyError: "x" };
+      },
+      request: async ({ region }) => {
+        asked.push(region);
+        return replies.shift() ?? { kind: "late" };
+      },
+    });
+    return { asker, asked };
+  };
+
+  test.each(["with a body", "without one"])(
+    "goes to no second shield once the first may have received it, %s",
+    async (body) => {
+      for (const lost of [{ kind: "lost" }, { kind: "refused" }] as const) {
+        const { asker, asked } = below([lost]);
+        const answer = await asker.ask(post(body === "with a body" ? {} : undefined));
+        expect(answer).toMatchObject({ kind: "failure", code: "lost-on-the-way" });
+        expect(asked).toHaveLength(1);
+      }
+    },
+  );
+
+  test("a GET whose shield cannot handle it yet goes to the origin, and what has a body gets an error", async () => {
+    const { asker, asked } = below([{ kind: "other-release" }]);
+    await asker.ask({ ...post(undefined), method: "GET" });
+    expect(asked).toEqual([expect.stringMatching(/weur|enam/), "origin"]);
+    const upload = below([{ kind: "other-release" }]);
+    expect(await upload.asker.ask(post({}))).toMatchObject({ code: "shield-not-updated", status: 503 });
+    expect(upload.asked).toHaveLength(1);
+  });
+
+  test("a request reaches only shields that its edge's route allows, whatever this release's route says", async () => {
+    const { asker, asked } = below([{ kind: "lost" }, { kind: "lost" }, { kind: "lost" }]);
+    const request = post(undefined);
+    await asker.ask({ ...request, method: "GET", context: { ...request.context, residency: ["weur"] } });
+    expect(asked).toEqual(["weur"]);
+  });
+
+  test("a GET whose shield is overloaded goes to no other, and gets a 503 with a time to retry", async () => {
+    const { asker, asked } = below([{ kind: "overloaded" }]);
+    const failed = { code: "shield-overloaded", status: 503, retryAfterSeconds: 1 };
+    expect(await asker.ask({ ...post(undefined), method: "GET" })).toMatchObject(failed);
+    expect(asked).toHaveLength(1);
+  });
+
+  test("a GET that two living shields aborted goes to no third one, and neither is considered lost", async () => {
+    const { asker, asked } = below([{ kind: "refused" }, { kind: "refused" }, { kind: "refused" }]);
+    const get = { ...post(undefined), method: "GET" };
+    expect(await asker.ask(get)).toMatchObject({ kind: "failure", code: "shield-broke-off" });
+    expect(asked).toHaveLength(2);
+  });
+
+  test("goes to the next if the first was lost before it was sent", async () => {
+    const { asker, asked } = below([{ kind: "late" }], 1);
+    expect(await asker.ask(post({}))).toMatchObject({ code: "shield-timeout" });
+    expect(asked).toHaveLength(1);
+  });
+});

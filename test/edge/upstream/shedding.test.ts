@@ -1,0 +1,113 @@
+// Requests to a node that has more of them than it can process, in virtual time: a node that answers one after the
+// other, and clients that leave after two seconds.
+
+import { describe, expect, test } from "vitest";
+import { epochMillis, millis } from "../../../config/units.ts";
+import { EDGE_LIMITS } from "../../../edge/limits.ts";
+import { Shedding } from "../../../edge/upstream/shedding.ts";
+
+const COST_MILLIS = 10;
+const WAY_MILLIS = 20;
+const PATIENCE_MILLIS = 2_000;
+
+/** A response on its way. */
+interface Response {
+  readonly at: number;
+  readonly took: number;
+  readonly by: Shedding;
+}
+
+/** A node with a queue, and the isolates that send requests to it in turn. */
+class Node {
+  now = 0;
+  #freeAt = 0;
+  #sent = 0;
+  readonly #senders: readonly Shedding[];
+  readonly #under: Response[] = [];
+
+  constructor(senders = 1) {
+    this.#senders = Array.from({ length: senders }, () => new Shedding());
+  }
+
+  /**
+   * Sends `times` as many requests as the node can process. Returns the shares of its capacity that were answered in
+   * time, and refused.
+   */
+  load(times: number, duration: number) {
+    const count = { answered: 0, refused: 0 };
+    const until = this.now + duration;
+    for (; this.now < until; this.now += COST_MILLIS / times) {
+      while (this.#under[0] !== undefined && this.#under[0].at <= this.now) {
+        const { at, took, by } = this.#under.shift() as Response;
+        by.answered(millis(took), epochMillis(at));
+      }
+      this.#sent += 1;
+      const by = this.#senders[this.#sent % this.#senders.length] as Shedding;
+      if (!by.admits(epochMillis(this.now))) {
+        count.refused += 1;
+        continue;
+      }
+      this.#freeAt = Math.max(this.now, this.#freeAt) + COST_MILLIS;
+      const took = this.#freeAt - this.now + WAY_MILLIS;
+      // The platform ends a request whose client has left, and its response is never seen.
+      if (took > PATIENCE_MILLIS) continue;
+      count.answered += 1;
+      this.#under.push({ at: this.now + took, took, by });
+    }
+    const capacity = duration / COST_MILLIS;
+    return { answered: count.answered / capacity, refused: count.refused / capacity };
+  }
+
+  /** The node answers nothing for a while, and then everything that has queued. */
+  pause(duration: number): void {
+    this.#freeAt = this.now + duration;
+  }
+}
+
+describe.each([1, 10])("a node with requests from %d isolates", (senders) => {
+  test("gets all requests up to its capacity", () => {
+    const node = new Node(senders);
+    expect(node.load(0.5, 10_000).refused).toBe(0);
+    expect(node.load(0.99, 10_000).refused).toBe(0);
+  });
+
+  test.each([2, 4])("answers as many as ever in time if it gets %d times as many, after a few seconds", (times) => {
+    const node = new Node(senders);
+    node.load(times, 8_000);
+    const { answered, refused } = node.load(times, 10_000);
+    expect(answered).toBeGreaterThan(0.95);
+    expect(answered + refused).toBeCloseTo(times, 1);
+  });
+
+  test("gets all of them again as soon as there are no longer too many", () => {
+    const node = new Node(senders);
+    node.load(4, 10_000);
+    expect(node.load(0.5, 1_000).refused).toBeLessThan(0.1);
+    expect(node.load(0.5, 10_000).refused).toBe(0);
+  });
+
+  test("gets all of them after a pause, such as a restart", () => {
+    const node = new Node(senders);
+    node.load(0.5, 2_000);
+    node.pause(900);
+    expect(node.load(0.5, 5_000).refused).toBe(0);
+  });
+});
+
+test("a few late responses are no overload", () => {
+  const shedding = new Shedding();
+  for (let index = 1; index < EDGE_LIMITS.lateResponses; index += 1)
+    shedding.answered(millis(5_000), epochMillis(index * 1_000));
+  for (let index = 0; index < 100; index += 1) expect(shedding.admits(epochMillis(10_000))).toBe(true);
+});
+
+test("a node that no longer answers gets a request now and then, and all of them once it does", () => {
+  const shedding = new Shedding();
+  for (let index = 0; index < 20; index += 1) shedding.answered(millis(5_000), epochMillis(index * 100));
+  const admitted = (now: number) =>
+    Array.from({ length: 10 }, () => shedding.admits(epochMillis(now))).filter(Boolean).length;
+  admitted(2_000);
+  expect([admitted(2_001), admitted(2_000 + EDGE_LIMITS.queuedMillis)]).toEqual([0, 1]);
+  for (let index = 0; index < 20; index += 1) shedding.answered(millis(10), epochMillis(2_700));
+  expect(admitted(2_700)).toBe(10);
+});
