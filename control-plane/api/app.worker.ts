@@ -4,8 +4,8 @@
 
 import { Hono } from "hono";
 import type { Bucket } from "../../config/token-bucket.ts";
-import { AUDIT_LIMITS } from "../audit/limits.ts";
-import { RefusalSampler } from "../audit/refusal-sampler.ts";
+import { AUDIT_LIMITS } from "../hub/audit/limits.ts";
+import { RefusalSampler } from "../hub/audit/refusal-sampler.ts";
 import { mountAudit, noteRefusal } from "./access/audit.worker.ts";
 import { CreatedTokens } from "./access/created-tokens.worker.ts";
 import { PurgeQuota } from "./access/purge-quota.ts";

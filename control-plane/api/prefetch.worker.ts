@@ -3,11 +3,6 @@
 // request for the rest, and warm URLs then cost the origin nothing.
 
 import { withoutAlias } from "../../config/spelling/host-aliases.ts";
-import { readPrefetchBody, whyNotServed } from "../prefetch/body.ts";
-import { PREFETCH_LIMITS } from "../prefetch/limits.ts";
-import type { PrefetchLine } from "../prefetch/lines.ts";
-import type { Prefetch } from "../prefetch/ports.ts";
-import { prefetch } from "../prefetch/prefetch.ts";
 import type { TokenRecord } from "./access/access.ts";
 import { noteStart } from "./access/audit.worker.ts";
 import { limitsOf, mayRead } from "./access/token-limits.ts";
@@ -15,6 +10,11 @@ import { readBody } from "./body.worker.ts";
 import { answerLines } from "./json-lines.worker.ts";
 import { API_LIMITS } from "./limits.ts";
 import type { ControlPorts } from "./ports.worker.ts";
+import { readPrefetchBody, whyNotServed } from "./prefetch/body.ts";
+import { PREFETCH_LIMITS } from "./prefetch/limits.ts";
+import type { PrefetchLine } from "./prefetch/lines.ts";
+import type { Prefetch } from "./prefetch/ports.ts";
+import { prefetch } from "./prefetch/prefetch.ts";
 import { type ApiProblem, problem } from "./problems.ts";
 import { type Call, type Mount, mount, problemResponse } from "./route.worker.ts";
 import { ROUTES } from "./routes.ts";

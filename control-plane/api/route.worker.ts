@@ -7,7 +7,7 @@ import * as z from "zod";
 import { readShape } from "../../config/read-shape.ts";
 import type { AccessScope } from "../../config/schema/control-access.ts";
 import { regionsOf } from "../../config/world/places.ts";
-import type { RefusalSampler } from "../audit/refusal-sampler.ts";
+import type { RefusalSampler } from "../hub/audit/refusal-sampler.ts";
 import { bearerToken, type TokenRecord } from "./access/access.ts";
 import { type Admitting, admit } from "./access/admission.worker.ts";
 import type { PurgeQuota } from "./access/purge-quota.ts";

@@ -5,9 +5,9 @@
 import { enableCompileCache } from "node:module";
 import { CommanderError } from "commander";
 import { printable } from "../../config/printable.ts";
-import { IS_CLONE, packageFile } from "../package/locations.node.ts";
-import { endWithReader } from "./closed-output.node.ts";
-import { buildProgram } from "./program.node.ts";
+import { endWithReader } from "../tools/cli/closed-output.node.ts";
+import { buildProgram } from "../tools/cli/program.node.ts";
+import { IS_CLONE, packageFile } from "../tools/package/locations.node.ts";
 
 endWithReader();
 // Compiling the commands takes a quarter of the time that `--help` needs. Node's usual folder for the compiled code is

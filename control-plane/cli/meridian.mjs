@@ -4,7 +4,7 @@
 
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { findDependency, runModule } from "../package/own-node.mjs";
+import { findDependency, runModule } from "../tools/package/own-node.mjs";
 
 const root = new URL("../../", import.meta.url);
 const source = new URL("./main.node.ts", import.meta.url);

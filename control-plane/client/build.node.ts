@@ -9,12 +9,12 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import * as z from "zod";
 import { explanationSchema } from "../api/observe/explanation.ts";
+import { prefetchBodySchema } from "../api/prefetch/body.ts";
+import { prefetchResultSchema } from "../api/prefetch/lines.ts";
 import { purgeBodySchema } from "../api/purges/purge-body.ts";
 import { ROUTES } from "../api/routes.ts";
 import { dryRunSchema, problemSchema, receiptSchema, regionListSchema } from "../api/schemas.ts";
 import { declarationOf } from "../api/type-text.ts";
-import { prefetchBodySchema } from "../prefetch/body.ts";
-import { prefetchResultSchema } from "../prefetch/lines.ts";
 
 const HERE = fileURLToPath(new URL(".", import.meta.url));
 const OUTPUT = `${HERE}dist/`;

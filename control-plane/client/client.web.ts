@@ -3,9 +3,9 @@
 // has several attempts. All calls are idempotent, so a repetition is always safe.
 
 import { parseJson } from "../../config/parse-json.ts";
+import type { PrefetchLine } from "../api/prefetch/lines.ts";
+import { PrefetchSum } from "../api/prefetch/result.ts";
 import type { ROUTES } from "../api/routes.ts";
-import type { PrefetchLine } from "../prefetch/lines.ts";
-import { PrefetchSum } from "../prefetch/result.ts";
 import {
   faultOfServiceToken,
   isTokenText,

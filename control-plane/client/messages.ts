@@ -18,7 +18,7 @@ type RegionsAnswer = z.output<typeof regionListSchema>;
 type ExplanationAnswer = z.output<typeof explanationSchema>;
 type ProblemAnswer = z.output<typeof problemSchema>;
 
-export type { PrefetchResult } from "../prefetch/lines.ts";
+export type { PrefetchResult } from "../api/prefetch/lines.ts";
 export type {
   DryRunAnswer as DryRun,
   ExplainQuestion as ExplainRequest,

@@ -18,12 +18,12 @@
 
 import type { EpochMillis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
-import type { AuditEntry, AuditFilter } from "../audit/entry.ts";
 import type { StandingToken } from "../membership/tokens.ts";
 import type { MinVersion, Requested, Scope, Severity, TokenGrant, TokenRights } from "../purge/event.ts";
 import type { HubId, Vector } from "../purge/vector.ts";
-import type { RolloutRefusal } from "../rollout/messages.ts";
+import type { AuditEntry, AuditFilter } from "./audit/entry.ts";
 import type { RingState } from "./region-ring.ts";
+import type { RolloutRefusal } from "./rollout/messages.ts";
 
 export type ReceiptState = "accepted" | "applied" | "complete" | "partial";
 

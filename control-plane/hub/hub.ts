@@ -20,8 +20,6 @@ import type {
   SyncRequest,
   SyncResponse,
 } from "../purge/wire.ts";
-import type { KnownVersion } from "../rollout/messages.ts";
-import { Rollout } from "../rollout/rollout.ts";
 import { Acceptance, type RefusedCommand, refused } from "./acceptance.ts";
 import type { DrainCommand, HubState, PurgeCommand, Receipt, ReceiptPage, ShardsCommand } from "./commands.ts";
 import { HUB_LIMITS } from "./limits.ts";
@@ -34,6 +32,8 @@ import { LeaseHolders } from "./receipts/lease-holders.ts";
 import { type PageRequest, readPage } from "./receipts/purge-list.ts";
 import { Receipts } from "./receipts/receipts.ts";
 import { describe, RingKeeper, type RingState } from "./region-ring.ts";
+import type { KnownVersion } from "./rollout/messages.ts";
+import { Rollout } from "./rollout/rollout.ts";
 import { TokenRegistry } from "./token-registry.ts";
 import { Condition } from "./wait-until.ts";
 

@@ -20,7 +20,6 @@ import type { After } from "../../config/timers.ts";
 import { epochMillis, type Millis } from "../../config/units.ts";
 import { regionsOf } from "../../config/world/places.ts";
 import { parseDot } from "../purge/vector.ts";
-import { countsLateIn, readCounts, usableBy } from "../rollout/ports.worker.ts";
 import { type RefusedCommand, refused } from "./acceptance.ts";
 import type { Refusal } from "./commands.ts";
 import { HubCore, type PurgeOutcome } from "./hub.ts";
@@ -29,6 +28,7 @@ import { SqlLog } from "./log/log.worker.ts";
 import { answers, messages, queries } from "./messages.ts";
 import type { HubMemory, HubNote, HubPlace, HubPorts, Timer } from "./ports.ts";
 import { parseCursor } from "./receipts/purge-list.ts";
+import { countsLateIn, readCounts, usableBy } from "./rollout/ports.worker.ts";
 
 const STATUS = {
   "idempotency-conflict": 409,

@@ -6,10 +6,9 @@ import * as z from "zod";
 import { LIMITS } from "../../config/limits.ts";
 import { bytes, epochMillis, millis, seconds } from "../../config/units.ts";
 import { REGION_IDS } from "../../config/world/regions.ts";
-import { AUDIT_LIMITS } from "../audit/limits.ts";
 import type { ControlEvent } from "../purge/event.ts";
 import type { AwaitRequest, DryRunRequest, ExchangeRequest, SyncRequest } from "../purge/wire.ts";
-import type { EndTrialCommand, VersionCommand } from "../rollout/messages.ts";
+import { AUDIT_LIMITS } from "./audit/limits.ts";
 import type {
   AuditQuery,
   DrainCommand,
@@ -20,6 +19,7 @@ import type {
   TokenCommand,
 } from "./commands.ts";
 import { HUB_LIMITS } from "./limits.ts";
+import type { EndTrialCommand, VersionCommand } from "./rollout/messages.ts";
 
 const region = z.enum(REGION_IDS);
 const hubId = z.string().regex(/^[a-z-]{2,8}\.[a-z0-9]{4,16}$/);

@@ -16,10 +16,10 @@ import type {
   ExchangeRequest,
   ExchangeResponse,
 } from "../purge/wire.ts";
-import type { Usable } from "../rollout/messages.ts";
-import type { CountsByRegion } from "../rollout/trial.ts";
 import type { LogLimits } from "./log/compaction.ts";
 import type { EventLog } from "./log/log.ts";
+import type { Usable } from "./rollout/messages.ts";
+import type { CountsByRegion } from "./rollout/trial.ts";
 
 /** A timer that can be cancelled, so that it does not keep an idle object awake. */
 export interface Timer {

@@ -7,13 +7,13 @@ import { millis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
 import { recordOf } from "../api/access/access.ts";
 import { rightsBeyond } from "../api/access/token-limits.ts";
-import { readAudit } from "../audit/entry.ts";
-import { AUDIT_LIMITS } from "../audit/limits.ts";
-import { RefusalSampler } from "../audit/refusal-sampler.ts";
 import { nameAsRead, type StandingToken } from "../membership/tokens.ts";
 import type { RequestEvent, RevokeEvent, TokenEvent } from "../purge/event.ts";
 import { type Dot, formatDot, parseDot } from "../purge/vector.ts";
 import { type AcceptanceParts, type RefusedCommand, refused } from "./acceptance.ts";
+import { readAudit } from "./audit/entry.ts";
+import { AUDIT_LIMITS } from "./audit/limits.ts";
+import { RefusalSampler } from "./audit/refusal-sampler.ts";
 import type {
   AuditPage,
   AuditQuery,

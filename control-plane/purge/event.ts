@@ -30,7 +30,7 @@ interface Logged {
   readonly at: EpochMillis;
 }
 
-/** Requested through the control API. Such an event is also its own entry in the audit log (`../audit/`). */
+/** Requested through the control API. Such an event is also its own entry in the audit log (`../hub/audit/`). */
 export interface Requested {
   /** The name of the token that requested it. */
   readonly by: string;

@@ -2,8 +2,8 @@
 // serves until its process is stopped. So its processor time is that of the door alone.
 
 import { REGIONS } from "../../config/world/regions.ts";
-import { openOn } from "../../control-plane/local/door/door.node.ts";
-import { createFrontDoor } from "../../control-plane/local/door/doors.node.ts";
+import { openOn } from "../../control-plane/tools/local/door/door.node.ts";
+import { createFrontDoor } from "../../control-plane/tools/local/door/doors.node.ts";
 
 const edgePort = Number(process.argv[2]);
 const door = createFrontDoor({

@@ -9,7 +9,7 @@ import Table from "cli-table3";
 import { LIMITS } from "../../config/limits.ts";
 import { roundTrip } from "../../config/world/distance.ts";
 import { REGIONS, type RegionId } from "../../config/world/regions.ts";
-import { GOSSIP_LIMITS } from "../../control-plane/gossip/limits.ts";
+import { GOSSIP_LIMITS } from "../../control-plane/hub/gossip/limits.ts";
 import { navigationFields } from "../fixtures/browser-fields.ts";
 import { cacheStatusOf, startCdn } from "../fixtures/cluster.node.ts";
 import { NINE_REGIONS } from "../fixtures/nine-regions.ts";

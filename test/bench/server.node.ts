@@ -9,9 +9,9 @@ import { fileURLToPath } from "node:url";
 import type { Plugin } from "esbuild";
 import { convertV4MiniflareOptions, Miniflare, NoOpLog } from "miniflare";
 import { compiledText } from "../../config/version/compiled.ts";
-import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/prepare/bundle.node.ts";
-import { freePort } from "../../control-plane/local/prepare/free-ports.node.ts";
-import { listProcesses } from "../../control-plane/local/supervision/processes.node.ts";
+import { bundleWorker, COMPATIBILITY } from "../../control-plane/tools/local/prepare/bundle.node.ts";
+import { freePort } from "../../control-plane/tools/local/prepare/free-ports.node.ts";
+import { listProcesses } from "../../control-plane/tools/local/supervision/processes.node.ts";
 import { cpuMicrosOf } from "./processor.node.ts";
 
 export interface Subject {

@@ -4,8 +4,8 @@ import { expect, test } from "vitest";
 import * as z from "zod";
 import { readShape } from "../../config/read-shape.ts";
 import { validate } from "../../config/schema/validate.ts";
+import { readPrefetchBody } from "../../control-plane/api/prefetch/body.ts";
 import { readPurgeBody } from "../../control-plane/api/purges/purge-body.ts";
-import { readPrefetchBody } from "../../control-plane/prefetch/body.ts";
 import { CONFIGURATIONS } from "../fuzz/configurations.ts";
 
 const UNREADABLE = { length: { toString: 0 }, size: { toString: 0 } };

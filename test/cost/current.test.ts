@@ -2,8 +2,8 @@
 // measures again.
 
 import { expect, test } from "vitest";
-import { MEASURED } from "../../control-plane/cli/cost/measured.generated.ts";
-import type { Ratios } from "../../control-plane/cli/cost/ratios.ts";
+import { MEASURED } from "../../control-plane/tools/cli/cost/measured.generated.ts";
+import type { Ratios } from "../../control-plane/tools/cli/cost/ratios.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { ISOLATES, measure } from "./measure.node.ts";
 import { newWorld } from "./run.node.ts";

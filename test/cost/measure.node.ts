@@ -9,11 +9,11 @@
 import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import type { RegionId } from "../../config/world/regions.ts";
-import type { Load, Measured, Ratios } from "../../control-plane/cli/cost/ratios.ts";
+import type { Load, Measured, Ratios } from "../../control-plane/tools/cli/cost/ratios.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { newWorld, Run, type Load as RunLoad, type World } from "./run.node.ts";
 
-const TABLE = fileURLToPath(new URL("../../control-plane/cli/cost/measured.generated.ts", import.meta.url));
+const TABLE = fileURLToPath(new URL("../../control-plane/tools/cli/cost/measured.generated.ts", import.meta.url));
 const REGIONS: readonly RegionId[] = ["wnam", "weur", "apac", "enam", "oc", "eeur"];
 export const ISOLATES = 200;
 

@@ -12,7 +12,6 @@ import { epochMillis } from "../../config/units.ts";
 import { parseIpAddress } from "../../config/world/ip-address.ts";
 import { clientNetwork, parseIpNetwork } from "../../config/world/ip-network.ts";
 import { parseMeridianFrom } from "../../config/world/meridian-from.ts";
-import { parsePlaces } from "../../control-plane/latency/places.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { probesOf, purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import {
@@ -24,6 +23,7 @@ import {
   scopeKey,
 } from "../../control-plane/purge/scope.ts";
 import { formatDot, parseDot } from "../../control-plane/purge/vector.ts";
+import { parsePlaces } from "../../control-plane/tools/latency/places.ts";
 import { redirectOf } from "../../edge/action/redirect.ts";
 import { actionsOf } from "../../edge/action/route-actions.ts";
 import { checkSignature, takeSignature } from "../../edge/action/signed-url.ts";

@@ -6,7 +6,7 @@ import type {
   RolloutRefusal,
   RolloutState,
   VersionCommand,
-} from "../../control-plane/rollout/messages.ts";
+} from "../../control-plane/hub/rollout/messages.ts";
 import type { VersionAsked, VersionTold } from "../../edge/tier/wire.ts";
 import type { Format } from "./format.ts";
 

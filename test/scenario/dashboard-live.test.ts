@@ -5,7 +5,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { findBrowser } from "../../control-plane/cli/doctor/find-browser.node.ts";
+import { findBrowser } from "../../control-plane/tools/cli/doctor/find-browser.node.ts";
 import { startBrowser, type WatchedPage, watchedPage } from "../fixtures/browser.node.ts";
 import { cacheStatusOf, HIT, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 

@@ -7,9 +7,9 @@ import { join } from "node:path";
 import type { AxeResults } from "axe-core";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { findBrowser } from "../../control-plane/cli/doctor/find-browser.node.ts";
 import { bundleDashboard } from "../../control-plane/dashboard/build.node.ts";
 import { VIEW_NAMES, type ViewName } from "../../control-plane/dashboard/views.ts";
+import { findBrowser } from "../../control-plane/tools/cli/doctor/find-browser.node.ts";
 import { startBrowser, watchedPage } from "../fixtures/browser.node.ts";
 import { FAKE_TOKEN, type FakeControlApi, startFakeControlApi } from "../fixtures/fake-control-api.node.ts";
 

@@ -6,8 +6,8 @@ import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { explainCause } from "../../config/causes.ts";
 import { explanationSchema } from "../../control-plane/api/observe/explanation.ts";
-import { register } from "../../control-plane/cli/commands/explain.node.ts";
-import { runCommand } from "../control-plane/cli/run-command.ts";
+import { register } from "../../control-plane/tools/cli/commands/explain.node.ts";
+import { runCommand } from "../control-plane/tools/cli/run-command.ts";
 import { navigationFields } from "../fixtures/browser-fields.ts";
 import { cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
 

@@ -5,7 +5,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { HeldPorts, holdFreePort } from "../../control-plane/local/prepare/free-ports.node.ts";
+import { HeldPorts, holdFreePort } from "../../control-plane/tools/local/prepare/free-ports.node.ts";
 import { type Answer, cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
 
 const MAIN = fileURLToPath(new URL("./failover/copy.node.ts", import.meta.url));

@@ -7,8 +7,8 @@ import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import projectConfig from "../../config/example.config.ts";
 import { compiledText } from "../../config/version/compiled.ts";
-import { makeToken } from "../../control-plane/cli/new-token.node.ts";
-import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/prepare/bundle.node.ts";
+import { makeToken } from "../../control-plane/tools/cli/new-token.node.ts";
+import { bundleWorker, COMPATIBILITY } from "../../control-plane/tools/local/prepare/bundle.node.ts";
 import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 
 const { token, record } = makeToken({ name: "test", scopes: ["read"] });

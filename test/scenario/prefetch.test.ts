@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE } from "../../config/browser-fields.ts";
 import { API_LIMITS } from "../../control-plane/api/limits.ts";
-import { type PrefetchLine, prefetchLineSchema } from "../../control-plane/prefetch/lines.ts";
+import { type PrefetchLine, prefetchLineSchema } from "../../control-plane/api/prefetch/lines.ts";
 import { cacheStatusOf, opaqueTagOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
 let cdn: Running;

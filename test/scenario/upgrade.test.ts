@@ -9,10 +9,10 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { configSchema } from "../../config/schema/schema.ts";
-import type { Cluster } from "../../control-plane/local/cluster.node.ts";
-import { launch } from "../../control-plane/local/launcher.node.ts";
-import { LOCAL_ENTRY } from "../../control-plane/local/prepare/bundle.node.ts";
-import { moduleFile } from "../../control-plane/package/locations.node.ts";
+import type { Cluster } from "../../control-plane/tools/local/cluster.node.ts";
+import { launch } from "../../control-plane/tools/local/launcher.node.ts";
+import { LOCAL_ENTRY } from "../../control-plane/tools/local/prepare/bundle.node.ts";
+import { moduleFile } from "../../control-plane/tools/package/locations.node.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { CONFIG, PURGE, type Receipt, type Recorded, Site, startOrigin } from "../releases/state/site.node.ts";
 

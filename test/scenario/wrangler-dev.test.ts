@@ -9,11 +9,11 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import projectConfig from "../../config/example.config.ts";
-import { register as registerDoctor } from "../../control-plane/cli/commands/doctor.node.ts";
-import { register as registerPurge } from "../../control-plane/cli/commands/purge.node.ts";
-import type { CheckResult } from "../../control-plane/cli/doctor/check-result.ts";
-import { listProcesses } from "../../control-plane/local/supervision/processes.node.ts";
-import { runCommand } from "../control-plane/cli/run-command.ts";
+import { register as registerDoctor } from "../../control-plane/tools/cli/commands/doctor.node.ts";
+import { register as registerPurge } from "../../control-plane/tools/cli/commands/purge.node.ts";
+import type { CheckResult } from "../../control-plane/tools/cli/doctor/check-result.ts";
+import { listProcesses } from "../../control-plane/tools/local/supervision/processes.node.ts";
+import { runCommand } from "../control-plane/tools/cli/run-command.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
 

@@ -5,9 +5,9 @@
 
 import { epochMillis } from "../../config/units.ts";
 import type { RegionId } from "../../config/world/regions.ts";
-import { lacking, sortEvents, withEvents } from "../../control-plane/gossip/exchange.ts";
-import { areFew, chooseTargets, sample } from "../../control-plane/gossip/fan-out.ts";
-import { PeerVectors, reportedVectors } from "../../control-plane/gossip/peer-vectors.ts";
+import { lacking, sortEvents, withEvents } from "../../control-plane/hub/gossip/exchange.ts";
+import { areFew, chooseTargets, sample } from "../../control-plane/hub/gossip/fan-out.ts";
+import { PeerVectors, reportedVectors } from "../../control-plane/hub/gossip/peer-vectors.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { RepairAlarm } from "../../control-plane/hub/peers/peers.ts";
 import type { HubPorts } from "../../control-plane/hub/ports.ts";

@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 import { validate } from "../../config/schema/validate.ts";
 import type { RegionId } from "../../config/world/regions.ts";
-import { GOSSIP_LIMITS } from "../../control-plane/gossip/limits.ts";
+import { GOSSIP_LIMITS } from "../../control-plane/hub/gossip/limits.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { messages } from "../../control-plane/hub/messages.ts";
 import { Chances } from "./chance.ts";

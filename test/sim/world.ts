@@ -10,7 +10,7 @@ import { validate } from "../../config/schema/validate.ts";
 import { millis, seconds } from "../../config/units.ts";
 import type { VersionId } from "../../config/version/version.ts";
 import type { RegionId } from "../../config/world/regions.ts";
-import { GOSSIP_LIMITS } from "../../control-plane/gossip/limits.ts";
+import { GOSSIP_LIMITS } from "../../control-plane/hub/gossip/limits.ts";
 import type { HubCore, PurgeOutcome } from "../../control-plane/hub/hub.ts";
 import { messages } from "../../control-plane/hub/messages.ts";
 import { covers, type Dot, parseDot } from "../../control-plane/purge/vector.ts";

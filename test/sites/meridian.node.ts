@@ -4,8 +4,8 @@
 import { mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { loadConfiguration } from "../../control-plane/local/prepare/configuration.node.ts";
-import { portPlan } from "../../control-plane/local/prepare/ports.ts";
+import { loadConfiguration } from "../../control-plane/tools/local/prepare/configuration.node.ts";
+import { portPlan } from "../../control-plane/tools/local/prepare/ports.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { PATIENT, startPlatform } from "../platform/fixture/platform.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";

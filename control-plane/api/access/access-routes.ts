@@ -4,7 +4,7 @@
 import * as z from "zod";
 import { ACCESS_SCOPES } from "../../../config/schema/control-access.ts";
 import { REGION_IDS } from "../../../config/world/regions.ts";
-import { AUDIT_LIMITS } from "../../audit/limits.ts";
+import { AUDIT_LIMITS } from "../../hub/audit/limits.ts";
 import { parseCursor } from "../../hub/receipts/purge-list.ts";
 import { API_LIMITS } from "../limits.ts";
 import { type ApiRoute, json } from "../route.ts";

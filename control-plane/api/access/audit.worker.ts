@@ -4,7 +4,7 @@
 import type { Context } from "hono";
 import { epochMillis } from "../../../config/units.ts";
 import { regionsOf } from "../../../config/world/places.ts";
-import { AUDIT_LIMITS } from "../../audit/limits.ts";
+import { AUDIT_LIMITS } from "../../hub/audit/limits.ts";
 import type { AuditPage, AuditQuery, RequestCommand } from "../../hub/commands.ts";
 import { askHubs, problemOf } from "../nodes.worker.ts";
 import { type ApiProblem, problem } from "../problems.ts";

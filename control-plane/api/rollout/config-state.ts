@@ -3,8 +3,8 @@
 
 import { type VersionId, versionIn } from "../../../config/version/version.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
-import type { RolloutState } from "../../rollout/messages.ts";
-import type { RequestCounts } from "../../rollout/trial.ts";
+import type { RolloutState } from "../../hub/rollout/messages.ts";
+import type { RequestCounts } from "../../hub/rollout/trial.ts";
 import { instant } from "../purges/receipts.ts";
 import type { ConfigState } from "./schemas.ts";
 

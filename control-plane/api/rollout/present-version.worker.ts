@@ -2,7 +2,7 @@
 
 import { settingsText } from "../../../config/version/settings.ts";
 import { COMPILED, type VersionContent, type VersionId } from "../../../config/version/version.ts";
-import type { KnownVersion, RolloutState } from "../../rollout/messages.ts";
+import type { KnownVersion, RolloutState } from "../../hub/rollout/messages.ts";
 import { askHubs, problemOf } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { type Result, refusedFor } from "../problems.ts";

@@ -18,8 +18,8 @@ import {
 import { COMPILED, type VersionId } from "../../../config/version/version.ts";
 import { regionsOf } from "../../../config/world/places.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
-import { ROLLOUT_LIMITS } from "../../rollout/limits.ts";
-import type { EndTrialCommand, RolloutState, VersionCommand } from "../../rollout/messages.ts";
+import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
+import type { EndTrialCommand, RolloutState, VersionCommand } from "../../hub/rollout/messages.ts";
 import type { TokenRecord } from "../access/access.ts";
 import { requesterOf } from "../access/request-facts.worker.ts";
 import { isLimited, limitsOf } from "../access/token-limits.ts";

@@ -4,7 +4,7 @@
 import * as z from "zod";
 import { isPlain } from "../../../config/printable.ts";
 import { REGION_IDS } from "../../../config/world/regions.ts";
-import { ROLLOUT_LIMITS } from "../../rollout/limits.ts";
+import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 import { EXAMPLES } from "../examples.ts";
 
 const region = z.enum(REGION_IDS);

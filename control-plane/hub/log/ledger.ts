@@ -7,7 +7,6 @@
 import { storageFault } from "../../../config/storage-fault.ts";
 import { type EpochMillis, type Millis, millis } from "../../../config/units.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
-import { isSameEvent, sortEvents } from "../../gossip/exchange.ts";
 import { members, replacedHubs, unreplaced } from "../../membership/membership.ts";
 import {
   decidedAt,
@@ -35,6 +34,7 @@ import {
   type Vector,
 } from "../../purge/vector.ts";
 import type { Base } from "../../purge/wire.ts";
+import { isSameEvent, sortEvents } from "../gossip/exchange.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { HubPorts } from "../ports.ts";
 import { ALL_EXPIRE_AFTER } from "../receipts/lease-times.ts";

@@ -5,14 +5,14 @@
 
 import type { EpochMillis } from "../../../config/units.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
-import type { AuditedEvent } from "../../audit/entry.ts";
-import type { HeldBy } from "../../gossip/peer-vectors.ts";
 import type { MembershipState } from "../../membership/membership-state.ts";
 import type { ControlEvent, PurgeEvent } from "../../purge/event.ts";
 import type { LogPlace } from "../../purge/log-order.ts";
 import type { Settles } from "../../purge/settle.ts";
 import type { Dot, HubId, Vector } from "../../purge/vector.ts";
 import type { PurgeRecord } from "../../purge/wire.ts";
+import type { AuditedEvent } from "../audit/entry.ts";
+import type { HeldBy } from "../gossip/peer-vectors.ts";
 
 /** Replaces the events that were dropped from the front of a log, without losing any purge. */
 export interface LogBase {
@@ -48,7 +48,7 @@ export interface Checkpoint extends Pick<LogBase, "standing" | "records"> {
  * - `leasesUntil`: an instant by this hub's clock after which none of its leases is valid
  * - `earlierLeasesUntil`: the same for leases that were granted by the majority of an earlier set of regions
  * - `ring`: the region's ring (region-ring.ts)
- * - `version`, `trial`: the configuration that the region uses or tries (control-plane/rollout/)
+ * - `version`, `trial`: the configuration that the region uses or tries (control-plane/hub/rollout/)
  */
 export type Remembered = "joined" | "repairs" | "leasesUntil" | "earlierLeasesUntil" | "ring" | "version" | "trial";
 

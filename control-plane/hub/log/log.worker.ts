@@ -7,14 +7,14 @@
 import { HUB_DATABASE } from "../../../config/stored/databases.ts";
 import { migrateDatabase } from "../../../config/stored/migrate-database.ts";
 import { type EpochMillis, epochMillis, KiB } from "../../../config/units.ts";
-import { type AuditedEvent, ENTRY_KINDS, entryKind, isAudited } from "../../audit/entry.ts";
-import { AUDIT_LIMITS } from "../../audit/limits.ts";
-import type { HeldBy } from "../../gossip/peer-vectors.ts";
 import type { ControlEvent, PurgeEvent } from "../../purge/event.ts";
 import { type LogPlace, newestFirst } from "../../purge/log-order.ts";
 import { EVERYTHING } from "../../purge/scope.ts";
 import { covers, coversAll, type Dot, EMPTY_VECTOR, type HubId, type Vector } from "../../purge/vector.ts";
 import type { PurgeRecord } from "../../purge/wire.ts";
+import { type AuditedEvent, ENTRY_KINDS, entryKind, isAudited } from "../audit/entry.ts";
+import { AUDIT_LIMITS } from "../audit/limits.ts";
+import type { HeldBy } from "../gossip/peer-vectors.ts";
 import type { Checkpoint, EventLog, LogBase, Remembered } from "./log.ts";
 import { TextParts } from "./parts.worker.ts";
 

@@ -4,12 +4,12 @@
 
 import { type EpochMillis, epochMillis } from "../../../config/units.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
-import { type Batch, lacking } from "../../gossip/exchange.ts";
-import { areFew } from "../../gossip/fan-out.ts";
-import type { HeldBy, PeerVectors } from "../../gossip/peer-vectors.ts";
 import type { RegionSet } from "../../membership/majority.ts";
 import { covers, coversAll, EMPTY_VECTOR, join, type Vector } from "../../purge/vector.ts";
 import type { Base, ExchangeRequest } from "../../purge/wire.ts";
+import { type Batch, lacking } from "../gossip/exchange.ts";
+import { areFew } from "../gossip/fan-out.ts";
+import type { HeldBy, PeerVectors } from "../gossip/peer-vectors.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { Ledger } from "../log/ledger.ts";
 import type { EventLog } from "../log/log.ts";

@@ -4,9 +4,6 @@
 
 import { addMillis, type EpochMillis, type Millis, millis } from "../../../config/units.ts";
 import { isRegionId, type RegionId } from "../../../config/world/regions.ts";
-import { withEvents } from "../../gossip/exchange.ts";
-import { areFew, chooseTargets, repairDelay, sample } from "../../gossip/fan-out.ts";
-import { type HeldBy, type OwnReport, PeerVectors, reportedVectors } from "../../gossip/peer-vectors.ts";
 import { type RegionSet, regionSet } from "../../membership/majority.ts";
 import type { ControlEvent } from "../../purge/event.ts";
 import {
@@ -20,6 +17,9 @@ import {
   type Vector,
 } from "../../purge/vector.ts";
 import type { AwaitResponse, ExchangeRequest, ExchangeResponse, HeldVectors } from "../../purge/wire.ts";
+import { withEvents } from "../gossip/exchange.ts";
+import { areFew, chooseTargets, repairDelay, sample } from "../gossip/fan-out.ts";
+import { type HeldBy, type OwnReport, PeerVectors, reportedVectors } from "../gossip/peer-vectors.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { Ledger, ReceivedEvents } from "../log/ledger.ts";
 import type { HubPlace, HubPorts } from "../ports.ts";

@@ -7,9 +7,9 @@
 import { setLatest } from "../../../config/set-latest.ts";
 import { type EpochMillis, epochMillis } from "../../../config/units.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
-import type { PeerVectors } from "../../gossip/peer-vectors.ts";
 import { majorityOf, type RegionSet, regionSet } from "../../membership/majority.ts";
 import { covers, type Dot, formatDot, type HubId, regionOf } from "../../purge/vector.ts";
+import type { PeerVectors } from "../gossip/peer-vectors.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { Ledger } from "../log/ledger.ts";
 import type { HubPlace } from "../ports.ts";

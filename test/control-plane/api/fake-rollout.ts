@@ -4,7 +4,7 @@ import { epochMillis } from "../../../config/units.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
 import { Ledger } from "../../../control-plane/hub/log/ledger.ts";
 import { messages } from "../../../control-plane/hub/messages.ts";
-import { Rollout } from "../../../control-plane/rollout/rollout.ts";
+import { Rollout } from "../../../control-plane/hub/rollout/rollout.ts";
 import { MemoryLog } from "../hub/memory-log.ts";
 
 const REGIONS: readonly RegionId[] = ["enam", "weur", "apac"];

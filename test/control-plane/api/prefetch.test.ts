@@ -2,7 +2,7 @@
 
 import { gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
-import { type PrefetchLine, prefetchLineSchema } from "../../../control-plane/prefetch/lines.ts";
+import { type PrefetchLine, prefetchLineSchema } from "../../../control-plane/api/prefetch/lines.ts";
 import { Deployment, type TOKENS } from "./deployment.ts";
 
 const ask = (world: Deployment, body: unknown, as: keyof typeof TOKENS = "prefetch"): Promise<Response> =>

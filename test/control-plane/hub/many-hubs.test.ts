@@ -3,7 +3,7 @@
 
 import { expect, test } from "vitest";
 import type { RegionId } from "../../../config/world/regions.ts";
-import { GOSSIP_LIMITS } from "../../../control-plane/gossip/limits.ts";
+import { GOSSIP_LIMITS } from "../../../control-plane/hub/gossip/limits.ts";
 import { regionSet } from "../../../control-plane/membership/majority.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import { Network } from "./network.ts";

@@ -3,9 +3,9 @@
 // makes a backup, and `restore` restores it.
 
 import type { EpochMillis } from "../../../config/units.ts";
-import { type AuditedEvent, ENTRY_KINDS, entryKind, isAudited } from "../../../control-plane/audit/entry.ts";
-import { AUDIT_LIMITS } from "../../../control-plane/audit/limits.ts";
-import type { HeldBy } from "../../../control-plane/gossip/peer-vectors.ts";
+import { type AuditedEvent, ENTRY_KINDS, entryKind, isAudited } from "../../../control-plane/hub/audit/entry.ts";
+import { AUDIT_LIMITS } from "../../../control-plane/hub/audit/limits.ts";
+import type { HeldBy } from "../../../control-plane/hub/gossip/peer-vectors.ts";
 import type { Checkpoint, EventLog, LogBase, Remembered } from "../../../control-plane/hub/log/log.ts";
 import type { ControlEvent, PurgeEvent } from "../../../control-plane/purge/event.ts";
 import { type LogPlace, newestFirst } from "../../../control-plane/purge/log-order.ts";

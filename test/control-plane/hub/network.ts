@@ -5,16 +5,16 @@
 import { createHash } from "node:crypto";
 import { bytes, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/units.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
-import { GOSSIP_LIMITS } from "../../../control-plane/gossip/limits.ts";
 import type { PurgeCommand } from "../../../control-plane/hub/commands.ts";
+import { GOSSIP_LIMITS } from "../../../control-plane/hub/gossip/limits.ts";
 import { HubCore, type PurgeOutcome } from "../../../control-plane/hub/hub.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import type { LogLimits } from "../../../control-plane/hub/log/compaction.ts";
 import { answers, messages } from "../../../control-plane/hub/messages.ts";
 import type { HubMemory, HubNote, HubPorts, Timer } from "../../../control-plane/hub/ports.ts";
+import type { CountsByRegion } from "../../../control-plane/hub/rollout/trial.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
-import type { CountsByRegion } from "../../../control-plane/rollout/trial.ts";
 import { MemoryLog } from "./memory-log.ts";
 import { seeded } from "./seeded.ts";
 

@@ -5,6 +5,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis, seconds } from "../../../config/units.ts";
 import type { RegionId } from "../../../config/world/regions.ts";
+import { decidedVersions } from "../../../control-plane/hub/rollout/own-version.ts";
 import { members, replacedHubs } from "../../../control-plane/membership/membership.ts";
 import {
   type Decisions,
@@ -22,7 +23,6 @@ import {
 import { standingTokens } from "../../../control-plane/membership/tokens.ts";
 import type { DrainEvent, MembershipEvent } from "../../../control-plane/purge/event.ts";
 import { covers, join, type Vector } from "../../../control-plane/purge/vector.ts";
-import { decidedVersions } from "../../../control-plane/rollout/own-version.ts";
 
 const HUBS = ["weur.aaaa", "weur.bbbb", "enam.aaaa", "enam.bbbb"] as const;
 const OWN = "apac.aaaa";

@@ -44,7 +44,8 @@ function load(checkout: string, ...paths: readonly string[]) {
 }
 
 async function programOf(checkout: string): Promise<Command> {
-  const cli = join(checkout, "control-plane/cli");
+  const cli =
+    ["control-plane/tools/cli", "control-plane/cli"].map((path) => join(checkout, path)).find(existsSync) ?? "";
   if (existsSync(join(cli, "program.node.ts"))) return (await load(cli, "program.node.ts")).buildProgram();
   const program = new Command();
   for (const name of readdirSync(join(cli, "commands"))) {

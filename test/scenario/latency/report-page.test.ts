@@ -7,10 +7,10 @@ import { pathToFileURL } from "node:url";
 import { type Browser, chromium } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { epochMillis, millis } from "../../../config/units.ts";
-import { PLACE_OF_REGION } from "../../../control-plane/latency/places.ts";
-import type { LatencyReport } from "../../../control-plane/latency/report.ts";
-import { reportHtml } from "../../../control-plane/latency/report-html.node.ts";
-import { seriesOf } from "../../control-plane/latency/report-of.ts";
+import { PLACE_OF_REGION } from "../../../control-plane/tools/latency/places.ts";
+import type { LatencyReport } from "../../../control-plane/tools/latency/report.ts";
+import { reportHtml } from "../../../control-plane/tools/latency/report-html.node.ts";
+import { seriesOf } from "../../control-plane/tools/latency/report-of.ts";
 
 const BROWSERS = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
 const executablePath = process.env.MERIDIAN_BROWSER ?? BROWSERS.find((path) => existsSync(path));

@@ -6,10 +6,10 @@ import { createServer, type IncomingHttpHeaders, type OutgoingHttpHeaders } from
 import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { ApiClient } from "../../../control-plane/cli/client.node.ts";
-import { SITE_LIMITS } from "../../../control-plane/cli/doctor/site/limits.ts";
-import { checkSite } from "../../../control-plane/cli/doctor/site/site-checks.ts";
-import { siteFacts } from "../../../control-plane/cli/doctor/site/site-facts.node.ts";
+import { ApiClient } from "../../../control-plane/tools/cli/client.node.ts";
+import { SITE_LIMITS } from "../../../control-plane/tools/cli/doctor/site/limits.ts";
+import { checkSite } from "../../../control-plane/tools/cli/doctor/site/site-checks.ts";
+import { siteFacts } from "../../../control-plane/tools/cli/doctor/site/site-facts.node.ts";
 import { type Running, startCdn } from "../../fixtures/cluster.node.ts";
 
 interface Page {

@@ -12,10 +12,10 @@ import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { runIn } from "../../../control-plane/cli/local-run.node.ts";
-import { isFree } from "../../../control-plane/local/prepare/free-ports.node.ts";
-import { portPlan } from "../../../control-plane/local/prepare/ports.ts";
-import { isAlive } from "../../../control-plane/local/supervision/processes.node.ts";
+import { runIn } from "../../../control-plane/tools/cli/local-run.node.ts";
+import { isFree } from "../../../control-plane/tools/local/prepare/free-ports.node.ts";
+import { portPlan } from "../../../control-plane/tools/local/prepare/ports.ts";
+import { isAlive } from "../../../control-plane/tools/local/supervision/processes.node.ts";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 
 const MAIN = fileURLToPath(new URL("../../../control-plane/cli/main.node.ts", import.meta.url));

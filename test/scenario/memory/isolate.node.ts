@@ -8,9 +8,9 @@ import { convertV4MiniflareOptions, Miniflare, NoOpLog } from "miniflare";
 import { Pool } from "undici";
 import { KiB, MiB } from "../../../config/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
-import { bundleWorker, COMPATIBILITY } from "../../../control-plane/local/prepare/bundle.node.ts";
-import { freePort } from "../../../control-plane/local/prepare/free-ports.node.ts";
-import { limitHeap } from "../../../control-plane/local/region.node.ts";
+import { bundleWorker, COMPATIBILITY } from "../../../control-plane/tools/local/prepare/bundle.node.ts";
+import { freePort } from "../../../control-plane/tools/local/prepare/free-ports.node.ts";
+import { limitHeap } from "../../../control-plane/tools/local/region.node.ts";
 import { answerFilm } from "../../fixtures/film-origin.node.ts";
 
 export interface Isolate {

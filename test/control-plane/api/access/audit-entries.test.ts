@@ -1,7 +1,7 @@
 // What the API adds to the audit log, and that nothing which changes something escapes it.
 
 import { expect, test } from "vitest";
-import { AUDIT_LIMITS } from "../../../../control-plane/audit/limits.ts";
+import { AUDIT_LIMITS } from "../../../../control-plane/hub/audit/limits.ts";
 import { type ApiRequest, Deployment } from "../deployment.ts";
 
 interface Entry {

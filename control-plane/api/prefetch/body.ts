@@ -1,0 +1,119 @@
+// Reads the body of `POST /v1/prefetch`: from text to normalized URLs, or a problem that locates the fault.
+// Authorization is decided elsewhere, and the edge decides which URLs may be fetched.
+
+import * as z from "zod";
+import { LIMITS } from "../../../config/limits.ts";
+import { readShape } from "../../../config/read-shape.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import { withoutAlias } from "../../../config/spelling/host-aliases.ts";
+import { normaliseUrl } from "../../../config/spelling/normal-url.ts";
+import { regionsOf } from "../../../config/world/places.ts";
+import { REGION_IDS } from "../../../config/world/regions.ts";
+import { parseDot } from "../../purge/vector.ts";
+import { faultsOf, invalidBody, readJson } from "../json-body.ts";
+import type { BodyError, RefusedCall } from "../problems.ts";
+import type { Prefetch } from "./ports.ts";
+
+/** The body of `POST /v1/prefetch`. */
+export const prefetchBodySchema = z
+  .strictObject({
+    urls: z
+      .array(z.string())
+      .max(LIMITS.prefetchUrls)
+      .optional()
+      .meta({
+        description: "Absolute URLs as clients use them",
+        example: ["https://shop.example/"],
+      }),
+    sitemap: z.string().optional().meta({
+      description: "A sitemap or an index of them, on a configured route; its URLs are warmed as well",
+      example: "https://shop.example/sitemap.xml",
+    }),
+    regions: z.array(z.enum(REGION_IDS)).min(1).max(REGION_IDS.length).optional().meta({
+      description: "All of the deployment's regions by default; with `from`, the one that serves a client from there",
+    }),
+    from: z.string().min(1).max(64).optional().meta({
+      description:
+        "Request as a client at this place: a country, an address or `lat,long`. Cache keys may include the country",
+      example: "JP",
+    }),
+    after: z
+      .string()
+      .refine((text) => parseDot(text) !== undefined, "must be the id of a purge's receipt")
+      .optional()
+      .meta({ description: "A purge's id: responses older than that purge do not count as warm" }),
+  })
+  .meta({
+    id: "PrefetchRequest",
+    description: "At least one of urls and sitemap",
+    example: { urls: ["https://shop.example/", "https://shop.example/products/7"], regions: ["weur", "apac"] },
+  });
+
+export type PrefetchBody = { readonly kind: "prefetch"; readonly prefetch: Prefetch } | RefusedCall;
+
+/** Reads the text of a body. Problems: malformed-body, invalid-body. */
+export function readPrefetchBody(
+  text: string,
+  config: Config,
+  mode: "local" | "production" = "production",
+): PrefetchBody {
+  const json = readJson(text);
+  if (json.kind === "problem") return json;
+  const parsed = readShape(prefetchBodySchema, json.value);
+  if (!parsed.success) return invalidBody(parsed.error.issues.flatMap(faultsOf));
+  const { urls = [], sitemap, regions, from, after } = parsed.data;
+  const errors: BodyError[] = [];
+  const known = new Set<string>();
+  const read = (written: string, pointer: string): string => {
+    const normal = normaliseUrl(written);
+    const fault = normal.kind === "invalid" ? normal.detail : whyNotServed(config, normal.url, mode);
+    if (fault !== undefined) errors.push({ pointer, detail: fault });
+    return normal.kind === "invalid" ? "" : withoutAlias(config.aliases, normal.url);
+  };
+  for (const [index, url] of urls.entries()) known.add(read(url, `/urls/${index}`));
+  const sitemapUrl = sitemap === undefined ? undefined : read(sitemap, "/sitemap");
+  for (const [at, region] of (regions ?? []).entries()) {
+    if (config.regions[region] === undefined) {
+      errors.push({ pointer: `/regions/${at}`, detail: "not a region of this deployment" });
+    }
+  }
+  if (urls.length === 0 && sitemapUrl === undefined)
+    errors.push({ pointer: "", detail: "must have at least one URL, or a sitemap" });
+  if (errors.length > 0) return invalidBody(errors);
+  const all = regionsOf(config);
+  return {
+    kind: "prefetch",
+    prefetch: {
+      urls: [...known],
+      sitemap: sitemapUrl,
+      regions: regions === undefined ? (from === undefined ? all : undefined) : [...new Set(regions)],
+      from,
+      after,
+    },
+  };
+}
+
+// Whether clients of this deployment can request a URL, by its host: warming any other would only store one site's
+// pages under another name. The hosts that the platform routes to a deployed Worker are unknown here, so a route for
+// every host accepts all of them. **Decided: a local run serves the hosts in its configuration, and any name on one of
+// its own ports.** Names that a machine's hosts file maps to it are for tests; a host on another port belongs to
+// another server.
+
+/** Why no client can request a normalised URL here; undefined if one can. */
+export function whyNotServed(config: Config, url: string, mode: "local" | "production"): string | undefined {
+  const { host, hostname, port } = new URL(url);
+  const named = config.routes.flatMap(({ match }) => match.hosts ?? []).map((host) => host.toLowerCase());
+  const sites = Object.entries(config.aliases).flat();
+  if (named.some((pattern) => isHostOf(pattern, hostname)) || sites.includes(host)) return undefined;
+  const servesAll = config.routes.some(({ match }) => match.hosts === undefined);
+  if (!servesAll) return `no route has the host ${host}`;
+  // Without aliases the run's ports are unknown, so any host may belong to it.
+  if (mode === "production" || sites.length === 0 || sites.some((site) => portOf(site) === port)) return undefined;
+  return `${host} is not a host of this run, which is ${sites.at(-1)}: add it to a route's hosts or to the aliases`;
+}
+
+/** A host of the configuration: exact without port, or `*.example.com` for its subdomains. */
+const isHostOf = (pattern: string, hostname: string): boolean =>
+  pattern.startsWith("*.") ? hostname.endsWith(pattern.slice(1)) : hostname === pattern;
+
+const portOf = (host: string): string => /:(\d+)$/.exec(host)?.[1] ?? "";

@@ -1,0 +1,102 @@
+// A prefetch's output, one JSON object per line: its start and extent, each finished visit, and its end with the
+// remaining URLs. Nothing else of a prefetch is stored.
+
+import * as z from "zod";
+import { REGION_IDS } from "../../../config/world/regions.ts";
+
+const region = z.enum(REGION_IDS);
+const count = z.int().min(0);
+
+export const prefetchLineSchema = z
+  .discriminatedUnion("kind", [
+    z.object({
+      kind: z.literal("began"),
+      /**
+       * The number of URLs, including those of sitemaps, and of regions for each; `visits` is how many this request
+       * will make.
+       */
+      urls: count,
+      regions: count,
+      visits: count,
+      /** As in `ended`, for clients that do not wait for it. Absent if there are none. */
+      omitted: count.optional(),
+    }),
+    /** A sitemap that was read, or why it could not be read. */
+    z.object({
+      kind: z.literal("sitemap"),
+      url: z.string(),
+      locations: count,
+      omitted: count,
+      /** The host of all its URLs, if that is not served here. Their paths are requested at the sitemap's own host. */
+      publicHost: z.string().optional(),
+    }),
+    z.object({ kind: z.literal("no-sitemap"), url: z.string(), detail: z.string() }),
+    z.object({
+      kind: z.literal("visited"),
+      url: z.string(),
+      region,
+      status: z.int(),
+      outcome: z.string(),
+      stored: z.boolean().optional(),
+      bytes: count,
+      millis: z.number().min(0),
+      /** Why browsers may still miss the cache. */
+      detail: z.string().optional(),
+    }),
+    /**
+     * Not requested: the route is restricted to other regions or stores nothing, or the URL's host is not the token's
+     * or the sitemap's.
+     */
+    z.object({
+      kind: z.literal("passed-over"),
+      url: z.string(),
+      region: region.optional(),
+      reason: z.enum(["residency", "not-cached", "token", "other-host"]),
+    }),
+    z.object({ kind: z.literal("failed"), url: z.string(), region: region.optional(), detail: z.string() }),
+    z.object({
+      kind: z.literal("ended"),
+      /**
+       * Visits by result: `failed` got no answer or a status of 400 or more; `unstored` got an answer that was not
+       * stored.
+       */
+      warm: count,
+      unstored: count,
+      passedOver: count,
+      failed: count,
+      bytes: count,
+      /** URLs that were not reached: request these again. */
+      left: z.array(z.string()),
+      /** URLs of sitemaps beyond the limit of one prefetch. */
+      omitted: count,
+    }),
+  ])
+  .meta({
+    id: "PrefetchLine",
+    example: {
+      ...{ kind: "visited", url: "https://shop.example/", region: "weur", status: 200, outcome: "miss" },
+      ...{ stored: true, bytes: 5120, millis: 84 },
+    },
+  });
+
+export type PrefetchLine = z.output<typeof prefetchLineSchema>;
+
+/** What was warmed and what was not. Each count is of visits: one URL in one region. */
+export const prefetchResultSchema = z
+  .strictObject({
+    urls: count.meta({ description: "URLs, including those of sitemaps" }),
+    regions: count.meta({ description: "Regions in which each was requested" }),
+    warm: count.meta({ description: "Stored now, including those that were already" }),
+    alreadyWarm: count,
+    unstored: count.meta({ description: "Answered, but the origin or the route forbids storing" }),
+    passedOver: count.meta({
+      description: "Not requested: the route stores nothing, or is restricted to other regions",
+    }),
+    failed: count.meta({ description: "No answer, or a status of 400 or more" }),
+    bytes: count,
+    omitted: count.meta({ description: "URLs of sitemaps beyond the limit of one prefetch" }),
+    failures: z.array(z.strictObject({ url: z.string(), region: z.string().optional(), detail: z.string() })),
+  })
+  .meta({ id: "PrefetchResult" });
+
+export type PrefetchResult = z.output<typeof prefetchResultSchema>;

@@ -1,0 +1,34 @@
+// What a prefetch is asked to do, and what it needs from its surroundings. The control API provides the ports
+// (../prefetch.worker.ts), and tests provide fakes.
+
+import type { EpochMillis } from "../../../config/units.ts";
+import type { Warmed, WarmQuery } from "../../../config/warming.ts";
+import type { RegionId } from "../../../config/world/regions.ts";
+import type { PrefetchLine } from "./lines.ts";
+
+/** A validated request, with normalized URLs. */
+export interface Prefetch {
+  readonly urls: readonly string[];
+  readonly sitemap?: string;
+  /** Undefined: for each URL the region that would serve a client from `from`. */
+  readonly regions: readonly RegionId[] | undefined;
+  readonly from?: string;
+  readonly after?: string;
+}
+
+export interface PrefetchPorts {
+  warm(query: WarmQuery): Promise<Warmed>;
+  /** The text of a sitemap, decompressed if needed; undefined if it is not text, or larger than `most`. */
+  textOf(content: Uint8Array, most: number): Promise<string | undefined>;
+  /** Whether the token may request this URL. */
+  mayRequest(url: string): boolean;
+  /** Replaces an alias in a normalised URL by its site's host. By default there are no aliases. */
+  siteOf?(url: string): string;
+  /** Whether clients can request this URL's host from this deployment. */
+  isServed(url: string): boolean;
+  now(): EpochMillis;
+  /** Sends a line to the client. Never rejects. */
+  send(line: PrefetchLine): Promise<"sent" | "disconnected">;
+  /** Concurrent visits. */
+  readonly concurrency: number;
+}

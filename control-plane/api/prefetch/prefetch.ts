@@ -1,0 +1,101 @@
+// Runs a prefetch from its first sitemap to its last visit. Each URL is requested in each region along the path of
+// clients' requests, so it is coalesced with theirs and queues at the origin's gate like any other; few visits run at
+// once, so that clients find the gate open. It lasts as long as its HTTP request: URLs that it does not reach are
+// returned.
+
+import { explainCause } from "../../../config/causes.ts";
+import { LIMITS } from "../../../config/limits.ts";
+import type { Warmed } from "../../../config/warming.ts";
+import type { RegionId } from "../../../config/world/regions.ts";
+import { PREFETCH_LIMITS } from "./limits.ts";
+import type { PrefetchLine } from "./lines.ts";
+import type { Prefetch, PrefetchPorts } from "./ports.ts";
+import { warmFollowing } from "./site-urls.ts";
+import { addSitemapUrls } from "./sitemap-urls.ts";
+
+/** Runs a prefetch; every result is sent as a line. */
+export async function prefetch(wanted: Prefetch, ports: PrefetchPorts): Promise<void> {
+  const giveUpAt = ports.now() + PREFETCH_LIMITS.prefetchMillis;
+  let disconnectedAt: number | undefined;
+  const send = async (line: PrefetchLine): Promise<void> => {
+    if ((await ports.send(line)) === "disconnected") disconnectedAt ??= ports.now();
+  };
+  const isTimeUp = (): boolean =>
+    ports.now() >= Math.min(giveUpAt, (disconnectedAt ?? Number.POSITIVE_INFINITY) + LIMITS.prefetchUnheardMillis);
+  const ended = { kind: "ended" as const, warm: 0, unstored: 0, passedOver: 0, failed: 0, bytes: 0, omitted: 0 };
+
+  const urls = new Set(wanted.urls);
+  if (wanted.sitemap !== undefined) {
+    ended.omitted = await addSitemapUrls(wanted.sitemap, urls, { wanted, ports, send, isTimeUp });
+  }
+  const list = [...urls];
+  const perUrl = wanted.regions?.length ?? 1;
+  const taken = Math.min(list.length, Math.max(1, Math.floor(PREFETCH_LIMITS.prefetchVisits / perUrl)));
+  await send({
+    kind: "began",
+    urls: list.length,
+    regions: perUrl,
+    visits: taken * perUrl,
+    omitted: ended.omitted || undefined,
+  });
+
+  // A URL's regions follow each other, so that the first fills the shield for the others.
+  const visits = list
+    .slice(0, taken)
+    .flatMap((url) => (wanted.regions ?? [undefined]).map((region) => ({ url, region })));
+  let next = 0;
+  const work = async (): Promise<void> => {
+    while (next < visits.length && !isTimeUp()) {
+      const visit = visits[next++] as (typeof visits)[number];
+      const { warmed } = await warmFollowing({ ...visit, from: wanted.from, after: wanted.after }, ports);
+      const line = lineOf(visit, warmed);
+      countIn(ended, line);
+      await send(line);
+    }
+  };
+  await Promise.all(Array.from({ length: Math.max(1, ports.concurrency) }, work));
+  const left = [...new Set(visits.slice(next).map(({ url }) => url)), ...list.slice(taken)];
+  await send({ ...ended, left });
+}
+
+interface Visit {
+  readonly url: string;
+  readonly region: RegionId | undefined;
+}
+
+function lineOf({ url, region }: Visit, warmed: Warmed): PrefetchLine {
+  switch (warmed.kind) {
+    case "answered": {
+      const { status, outcome, stored, bytes, took } = warmed;
+      const detail = whyNotWarm(warmed);
+      return { kind: "visited", url, region: warmed.region, status, outcome, stored, bytes, millis: took, detail };
+    }
+    case "passed-over":
+      return { kind: "passed-over", url, region, reason: warmed.reason };
+    case "invalid":
+      return { kind: "failed", url, region, detail: `${warmed.parameter}: ${warmed.detail}` };
+    case "failed":
+      return { kind: "failed", url, region, detail: warmed.detail };
+  }
+}
+
+/** Why browsers may miss the cache after this visit; undefined if they get a hit. */
+function whyNotWarm({ stored, cause, onlyLanguage }: Extract<Warmed, { kind: "answered" }>): string | undefined {
+  if (stored === false) {
+    if (cause === undefined) return "no fresh response was stored";
+    const { text, advice = "" } = explainCause(cause);
+    return `not stored: ${text}. ${advice}`.trimEnd();
+  }
+  return onlyLanguage && `it varies by Accept-Language, and is warm only for browsers that send ${onlyLanguage}`;
+}
+
+function countIn(
+  ended: { warm: number; unstored: number; passedOver: number; failed: number; bytes: number },
+  line: PrefetchLine,
+): void {
+  if (line.kind === "passed-over") ended.passedOver += 1;
+  else if (line.kind !== "visited" || line.status >= 400) ended.failed += 1;
+  else if (line.stored === false) ended.unstored += 1;
+  else ended.warm += 1;
+  if (line.kind === "visited") ended.bytes += line.bytes;
+}

@@ -1,0 +1,67 @@
+// Turns the URLs that an origin writes, in sitemaps and redirects, into those that clients request. An origin may call
+// the site by its own host, or by a public one that this deployment does not serve, as in a local run. Every result has
+// the host that the caller asked for, so nothing that an origin writes can direct a prefetch to another site.
+
+import { normaliseUrl, pathStart } from "../../../config/spelling/normal-url.ts";
+import type { Warmed, WarmQuery } from "../../../config/warming.ts";
+import { PREFETCH_LIMITS } from "./limits.ts";
+import type { PrefetchPorts } from "./ports.ts";
+
+/** The response in which a URL was written. */
+export interface WrittenIn {
+  readonly url: string;
+  /** Hosts that stand for the host of `url`. */
+  readonly otherNames: readonly string[];
+}
+
+export type SiteUrl =
+  | { readonly kind: "url"; readonly url: string }
+  | { readonly kind: "passed-over"; readonly url: string; readonly reason: "other-host" | "token" }
+  | { readonly kind: "failed"; readonly url: string; readonly detail: string };
+
+/** The normalised URL that clients request for an absolute URL in a response, or why it is not requested. */
+export function onSite(written: string, { url: source, otherNames }: WrittenIn, ports: PrefetchPorts): SiteUrl {
+  const normal = normaliseUrl(written);
+  if (normal.kind === "invalid") return { kind: "failed", url: written.slice(0, 200), detail: normal.detail };
+  const [site, named] = [new URL(source), new URL(normal.url)];
+  const canonical = ports.siteOf?.(normal.url) ?? normal.url;
+  if (new URL(canonical).host !== site.host && !otherNames.includes(named.host)) {
+    return { kind: "passed-over", url: canonical, reason: "other-host" };
+  }
+  // An origin that is contacted without TLS writes `http:` even if clients use `https:`.
+  const isExact = named.host === site.host && named.protocol === "https:";
+  const url = isExact ? normal.url : site.origin + normal.url.slice(pathStart(normal.url));
+  return ports.mayRequest(url) ? { kind: "url", url } : { kind: "passed-over", url, reason: "token" };
+}
+
+/** The site's public host, if all these URLs have one host that this deployment does not serve. */
+export function publicHostOf(urls: readonly string[], ports: PrefetchPorts): string | undefined {
+  const valid = urls.filter((url) => normaliseUrl(url).kind === "url");
+  const [host, ...others] = new Set(valid.map((url) => new URL(url).host));
+  return valid[0] === undefined || others.length > 0 || ports.isServed(valid[0]) ? undefined : host;
+}
+
+/** The last response of a chain of redirects. It is a redirect itself if that leaves the site. */
+export interface Followed {
+  readonly url: string;
+  readonly warmed: Warmed;
+}
+
+/** Requests a URL, and the targets of its redirects within the site. A chain without an end is a failure. */
+export async function warmFollowing(query: WarmQuery, ports: PrefetchPorts): Promise<Followed> {
+  const requested = new Set<string>();
+  for (let { url } = query; ; ) {
+    requested.add(url);
+    const warmed = await ports.warm({ ...query, url });
+    if (warmed.kind !== "answered" || warmed.redirect === undefined) return { url, warmed };
+    const { redirect, originHosts = [] } = warmed;
+    // A page may well redirect to another site, but a sitemap belongs to its own.
+    const publicHost = query.keep === undefined ? undefined : publicHostOf([redirect], ports);
+    const next = onSite(redirect, { url, otherNames: originHosts.concat(publicHost ?? []) }, ports);
+    if (next.kind !== "url") return { url, warmed };
+    if (requested.has(next.url) || requested.size > PREFETCH_LIMITS.prefetchRedirects) {
+      return { url, warmed: { kind: "failed", detail: `its redirects do not end; the last leads to ${redirect}` } };
+    }
+    url = next.url;
+  }
+}

@@ -1,0 +1,154 @@
+// The audit log's entries. **Decided: there is no second log.** Every change is an event in the hubs' log, with the
+// requester's name and address, and this event is the entry. So nothing can take effect without one. A request that
+// logs no event of its own is logged before it begins, and does not begin if that fails.
+
+import type { EpochMillis } from "../../../config/units.ts";
+import type { ControlEvent, PurgeEvent, Requested, Scope } from "../../purge/event.ts";
+import { type LogPlace, newestFirst } from "../../purge/log-order.ts";
+import { formatDot } from "../../purge/vector.ts";
+import { AUDIT_LIMITS } from "./limits.ts";
+
+export interface AuditEntry {
+  /** The event's dot; for a purge, the purge's id. */
+  readonly id: string;
+  readonly at: EpochMillis;
+  /** Empty if the requester presented no valid token. */
+  readonly by: string;
+  readonly client?: string;
+  readonly action: string;
+  /** What it was done to: at most ten, of `of`. */
+  readonly about: readonly string[];
+  readonly of: number;
+  /** `done`, `started`, or the code of the problem with which it was refused. */
+  readonly outcome: string;
+  /** How many such requests the entry stands for. */
+  readonly count: number;
+}
+
+/** All given conditions must hold. */
+export interface AuditFilter {
+  readonly by?: string;
+  readonly action?: string;
+  /** `refused` stands for every problem. */
+  readonly outcome?: string;
+  /** At this instant or later. */
+  readonly since?: EpochMillis;
+}
+
+/** An event that somebody requested. */
+export type AuditedEvent = Extract<ControlEvent, Requested>;
+
+/**
+ * Whether an event has an entry: all but the joins of hubs, which nobody requested. Events of later versions have one
+ * once this version can read them.
+ */
+export const isAudited = (event: ControlEvent): event is AuditedEvent => event.v === 1 && event.kind !== "join";
+
+/** The kinds of entries that are limited apart, so that none displaces another: warming, for example, is frequent. */
+export const ENTRY_KINDS = ["change", "refusal", "start"] as const;
+
+/**
+ * Whether an event is a change, or only says that a request was refused, or that one began which logs no other event.
+ */
+export const entryKind = (event: ControlEvent): (typeof ENTRY_KINDS)[number] =>
+  event.kind !== "request" ? "change" : event.outcome === "started" ? "start" : "refusal";
+
+export function entryOf(event: AuditedEvent): AuditEntry {
+  const { about, of } = subjectOf(event);
+  return {
+    id: formatDot(event.dot),
+    at: event.at,
+    by: event.by,
+    client: event.client,
+    action: event.kind === "request" ? event.action : event.kind,
+    about,
+    of,
+    outcome: event.kind === "request" ? event.outcome : "done",
+    count: event.kind === "request" ? event.count : 1,
+  };
+}
+
+function matches(entry: AuditEntry, { by, action, outcome, since }: AuditFilter): boolean {
+  const isRefused = entry.outcome !== "done" && entry.outcome !== "started";
+  return (
+    (by === undefined || entry.by === by) &&
+    (action === undefined || entry.action === action) &&
+    (outcome === undefined || entry.outcome === outcome || (outcome === "refused" && isRefused)) &&
+    (since === undefined || entry.at >= since)
+  );
+}
+
+function subjectOf(event: AuditedEvent): Pick<AuditEntry, "about" | "of"> {
+  switch (event.kind) {
+    case "purge": {
+      const about = event.scopes.slice(0, AUDIT_LIMITS.auditSubjects).map(textOf);
+      return { about, of: event.scopes.length };
+    }
+    case "drain":
+    case "undrain":
+      return { about: [event.region], of: 1 };
+    case "shards":
+      return { about: [`${event.region}: ${event.weights.length}`], of: 1 };
+    case "version": {
+      const about = [formatDot(event.dot), ...(event.comment === undefined ? [] : [event.comment])].join(": ");
+      return { about: [about.slice(0, AUDIT_LIMITS.auditCharacters)], of: 1 };
+    }
+    case "activation":
+      return { about: [`${event.region}: version ${event.version}`], of: 1 };
+    case "token":
+      return { about: [`${event.name}: ${event.scopes.join(", ")}`], of: 1 };
+    case "revoke":
+      return { about: [event.name], of: 1 };
+    case "request":
+      return { about: [], of: 0 };
+  }
+}
+
+/** A scope for people. Queries are left out: sites put secrets into them, and the purge's receipt has the whole URL. */
+function textOf(scope: Scope): string {
+  switch (scope.kind) {
+    case "url":
+      return scope.url.replace(/\?.*$/s, "?...").slice(0, AUDIT_LIMITS.auditCharacters);
+    case "prefix":
+      return `prefix ${scope.prefix}`.slice(0, AUDIT_LIMITS.auditCharacters);
+    case "tag":
+      return `tag ${scope.tag}`.slice(0, AUDIT_LIMITS.auditCharacters);
+    case "host":
+      return `host ${scope.host}`;
+    case "everything":
+      return "everything";
+  }
+}
+
+// Reads pages of the audit log, newest first. Purges are read from the hub's log, where they remain as long as their
+// receipts; everything else from its trail, which no number of purges displaces (AUDIT_LIMITS.auditEntries).
+
+/** The parts of a hub's log that have entries. Each returns at most `limit` events, newest first, after `place`. */
+interface AuditedLog {
+  newestPurges(limit: number, place?: LogPlace): readonly PurgeEvent[];
+  trail(limit: number, place?: LogPlace): readonly AuditedEvent[];
+}
+
+/** At most `limit` matching entries after `from`, and where to continue; no place if there are no more. */
+export function readAudit(
+  log: AuditedLog,
+  limit: number,
+  filter: AuditFilter,
+  from?: LogPlace,
+): { readonly entries: readonly AuditEntry[]; readonly next?: LogPlace } {
+  const entries: AuditEntry[] = [];
+  let place = from;
+  for (let scanned = 0; scanned < AUDIT_LIMITS.auditScanned; ) {
+    const events = [...log.newestPurges(limit, place), ...log.trail(limit, place)].sort(newestFirst).slice(0, limit);
+    for (const event of events) {
+      if (filter.since !== undefined && event.at < filter.since) return { entries };
+      place = event;
+      const entry = entryOf(event);
+      if (matches(entry, filter)) entries.push(entry);
+      if (entries.length === limit) return { entries, next: { at: event.at, dot: event.dot } };
+    }
+    if (events.length < limit) return { entries };
+    scanned += events.length;
+  }
+  return place === undefined ? { entries } : { entries, next: { at: place.at, dot: place.dot } };
+}

@@ -1,0 +1,33 @@
+// Selects the refused requests that are logged, so that an attacker can neither fill the audit log nor keep the hubs
+// busy. For each name it selects a burst, and then one request at intervals. Each entry counts the requests that were
+// left out since the one before. Requests without a valid token share one name, so they cannot hide what a stolen token
+// tries.
+
+import { setLatest } from "../../../config/set-latest.ts";
+import { type Bucket, type Rate, takeFrom } from "../../../config/token-bucket.ts";
+import type { EpochMillis } from "../../../config/units.ts";
+import { AUDIT_LIMITS } from "./limits.ts";
+
+interface Sampled {
+  readonly bucket: Bucket;
+  /** The number of requests since the last one that was logged. */
+  readonly omitted: number;
+}
+
+export class RefusalSampler {
+  readonly #rate: Rate;
+  readonly #names = new Map<string, Sampled>();
+
+  constructor(rate: Rate) {
+    this.#rate = rate;
+  }
+
+  /** How many requests the entry to log now stands for; 0 if none is to be logged. */
+  take(name: string, now: EpochMillis, count = 1): number {
+    const before = this.#names.get(name);
+    const { kind, bucket } = takeFrom(before?.bucket, this.#rate, now);
+    const pending = (before?.omitted ?? 0) + count;
+    setLatest(this.#names, name, { bucket, omitted: kind === "taken" ? 0 : pending }, AUDIT_LIMITS.refusalNames);
+    return kind === "taken" ? pending : 0;
+  }
+}

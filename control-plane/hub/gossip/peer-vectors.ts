@@ -1,0 +1,115 @@
+// The events that each region's hub is known to have durably, from its own messages or another hub's report. They
+// determine which hubs lack events, and so whether work is pending; a hub that lacks nothing is never called. A
+// region's new incarnation starts from its own report, since its predecessor's log is gone.
+
+import type { EpochMillis } from "../../../config/units.ts";
+import type { RegionId } from "../../../config/world/regions.ts";
+import type { RegionSet } from "../../membership/majority.ts";
+import { covers, coversAll, type Dot, type HubId, join, type Vector } from "../../purge/vector.ts";
+import type { ExchangeRequest, HeldVectors, Holders } from "../../purge/wire.ts";
+import { sample } from "./fan-out.ts";
+
+/** One region's hub as known here. */
+export interface HeldBy {
+  readonly region: RegionId;
+  readonly hub: HubId;
+  readonly vector: Vector;
+  /** The regions with which it was configured when it reported that. */
+  readonly regions: RegionSet;
+  /** Since when, at the latest, this hub has known that vector, by its own clock. */
+  readonly since: EpochMillis;
+  /**
+   * When it last sent a message itself, by the receiver's clock; undefined if only others reported it, or before a
+   * restart.
+   */
+  readonly heardAt?: EpochMillis;
+}
+
+/** The vectors of other hubs that a message reports. `holders` have at least the sender's own vector. */
+export const reportedVectors = ({
+  held,
+  holders,
+  vector,
+}: Pick<ExchangeRequest, "held" | "holders" | "vector">): HeldVectors =>
+  held ?? Object.fromEntries(Object.entries(holders ?? {}).map(([region, hub]) => [region, { hub, vector }]));
+
+/** What a hub reports of itself. */
+export type OwnReport = Pick<HeldBy, "region" | "hub" | "vector" | "regions">;
+
+export class PeerVectors {
+  readonly #byRegion = new Map<RegionId, HeldBy>();
+
+  /** Starts from the state that this hub stored before a restart. */
+  constructor(remembered: readonly HeldBy[] = []) {
+    for (const peer of remembered) this.#byRegion.set(peer.region, peer);
+  }
+
+  get(region: RegionId): HeldBy | undefined {
+    return this.#byRegion.get(region);
+  }
+
+  /** Records a hub's own report. Returns its state now, and whether to store it. */
+  record(report: OwnReport, heardAt: EpochMillis): { readonly peer: HeldBy; readonly grew: boolean } {
+    const { region, hub, vector, regions } = report;
+    const before = this.#byRegion.get(region);
+    const same = before?.hub === hub && before.regions === regions;
+    const grew = !same || !coversAll(before.vector, vector);
+    const since = grew ? heardAt : before.since;
+    const known = same ? join(before.vector, vector) : vector;
+    const peer: HeldBy = { region, hub, vector: known, regions, since, heardAt };
+    this.#byRegion.set(region, peer);
+    return { peer, grew };
+  }
+
+  /**
+   * Adds what another hub, which has these `regions`, reports about others at `since`. Ignores incarnations other than
+   * the known one, and replaced ones. Returns the hubs of which more is known now.
+   */
+  addReports(
+    held: HeldVectors,
+    regions: RegionSet,
+    replaced: ReadonlySet<HubId>,
+    since: EpochMillis,
+  ): readonly HeldBy[] {
+    const grew: HeldBy[] = [];
+    for (const [name, report] of Object.entries(held)) {
+      const region = name as RegionId;
+      const before = this.#byRegion.get(region);
+      if (report === undefined || replaced.has(report.hub)) continue;
+      if (before !== undefined && before.hub !== report.hub) continue;
+      const known = before?.regions === regions ? before.vector : {};
+      if (before !== undefined && coversAll(known, report.vector)) continue;
+      const vector = join(known, report.vector);
+      const peer: HeldBy = { ...before, region, hub: report.hub, vector, regions, since };
+      this.#byRegion.set(region, peer);
+      grew.push(peer);
+    }
+    return grew;
+  }
+
+  /** Whether a region's hub is known to have the event at `dot`. */
+  holds(region: RegionId, dot: Dot): boolean {
+    return covers(this.#byRegion.get(region)?.vector ?? {}, dot);
+  }
+
+  /** Which of `regions` are not known to have all of `vector`. */
+  behind(regions: readonly RegionId[], vector: Vector): readonly RegionId[] {
+    return regions.filter((region) => !coversAll(this.#byRegion.get(region)?.vector ?? {}, vector));
+  }
+
+  /** The vectors of all known hubs that have these `regions`, for a message. */
+  report(regions: RegionSet): HeldVectors {
+    const peers = [...this.#byRegion.values()].filter((peer) => peer.regions === regions);
+    return Object.fromEntries(peers.map(({ region, hub, vector }) => [region, { hub, vector }]));
+  }
+
+  /**
+   * The same for many hubs, as a list of those that have all of `vector`: a random choice if there are more than
+   * `most`.
+   */
+  reportHolders(vector: Vector, most: number, random: () => number): Holders {
+    const holders = [...this.#byRegion].filter(([, { vector: theirs }]) => coversAll(theirs, vector));
+    const chosen = holders.length > most ? sample(holders, most, random) : holders;
+    return Object.fromEntries(chosen.map(([region, { hub }]) => [region, hub]));
+  }
+}

@@ -1,0 +1,103 @@
+// The control API's commands to a hub about versions of the configuration, and its answers. Any hub takes any command.
+// The API has validated the settings; a hub checks only whether its own release can use them.
+//
+//   GET  /rollout                          -> RolloutState
+//   GET  /versions/{id}                    -> KnownVersion, or 404
+//   POST /versions        VersionCommand   -> RolloutState with the new version, or RolloutRefusal
+//   POST /rollout/end     EndTrialCommand  -> RolloutState
+
+import type { EpochMillis, Seconds } from "../../../config/units.ts";
+import type { ActiveVersions, VersionContent, VersionId } from "../../../config/version/version.ts";
+import type { RegionId } from "../../../config/world/regions.ts";
+import type { Requested } from "../../purge/event.ts";
+import type { RequestCounts } from "./trial.ts";
+
+/** Writes a version, and has regions use it. */
+export interface VersionCommand extends VersionContent, Requested {
+  readonly v: 1;
+  /** The version that it was made from: a hub refuses it if that is not in use any more. */
+  readonly replaces: VersionId;
+  readonly comment?: string;
+  /** The region that tries it first; absent if all use it at once. */
+  readonly trial?: { readonly region: RegionId; readonly seconds: Seconds };
+}
+
+/** Ends a trial: every region returns to the version before. */
+export interface EndTrialCommand extends Requested {
+  readonly v: 1;
+  readonly reason: string;
+}
+
+export interface VersionSummary {
+  readonly id: VersionId;
+  readonly at: EpochMillis;
+  readonly by: string;
+  readonly comment?: string;
+  readonly replaces: VersionId;
+}
+
+/** A version with its content. */
+export interface KnownVersion extends VersionSummary, VersionContent {}
+
+/** One region's change to a version. */
+export interface ActivationSummary {
+  readonly at: EpochMillis;
+  readonly region: RegionId;
+  readonly version: VersionId;
+  readonly by: string;
+  readonly reason?: string;
+  readonly isTrial?: true;
+}
+
+/** A trial under way, as the region's own hub sees it. */
+export interface TrialState {
+  readonly region: RegionId;
+  readonly version: VersionId;
+  readonly since: EpochMillis;
+  readonly seconds: Seconds;
+  /** What was counted since; absent until the hub has read the meters. */
+  readonly counts?: { readonly region: RequestCounts; readonly others: RequestCounts };
+}
+
+/** What a region's own nodes use. */
+export interface OwnVersion {
+  readonly version: VersionId;
+  /**
+   * From when no request can begin under another version, at the shards or the edges of the region. Absent if there was
+   * no other one.
+   */
+  readonly inForceAt?: EpochMillis;
+  /** Whether that is so now. */
+  readonly isInForce: boolean;
+  /** Why the region has kept this version although another one was decided. */
+  readonly problem?: string;
+}
+
+export interface RolloutState {
+  readonly v: 1;
+  /** The region whose hub answers. */
+  readonly region: RegionId;
+  readonly own: OwnVersion;
+  /** The version that was decided for each region. */
+  readonly active: ActiveVersions;
+  /** The version of all regions, except one that tries another. */
+  readonly settled: VersionId;
+  /** The known versions, newest first. */
+  readonly versions: readonly VersionSummary[];
+  readonly activations: readonly ActivationSummary[];
+  readonly trial?: TrialState;
+}
+
+/** 409: `trial-under-way`, or `version-replaced` if another version was applied meanwhile. */
+export interface RolloutRefusal {
+  readonly code: "trial-under-way" | "version-replaced";
+  readonly detail: string;
+}
+
+/** What a hub's release can use. */
+export interface Usable {
+  /** The name of its compiled settings (config/version/settings.ts). */
+  readonly compiled: string;
+  /** Why it cannot use a version; undefined if it can. */
+  faultOf(version: VersionContent): string | undefined;
+}

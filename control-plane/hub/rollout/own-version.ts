@@ -1,0 +1,105 @@
+// The version that a region uses, by the region's own hub. It is the latest decision, unless this release cannot use
+// that version: then the region keeps the one that it has, and reports why. Each lease brings a shard the present
+// state, so no shard uses an earlier one for longer than a lease. An edge uses none for longer than `versionHeldMillis`
+// after a shard confirmed it. Then the version is in force.
+
+import { LIMITS } from "../../../config/limits.ts";
+import { addMillis, type EpochMillis, epochMillis, millis } from "../../../config/units.ts";
+import { type ActiveVersions, COMPILED, type VersionId, versionIn } from "../../../config/version/version.ts";
+import type { RegionId } from "../../../config/world/regions.ts";
+import {
+  activationForAll,
+  activationsOf,
+  type MembershipState,
+  versionsOf,
+} from "../../membership/membership-state.ts";
+import type { ActivationEvent } from "../../purge/event.ts";
+import type { EventLog } from "../log/log.ts";
+import { LEASES_EXPIRE_AFTER } from "../receipts/lease-times.ts";
+import type { OwnVersion, Usable } from "./messages.ts";
+
+/** What was decided. */
+export interface DecidedVersions {
+  /** The version of all regions that try none. */
+  readonly settled: VersionId;
+  /** The version of each of the regions. */
+  readonly versions: ActiveVersions;
+}
+
+/**
+ * What was decided for `regions`. The latest decision for all of them is in effect in each one, except where a trial
+ * came later. So regions that did not reach each other agree as soon as they do, and one that was added since then
+ * uses the same version. A decision from before a deployment with other compiled settings is void.
+ */
+export function decidedVersions(
+  membership: MembershipState,
+  regions: readonly RegionId[],
+  compiled: string,
+): DecidedVersions {
+  const activations = activationsOf(membership);
+  const inEffect = ({ version, compiled: from }: ActivationEvent): VersionId =>
+    from === compiled ? version : COMPILED;
+  const forAll = activationForAll(membership);
+  const settled = forAll === undefined ? COMPILED : inEffect(forAll);
+  const versions = regions.flatMap((region) => {
+    const decision = activations.get(region);
+    const version = decision?.trialSeconds === undefined ? settled : inEffect(decision);
+    return version === COMPILED ? [] : [[region, version] as const];
+  });
+  return { settled, versions: Object.fromEntries(versions) };
+}
+
+interface OwnVersionContext {
+  readonly place: { readonly region: RegionId; readonly usable?: Usable | undefined };
+  readonly ports: { readonly log: Pick<EventLog, "recall" | "remember">; now(): EpochMillis };
+}
+
+/** A version, and since when the hub has used it. */
+interface UsedVersion {
+  readonly version: VersionId;
+  readonly since: EpochMillis;
+}
+
+const COMPILED_ONLY: UsedVersion = { version: COMPILED, since: epochMillis(0) };
+
+export class OwnVersionKeeper {
+  readonly #context: OwnVersionContext;
+  /** Validation delays leases, so each version in use is validated once. */
+  #checked: Pick<OwnVersion, "version" | "problem"> | undefined;
+
+  constructor(context: OwnVersionContext) {
+    this.#context = context;
+  }
+
+  /** Takes over what was decided, if possible, and returns what the region uses. */
+  state(decided: ActiveVersions, membership: MembershipState): OwnVersion {
+    const { place, ports } = this.#context;
+    const wanted = versionIn(decided, place.region);
+    const stored = ports.log.recall("version");
+    const present = stored === undefined ? COMPILED_ONLY : (JSON.parse(stored) as UsedVersion);
+    const problem = wanted === present.version ? undefined : this.#faultOf(wanted, membership);
+    const isChanged = wanted !== present.version && problem === undefined;
+    const { version, since } = isChanged ? { version: wanted, since: ports.now() } : present;
+    if (isChanged) ports.log.remember("version", JSON.stringify({ version, since } satisfies UsedVersion));
+    // At the end of its lease, a shard may still confirm the version before to an edge.
+    const inForceAt = addMillis(since, millis(LEASES_EXPIRE_AFTER + LIMITS.versionHeldMillis));
+    const isInForce = ports.now() >= inForceAt;
+    return { version, inForceAt: since > 0 ? inForceAt : undefined, isInForce, problem };
+  }
+
+  /** The same for people. It also checks the version in use, which another release may have taken over. */
+  report(decided: ActiveVersions, membership: MembershipState): OwnVersion {
+    const own = this.state(decided, membership);
+    if (this.#checked?.version !== own.version) {
+      const content = versionsOf(membership).get(own.version);
+      this.#checked = { version: own.version, problem: content && this.#context.place.usable?.faultOf(content) };
+    }
+    return { ...own, problem: own.problem ?? this.#checked.problem };
+  }
+
+  #faultOf(version: string, membership: MembershipState): string | undefined {
+    if (version === COMPILED) return undefined;
+    const content = versionsOf(membership).get(version);
+    return content === undefined ? "its hub does not know this version" : this.#context.place.usable?.faultOf(content);
+  }
+}

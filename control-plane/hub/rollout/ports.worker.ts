@@ -1,0 +1,45 @@
+// What a hub needs of its platform for versions of the configuration: whether its release can use one, and the regions'
+// counts.
+
+import { LIMITS } from "../../../config/limits.ts";
+import type { MeterTotals } from "../../../config/metrics/tally.ts";
+import { askNode } from "../../../config/node/ask-node.worker.ts";
+import type { Environment } from "../../../config/node/environment.worker.ts";
+import { configOf, nodesOf, ownRegion, writtenConfigOf } from "../../../config/node/nodes.worker.ts";
+import type { After } from "../../../config/timers.ts";
+import { type Millis, millis } from "../../../config/units.ts";
+import { nameOfCompiled, withSettings } from "../../../config/version/settings.ts";
+import { regionsOf } from "../../../config/world/places.ts";
+import type { RegionId } from "../../../config/world/regions.ts";
+import { ROLLOUT_LIMITS } from "./limits.ts";
+import type { Usable } from "./messages.ts";
+import { type CountsByRegion, countsIn, type RequestCounts } from "./trial.ts";
+
+/** Which versions this release can use: those that are valid together with its own regions. */
+export const usableBy = (env: Environment): Usable => ({
+  compiled: env.MERIDIAN_SETTINGS_NAME ?? nameOfCompiled(writtenConfigOf(env)),
+  faultOf({ settings }) {
+    const result = withSettings(configOf(env), settings);
+    const [first] = result.kind === "invalid" ? result.errors : [];
+    return first && `${first.path} ${first.detail}`.trim();
+  },
+});
+
+/** How late counts may be. */
+export const countsLateIn = (env: Environment): Millis =>
+  millis(ownRegion(env) === undefined ? ROLLOUT_LIMITS.countsLateMillis : ROLLOUT_LIMITS.countsLateLocalMillis);
+
+/** What each region's meter has counted. A meter that does not answer in time is left out. */
+export async function readCounts(env: Environment, after: After): Promise<CountsByRegion> {
+  const read = async (region: RegionId): Promise<readonly (readonly [RegionId, RequestCounts])[]> => {
+    try {
+      const asked = { path: "/totals", timeoutMillis: LIMITS.gatherTimeoutMillis, after };
+      const { totals } = await askNode<MeterTotals>(nodesOf(env).meter(region), asked);
+      return [[region, countsIn(totals.counters)]];
+    } catch {
+      // A region that cannot be reached is an expected state.
+      return [];
+    }
+  };
+  return Object.fromEntries((await Promise.all(regionsOf(configOf(env)).map(read))).flat());
+}

@@ -1,0 +1,293 @@
+// A hub's part in versions of the configuration: it logs them, tells its region's shards which version each region
+// uses, and judges the trial if its own region tries one. It looks at the meters only while requests or the control API
+// ask it for something, so an idle hub does nothing: without requests there is nothing to judge.
+
+import {
+  between,
+  type EpochMillis,
+  epochMillis,
+  type Millis,
+  millis,
+  type Seconds,
+  toMillis,
+} from "../../../config/units.ts";
+import {
+  type ActiveVersions,
+  COMPILED,
+  type VersionId,
+  versionContent,
+  versionIn,
+} from "../../../config/version/version.ts";
+import type { RegionId } from "../../../config/world/regions.ts";
+import { activationsOf, type MembershipState, versionsOf } from "../../membership/membership-state.ts";
+import type { ActivationEvent, ControlEvent, VersionEvent } from "../../purge/event.ts";
+import { formatDot } from "../../purge/vector.ts";
+import type { Ledger } from "../log/ledger.ts";
+import type { HubPlace, HubPorts } from "../ports.ts";
+import { ROLLOUT_LIMITS } from "./limits.ts";
+import type {
+  ActivationSummary,
+  EndTrialCommand,
+  KnownVersion,
+  RolloutRefusal,
+  RolloutState,
+  TrialState,
+  VersionCommand,
+  VersionSummary,
+} from "./messages.ts";
+import { type DecidedVersions, decidedVersions, OwnVersionKeeper } from "./own-version.ts";
+import {
+  type CountsByRegion,
+  countsOfTrial,
+  judgeTrial,
+  type Trial,
+  type TrialCounts,
+  type TrialVerdict,
+} from "./trial.ts";
+
+export interface RolloutContext {
+  readonly place: Pick<HubPlace, "region" | "regions" | "usable">;
+  readonly ports: Pick<HubPorts, "log" | "now" | "counts" | "countsLate">;
+  readonly ledger: Ledger;
+  /** Sends logged events to the other hubs, and waits until one has stored them. */
+  logged(events: readonly ControlEvent[]): Promise<unknown>;
+  /** Asks the other hubs for events. Returns whether this one now has all that a majority had. */
+  isCurrent(): Promise<boolean>;
+}
+
+/** What follows from the logged decisions. */
+interface Decided extends DecidedVersions {
+  readonly from: MembershipState;
+  readonly trial: Trial | undefined;
+}
+
+export class Rollout {
+  readonly #context: RolloutContext;
+  readonly #own: OwnVersionKeeper;
+  readonly #watch: TrialWatch;
+  #decided: Decided | undefined;
+
+  constructor(context: RolloutContext) {
+    const { place, ports } = context;
+    this.#context = context;
+    this.#own = new OwnVersionKeeper({ place, ports });
+    this.#watch = new TrialWatch(ports);
+  }
+
+  /** The version of each region, as shards must know it; undefined if all use the compiled one. */
+  get active(): ActiveVersions | undefined {
+    const { versions } = this.#read();
+    const own = this.#own.state(versions, this.#context.ledger.membership);
+    void this.#judge();
+    const { [this.#context.place.region]: _decided, ...others } = versions;
+    const active = own.version === COMPILED ? others : { ...others, [this.#context.place.region]: own.version };
+    return Object.keys(active).length === 0 ? undefined : active;
+  }
+
+  /** Whether versions were written at run time, which some region may still use. */
+  get hasVersions(): boolean {
+    return this.#context.ledger.membership.events.some(({ kind }) => kind === "version");
+  }
+
+  version(id: VersionId): KnownVersion | undefined {
+    const event = versionsOf(this.#context.ledger.membership).get(id);
+    return event && { ...summaryOf(event), ...versionContent(event) };
+  }
+
+  state(): RolloutState {
+    void this.#judge();
+    const { region } = this.#context.place;
+    const { membership } = this.#context.ledger;
+    const { versions, trial, settled } = this.#read();
+    const activations = membership.events.filter((event): event is ActivationEvent => event.kind === "activation");
+    return {
+      v: 1,
+      region,
+      own: this.#own.report(versions, membership),
+      active: versions,
+      settled,
+      versions: [...versionsOf(membership).values()].reverse().map(summaryOf),
+      activations: activations
+        .sort((a, b) => b.at - a.at)
+        .slice(0, ROLLOUT_LIMITS.activationsListed)
+        .map(activationOf),
+      trial: trial && this.#stateOf(trial),
+    };
+  }
+
+  /** Logs a version, and which regions use it. Returns once another hub has both, or none is reachable. */
+  async apply({ v: _version, trial, ...version }: VersionCommand): Promise<RolloutRefusal | undefined> {
+    const { place, ledger } = this.#context;
+    const { trial: present, settled } = this.#read();
+    if (present !== undefined) {
+      return {
+        code: "trial-under-way",
+        detail: `${present.region} tries ${present.version}: wait for the result, or roll it back`,
+      };
+    }
+    if (version.replaces !== settled) {
+      const detail = `the regions now use version ${settled}, and this one was made from ${version.replaces}`;
+      return { code: "version-replaced", detail };
+    }
+    const requester = { by: version.by, ...(version.client !== undefined && { client: version.client }) };
+    const written = ledger.append<VersionEvent>({ kind: "version", ...version });
+    const id = formatDot(written.dot);
+    const activations = trial
+      ? [this.#activate(trial.region, id, { ...requester, trialSeconds: trial.seconds })]
+      : place.regions.map((region) => this.#activate(region, id, requester));
+    await this.#context.logged([written, ...activations]);
+    return undefined;
+  }
+
+  /**
+   * Ends a trial by command. The trial may have passed without this hub's knowledge, so the hub asks the others first.
+   * Then there is none to end, and the version is in use everywhere. A hub that is cut off ends the trial nevertheless,
+   * which has no effect if it has passed.
+   */
+  async endTrial(how: Omit<EndTrialCommand, "v">): Promise<void> {
+    await this.#context.isCurrent();
+    await this.#returnToSettled(how);
+  }
+
+  /** Has the region that tries a version return to the one that is decided for all. */
+  async #returnToSettled(how: Omit<EndTrialCommand, "v">): Promise<void> {
+    const { trial, settled } = this.#read();
+    if (trial === undefined) return;
+    await this.#context.logged([this.#activate(trial.region, settled, { ...how, endsTrial: true })]);
+  }
+
+  #read(): Decided {
+    const { ledger, place } = this.#context;
+    const { membership } = ledger;
+    if (this.#decided?.from === membership) return this.#decided;
+    const { settled, versions } = decidedVersions(membership, place.regions, place.usable?.compiled ?? "");
+    // Two, if two users have applied versions in regions that did not reach each other.
+    const trials = [...activationsOf(membership).values()].flatMap(({ trialSeconds, ...activation }): Trial[] => {
+      const isInEffect = versionIn(versions, activation.region) === activation.version;
+      return trialSeconds === undefined || !isInEffect ? [] : [{ ...activation, seconds: trialSeconds }];
+    });
+    const [trial] = trials;
+    this.#decided = { from: membership, versions, trial, settled };
+    return this.#decided;
+  }
+
+  #activate(
+    region: RegionId,
+    version: VersionId,
+    how: Pick<ActivationEvent, "by" | "client" | "reason" | "trialSeconds" | "endsTrial">,
+  ): ControlEvent {
+    const { ledger, place } = this.#context;
+    const compiled = place.usable?.compiled ?? "";
+    return ledger.appendDecision({ kind: "activation", region, version, compiled, ...how });
+  }
+
+  #stateOf(trial: Trial): TrialState {
+    const { region, version, at: since, seconds } = trial;
+    return { region, version, since, seconds, counts: this.#watch.countsOf(trial) };
+  }
+
+  /** If the own region tries a version, decides whether all regions use it, or none. */
+  async #judge(): Promise<void> {
+    const { place, ports, ledger } = this.#context;
+    const { trial, versions } = this.#read();
+    if (trial === undefined) return;
+    const by = trial.by;
+    // The region may be lost, perhaps because of the version. Any hub may end its trial. They take turns, to log that
+    // once.
+    const turn = 2 * ROLLOUT_LIMITS.trialLookMillis * place.regions.indexOf(place.region);
+    if (between(trial.at, ports.now()) > longestTrial(trial.seconds) + turn)
+      return this.#returnToSettled({ by, reason: `${trial.region} has reported no result` });
+    if (trial.region !== place.region) return;
+    const { problem } = this.#own.state(versions, ledger.membership);
+    if (problem !== undefined)
+      return this.#returnToSettled({ by, reason: `${trial.region} cannot use it: ${problem}` });
+    // The first look comes before the shards use the version, so that its errors do not count as usual.
+    const verdict = await this.#watch.judge(trial);
+    if (verdict === undefined || verdict.kind === "continues") return;
+    // Others may have ended the trial while this region did not reach them. That must not bring the version back.
+    if (verdict.kind === "passed" && !(await this.#context.isCurrent())) return;
+    if (this.#read().trial?.dot !== trial.dot) return;
+    if (verdict.kind === "failed") return this.#returnToSettled({ by, reason: verdict.reason });
+    const reason = `${trial.region} has tried it for ${trial.seconds} seconds`;
+    await this.#context.logged(place.regions.map((region) => this.#activate(region, trial.version, { by, reason })));
+  }
+}
+
+/** After this time, a region that reports no result is lost. */
+const longestTrial = (duration: Seconds): Millis =>
+  millis(toMillis(duration) * ROLLOUT_LIMITS.trialExtensions + ROLLOUT_LIMITS.trialLostMillis);
+
+const summaryOf = ({ dot, at, by, comment, replaces }: VersionEvent): VersionSummary => ({
+  id: formatDot(dot),
+  at,
+  by,
+  comment,
+  replaces,
+});
+
+const activationOf = ({ at, region, version, by, reason, trialSeconds }: ActivationEvent): ActivationSummary => ({
+  at,
+  region,
+  version,
+  by,
+  reason,
+  isTrial: trialSeconds === undefined ? undefined : true,
+});
+
+// Watches a trial: remembers what the meters had counted when it began, which survives a restart of the hub, and looks
+// at them again while the hub is in use.
+
+/** When a trial began to count, and what had been counted until then. */
+interface TrialBeginning {
+  readonly activation: string;
+  readonly at: EpochMillis;
+  readonly counts: CountsByRegion;
+  /**
+   * What had been counted when no request from before the trial could be missing any more. Only later ones prove the
+   * version.
+   */
+  readonly settled?: CountsByRegion;
+}
+
+class TrialWatch {
+  readonly #ports: Pick<HubPorts, "log" | "now" | "counts" | "countsLate">;
+  #lookedAt = epochMillis(0);
+  #latest: { readonly activation: string; readonly counts: TrialCounts } | undefined;
+
+  constructor(ports: Pick<HubPorts, "log" | "now" | "counts" | "countsLate">) {
+    this.#ports = ports;
+  }
+
+  /** What was counted since a trial began; undefined if this instance has not looked yet. */
+  countsOf({ dot }: Trial): TrialCounts | undefined {
+    return this.#latest?.activation === formatDot(dot) ? this.#latest.counts : undefined;
+  }
+
+  /** Looks at the meters, at most once a second. Undefined if there is nothing to judge yet. */
+  async judge({ dot, region, seconds }: Trial): Promise<TrialVerdict | undefined> {
+    const { log, now, counts, countsLate = 0 } = this.#ports;
+    if (counts === undefined || Math.abs(between(this.#lookedAt, now())) < ROLLOUT_LIMITS.trialLookMillis)
+      return undefined;
+    this.#lookedAt = now();
+    const counted = await counts();
+    // Without its own counts a region proves nothing.
+    if (counted[region] === undefined) return undefined;
+    const activation = formatDot(dot);
+    const stored = log.recall("trial");
+    const beginning = stored === undefined ? undefined : (JSON.parse(stored) as TrialBeginning);
+    if (beginning?.activation !== activation) {
+      log.remember("trial", JSON.stringify({ activation, at: now(), counts: counted } satisfies TrialBeginning));
+      return undefined;
+    }
+    const latest = countsOfTrial(region, counted, beginning.counts);
+    this.#latest = { activation, counts: latest };
+    const before = countsOfTrial(region, beginning.counts);
+    const elapsed = between(beginning.at, now());
+    if (beginning.settled === undefined && elapsed >= countsLate) {
+      log.remember("trial", JSON.stringify({ ...beginning, settled: counted } satisfies TrialBeginning));
+    }
+    const { settled = counted } = beginning;
+    const proven = countsOfTrial(region, counted, settled).region.requests;
+    return judgeTrial(before, latest, { elapsed, duration: seconds, proven });
+  }
+}

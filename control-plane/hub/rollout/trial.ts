@@ -1,0 +1,120 @@
+// Whether a region that tries a new version fares worse than before and than the other regions. Errors are responses to
+// clients with a status of 400 or more: a wrong route often answers 404. Errors of origins are counted in all regions,
+// because the region that tries the version reaches most origins through a shield elsewhere.
+
+import { parseSeriesKey } from "../../../config/metrics/tally.ts";
+import { type EpochMillis, type Millis, type Seconds, toMillis } from "../../../config/units.ts";
+import type { VersionId } from "../../../config/version/version.ts";
+import type { RegionId } from "../../../config/world/regions.ts";
+import type { Dot } from "../../purge/vector.ts";
+import { ROLLOUT_LIMITS } from "./limits.ts";
+
+/** A region that tries a version. */
+export interface Trial {
+  readonly dot: Dot;
+  readonly at: EpochMillis;
+  readonly region: RegionId;
+  readonly version: VersionId;
+  readonly by: string;
+  readonly seconds: Seconds;
+}
+
+/** Requests of clients and to origins, and how many of each failed. */
+export interface RequestCounts {
+  readonly requests: number;
+  readonly errors: number;
+  readonly originRequests: number;
+  readonly originErrors: number;
+}
+
+/** What each region's meter has counted; regions that do not answer are absent. */
+export type CountsByRegion = Readonly<Partial<Record<RegionId, RequestCounts>>>;
+
+/** The counts of the region that tries the version, and the sum of all others. */
+export interface TrialCounts {
+  readonly region: RequestCounts;
+  readonly others: RequestCounts;
+}
+
+export type TrialVerdict =
+  | { readonly kind: "continues" | "passed" }
+  /** `reason` completes "rolled back because". */
+  | { readonly kind: "failed"; readonly reason: string };
+
+const NO_COUNTS: RequestCounts = { requests: 0, errors: 0, originRequests: 0, originErrors: 0 };
+
+/** The counts in a region's metrics. */
+export function countsIn(counters: Readonly<Record<string, number>>): RequestCounts {
+  const counts = { ...NO_COUNTS };
+  for (const [key, value] of Object.entries(counters)) {
+    const { name, labels } = parseSeriesKey(key) ?? {};
+    const isError = /^[45]/.test(labels?.status ?? "");
+    if (name === "meridian_requests_total") {
+      counts.requests += value;
+      if (isError) counts.errors += value;
+    }
+    if (name === "meridian_origin_requests_total") {
+      counts.originRequests += value;
+      if (labels?.status?.startsWith("5")) counts.originErrors += value;
+    }
+    if (name === "meridian_origin_failures_total") {
+      counts.originRequests += value;
+      counts.originErrors += value;
+    }
+  }
+  return counts;
+}
+
+const NAMES = ["requests", "errors", "originRequests", "originErrors"] as const;
+
+/** The sum for `sign` 1, else the difference. */
+function combined(one: RequestCounts, other: RequestCounts, sign: 1 | -1): RequestCounts {
+  const entries = NAMES.map((name) => [name, Math.max(0, one[name] + sign * other[name])]);
+  return Object.fromEntries(entries) as Record<(typeof NAMES)[number], number>;
+}
+
+/** The counts of `region` and of all others. With `before`: what was counted since, by the regions that are in both. */
+export function countsOfTrial(region: RegionId, now: CountsByRegion, before?: CountsByRegion): TrialCounts {
+  const sum = { region: NO_COUNTS, others: NO_COUNTS };
+  for (const [id, counts] of Object.entries(now) as [RegionId, RequestCounts][]) {
+    const earlier = before === undefined ? NO_COUNTS : before[id];
+    const whose = id === region ? "region" : "others";
+    if (earlier !== undefined) sum[whose] = combined(sum[whose], combined(counts, earlier, -1), 1);
+  }
+  return sum;
+}
+
+/**
+ * Judges a trial of `duration` that has lasted for `elapsed`. `before` was counted until it began, and `counts` since.
+ * Errors end it as soon as there are enough of them. `proven`: the requests that certainly came after it began.
+ */
+export function judgeTrial(
+  before: TrialCounts,
+  counts: TrialCounts,
+  { elapsed, duration, proven }: { readonly elapsed: Millis; readonly duration: Seconds; readonly proven: number },
+): TrialVerdict {
+  const { region, others } = counts;
+  const usual = Math.max(share(others.errors, others.requests), share(before.region.errors, before.region.requests));
+  if (hasRisen(region.errors, region.requests, usual)) {
+    const errors = `${percent(region.errors, region.requests)} of its ${region.requests} responses were errors`;
+    return { kind: "failed", reason: `${errors}, and ${percent(usual, 1)} are usual` };
+  }
+  const [all, earlier] = [combined(region, others, 1), combined(before.region, before.others, 1)];
+  const usualAtOrigins = share(earlier.originErrors, earlier.originRequests);
+  if (hasRisen(all.originErrors, all.originRequests, usualAtOrigins)) {
+    const errors = `${percent(all.originErrors, all.originRequests)} of ${all.originRequests} requests to origins failed`;
+    return { kind: "failed", reason: `${errors}, and ${percent(usualAtOrigins, 1)} are usual` };
+  }
+  if (elapsed < toMillis(duration)) return { kind: "continues" };
+  if (proven >= ROLLOUT_LIMITS.trialRequests) return { kind: "passed" };
+  if (elapsed < toMillis(duration) * ROLLOUT_LIMITS.trialExtensions) return { kind: "continues" };
+  const few = `it had only ${proven} requests, and ${ROLLOUT_LIMITS.trialRequests} are needed to judge it`;
+  return { kind: "failed", reason: few };
+}
+
+/** Whether errors are frequent enough to be no coincidence, and clearly more frequent than usual. */
+const hasRisen = (errors: number, requests: number, usual: number): boolean =>
+  errors >= ROLLOUT_LIMITS.trialErrors && errors / requests > 2 * usual + ROLLOUT_LIMITS.trialErrorShare;
+
+const share = (part: number, whole: number): number => (whole > 0 ? part / whole : 0);
+const percent = (part: number, whole: number): string => `${Math.round(1000 * share(part, whole)) / 10} %`;

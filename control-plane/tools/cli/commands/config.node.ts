@@ -1,0 +1,216 @@
+// `meridian config` changes routes and origins while the CDN serves: deployed or local, without a deployment. The hubs
+// carry a change out, so it continues if this command ends early; `config history` then shows how it went.
+
+import { setTimeout } from "node:timers/promises";
+import type { Command } from "commander";
+import { REGION_IDS } from "../../../../config/world/regions.ts";
+import type { ConfigState } from "../../../api/rollout/schemas.ts";
+import { ROUTES } from "../../../api/routes.ts";
+import { ROLLOUT_LIMITS } from "../../../hub/rollout/limits.ts";
+import { DEFAULT_CONFIG } from "../../local/prepare/configuration.node.ts";
+import { CONFIG_NAME } from "../../package/locations.node.ts";
+import type { ApiAnswer, ApiClient } from "../client.node.ts";
+import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { CLI_LIMITS } from "../limits.ts";
+import { readRun } from "../local-run.node.ts";
+import { noteOldSettings } from "../own-configuration.node.ts";
+import {
+  checkSettings,
+  readSettingsFile,
+  readUrlsFile,
+  settingsInRun,
+  type WrittenSettings,
+} from "../settings-file.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { differences } from "../text/config-differences.ts";
+import { differencesText, historyText, previewText, progressText } from "../text/config-text.node.ts";
+import { wholeNumber } from "../whole-number.node.ts";
+
+interface ApplyOptions extends CommonOptions {
+  readonly comment?: string;
+  readonly canary?: string;
+  readonly watch: number;
+  readonly dryRun?: boolean;
+  readonly urls?: string;
+}
+
+const FILE = [
+  "[file]",
+  `a configuration file, or JSON with origins and routes (default: the local run's, else ${CONFIG_NAME})`,
+] as const;
+
+/** Adds `config`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  const config = program
+    .command("config")
+    .description("change routes and origins while the CDN serves, without a deployment")
+    .addHelpText(
+      "after",
+      "\nRegions, shards and secrets need a deployment. A deployment with other routes or origins replaces what was applied here.\n\n" +
+        "Examples:\n  npx meridian config diff\n  npx meridian config apply --comment 'images for a day'\n  npx meridian config history\n  npx meridian config rollback",
+    );
+  const subcommand = (name: string, description: string, examples: string): Command =>
+    addCommonOptions(config.command(name).description(description)).addHelpText("after", `\nExamples:\n${examples}`);
+
+  subcommand(
+    "diff",
+    "show what a file would change",
+    `  npx meridian config diff                      ${CONFIG_NAME}\n  npx meridian config diff new.json --json`,
+  )
+    .argument(...FILE)
+    .action((file: string | undefined, _options: unknown, command: Command) =>
+      run(command, terminal, (call) => diff(call, file)),
+    );
+
+  subcommand(
+    "apply",
+    "use a file's routes and origins: in one region first, and then in all if errors do not rise there",
+    "  npx meridian config apply\n  npx meridian config apply --dry-run                     which frequent URLs would change\n" +
+      "  npx meridian config apply --dry-run --urls urls.txt\n  npx meridian config apply --canary weur --watch 300\n" +
+      "  npx meridian config apply --canary none                 in all regions at once",
+  )
+    .argument(...FILE)
+    .option("--comment <text>", "why, for the history")
+    .option("--canary <region>", "the region that tries it first, or none (default: the quietest with enough requests)")
+    .option(
+      "--watch <seconds>",
+      "how long it is tried there",
+      wholeNumber(ROLLOUT_LIMITS.trialSeconds.least, ROLLOUT_LIMITS.trialSeconds.most),
+      ROLLOUT_LIMITS.trialSeconds.default,
+    )
+    .option("--dry-run", "change nothing; show URLs whose route, key, lifetime or origin would change")
+    .option("--urls <file>", "with --dry-run: URLs, one a line (default: the most requested ones)")
+    .action((file: string | undefined, _options: unknown, command: Command) =>
+      run(command, terminal, (call) => apply(call, file)),
+    );
+
+  subcommand(
+    "history",
+    "show versions, and which region used which",
+    "  npx meridian config history\n  npx meridian config history --json",
+  ).action((_options: unknown, command: Command) =>
+    run(command, terminal, async ({ client }) => {
+      const state = await client.ask(ROUTES.config, {});
+      return state.kind === "failed" ? state : done(state.value, historyText(state.value, terminal));
+    }),
+  );
+
+  subcommand(
+    "rollback",
+    "end a trial, or return all regions to an earlier version at once",
+    "  npx meridian config rollback                  undoes the latest version; again: undoes that\n  npx meridian config rollback 0                to the compiled configuration",
+  )
+    .argument("[version]", "its id in `config history`")
+    .option("--comment <text>", "why, for the history")
+    .action((to: string | undefined, _options: unknown, command: Command) =>
+      run(command, terminal, async (call) => {
+        const { comment } = command.optsWithGlobals<ApplyOptions>();
+        const answer = await call.client.ask(ROUTES.rollback, { body: { to, comment } });
+        return answer.kind === "failed" ? answer : follow(call, answer.value);
+      }),
+    );
+}
+
+/** A command with its connection. */
+interface ConfigCall {
+  readonly client: ApiClient;
+  readonly command: Command;
+  readonly terminal: Terminal;
+}
+
+/** What a command prints, as JSON and for people, and its exit code. */
+interface Done {
+  readonly kind: "done";
+  readonly value: unknown;
+  readonly text: string;
+  readonly code: number;
+}
+
+const done = (value: unknown, text: string, code: number = EXIT.done): Done => ({ kind: "done", value, text, code });
+
+type FailedCall = Extract<ApiAnswer<unknown>, { readonly kind: "failed" }>;
+
+async function run(
+  command: Command,
+  terminal: Terminal,
+  act: (call: ConfigCall) => Promise<Done | FailedCall>,
+): Promise<void> {
+  const options = command.optsWithGlobals<CommonOptions>();
+  const client = connect(command, options, terminal);
+  try {
+    const result = await act({ client, command, terminal });
+    if (result.kind === "failed") return fail(result.failure, options, terminal);
+    terminal.out(options.json ? JSON.stringify(result.value) : result.text);
+    terminal.exit(result.code);
+  } finally {
+    await client.close();
+  }
+}
+
+async function readFileOf({ client, command, terminal }: ConfigCall, file?: string): Promise<WrittenSettings> {
+  const run = readRun(terminal.folder);
+  const started = run?.control === client.api ? run.startedFrom : undefined;
+  const read = await readSettingsFile(file ?? started?.file ?? DEFAULT_CONFIG);
+  if (read.kind === "unusable") return command.error(`error: ${read.lines.join("\n")}`, { exitCode: EXIT.usage });
+  noteOldSettings(command, read.settings);
+  return started === undefined ? read.settings : settingsInRun(read.settings, started);
+}
+
+async function diff(call: ConfigCall, file?: string): Promise<Done | FailedCall> {
+  const settings = await readFileOf(call, file);
+  const checked = checkSettings(settings);
+  if (checked.kind === "invalid") {
+    const faults = checked.errors.map(({ path, detail }) => `  ${path}: ${detail}`);
+    return call.command.error(["error: the file is invalid:", ...faults].join("\n"), { exitCode: EXIT.usage });
+  }
+  const state = await call.client.ask(ROUTES.config, {});
+  if (state.kind === "failed") return state;
+  const { version: id } = state.value;
+  const present = await call.client.ask(ROUTES.version, { parameters: { id } });
+  if (present.kind === "failed") return present;
+  const found = differences(present.value, settings);
+  return done({ version: id, differences: found }, differencesText(id, found, call.terminal));
+}
+
+async function apply(call: ConfigCall, file?: string): Promise<Done | FailedCall> {
+  const { client, command, terminal } = call;
+  const { comment, canary, watch, dryRun, urls } = command.optsWithGlobals<ApplyOptions>();
+  const usage = (message: string): never => command.error(`error: ${message}`, { exitCode: EXIT.usage });
+  const region = [...REGION_IDS, "none" as const].find((known) => known === canary);
+  if (canary !== undefined && region === undefined)
+    return usage(`unknown region ${canary}; use one of ${REGION_IDS.join(" ")}, or none`);
+  if (urls !== undefined && !dryRun) return usage("--urls needs --dry-run");
+  const settings = await readFileOf(call, file);
+  if (dryRun) {
+    const listed = urls === undefined ? undefined : await readUrlsFile(urls);
+    if (typeof listed === "string") return usage(listed);
+    const answer = await client.ask(ROUTES.previewVersion, { body: { ...settings, urls: listed } });
+    return answer.kind === "failed" ? answer : done(answer.value, previewText(answer.value, terminal));
+  }
+  const body = { ...settings, trialSeconds: watch, comment, canary: region };
+  const answer = await client.ask(ROUTES.applyVersion, { body });
+  return answer.kind === "failed" ? answer : follow(call, answer.value);
+}
+
+/** Shows the progress until every region uses the version that was decided, or has said why it does not. */
+async function follow({ client, terminal }: ConfigCall, first: ConfigState): Promise<Done | FailedCall> {
+  // The end of a trial writes no version. The region that tried one may still report that trial.
+  const wanted = first.written ?? first.version;
+  let [state, said] = [first, ""];
+  const isOver = ({ trial, regions }: ConfigState): boolean =>
+    trial === undefined && regions.every((region) => region.state !== "changing");
+  while (!isOver(state)) {
+    const text = progressText(state);
+    if (text !== said) terminal.err(text);
+    said = text;
+    await setTimeout(CLI_LIMITS.rolloutPauseMillis);
+    const answer = await client.ask(ROUTES.config, {});
+    if (answer.kind === "failed") return answer;
+    state = answer.value;
+  }
+  const text = progressText(state);
+  if (state.version === wanted) return done(state, text);
+  const why = text.includes(`${wanted}`) ? "" : `Version ${wanted} is not used: another one has replaced it.\n`;
+  return done(state, `${why}${text}`, EXIT.failed);
+}

@@ -1,0 +1,116 @@
+// `meridian cost`: what a month of traffic costs at the platform's list prices, item by item, beside what it costs
+// with the platform's own cache. It asks nobody: the figures come from measurements on virtual time (test/cost/).
+
+import { type Command, InvalidArgumentError } from "commander";
+import { regionsOf } from "../../../../config/world/places.ts";
+import { isRegionId, type RegionId } from "../../../../config/world/regions.ts";
+import { type Bill, billOf, type Item, platformCacheBill } from "../cost/bill.ts";
+import { MEASURED, MEASURED_ON } from "../cost/measured.generated.ts";
+import { PLAN_DOLLARS, PRICES_READ_ON, UNITS } from "../cost/prices.ts";
+import { EXIT } from "../exit-codes.ts";
+import { ownConfiguration } from "../own-configuration.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { drawTable, right } from "../text/table.node.ts";
+import { wholeNumber } from "../whole-number.node.ts";
+
+interface CostOptions {
+  readonly requests: number;
+  readonly regions: readonly RegionId[];
+  readonly shards: number;
+  readonly hits: number;
+  readonly json?: boolean;
+}
+
+/** The shards of each region, unless the configuration says otherwise. */
+const SHARDS = 4;
+/** The greatest number of shards of a region that the configuration accepts. */
+const MOST_SHARDS = 64;
+
+/** Adds `cost`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  program
+    .command("cost")
+    .description("predict a month's bill of a deployment at Cloudflare's list prices")
+    .requiredOption("--requests <number>", "client requests a month: 250000, 800k, 100M or 2G", amount)
+    .option("--regions <ids>", "regions, separated by commas (default: the configured ones)", regionList)
+    .option("--shards <number>", "shards in each region", wholeNumber(1, MOST_SHARDS), SHARDS)
+    .option("--hits <per cent>", "hit ratio; `npx meridian status` shows yours", wholeNumber(0, 100), 80)
+    .option("--json", "print one JSON object and nothing else on standard output")
+    .addHelpText(
+      "after",
+      "\nExamples:\n  npx meridian cost --requests 100M --regions wnam,weur,apac\n" +
+        "  npx meridian cost --requests 10M --hits 95\n  npx meridian cost --requests 2G --shards 16 --json | jq .total",
+    )
+    .action(async (options: CostOptions, command: Command) => {
+      const { config } = await ownConfiguration(command);
+      const regions = options.regions ?? regionsOf(config);
+      const traffic = {
+        requests: options.requests,
+        regions: regions.length,
+        shards: options.shards,
+        hits: options.hits / 100,
+        shelfMiB: config.shelfMiB,
+      };
+      const bill = billOf(traffic, MEASURED);
+      const platformCache = platformCacheBill(traffic);
+      const dates = { pricesReadOn: PRICES_READ_ON, measuredOn: MEASURED_ON };
+      const answer = {
+        ...traffic,
+        regions,
+        plan: PLAN_DOLLARS,
+        ...bill,
+        platformCacheTotal: platformCache.total,
+        ...dates,
+      };
+      terminal.out(options.json ? JSON.stringify(answer) : costText(bill, platformCache, terminal));
+      terminal.exit(EXIT.done);
+    });
+}
+
+function costText(bill: Bill, platformCache: Bill, terminal: Terminal): string {
+  const rows = bill.items.map((item, index) => [
+    item.name,
+    formatAmount(item),
+    formatDollars(item.dollars),
+    formatDollars(platformCache.items[index]?.dollars ?? 0),
+  ]);
+  const table = drawTable(
+    ["ITEM", right("AMOUNT"), right("DOLLARS"), right("PLATFORM'S CACHE")],
+    [
+      ...rows,
+      ["Workers Paid", "", formatDollars(PLAN_DOLLARS), formatDollars(PLAN_DOLLARS)],
+      ["Total", "", formatDollars(bill.total), formatDollars(platformCache.total)],
+    ],
+    terminal,
+  );
+  return [
+    table,
+    "",
+    `Dollars a month beyond what the plan includes, at the list prices of ${PRICES_READ_ON}. Traffic is free.`,
+    "Durable Objects are billed in whole units (M, G), so their duration costs in steps.",
+    "Stored bytes are an upper limit: the full disks of all shards (`shelfMiB`).",
+    "The last column is a Worker behind Cloudflare's cache, at the same hit ratio. A zone's ordinary cache needs no Worker.",
+    `What requests cause was emulated on ${MEASURED_ON} (npm run cost, in Meridian's repository), not taken from a bill.`,
+  ].join("\n");
+}
+
+const formatDollars = (value: number): string => value.toFixed(2);
+
+/** `1.25 M`: in the unit of the price. */
+const formatAmount = ({ amount, unit }: Item): string => `${(amount / UNITS[unit]).toFixed(2)} ${unit}`;
+
+const FACTORS: Readonly<Record<string, number>> = { "": 1, k: 1e3, m: 1e6, g: 1e9 };
+
+function amount(text: string): number {
+  const [, digits, unit = ""] = /^(\d+(?:\.\d+)?)([kmg]?)$/i.exec(text.trim()) ?? [];
+  const value = Number(digits) * (FACTORS[unit.toLowerCase()] ?? 0);
+  if (Number.isFinite(value)) return value;
+  throw new InvalidArgumentError("Must be a number such as 250000, 800k, 100M or 2G.");
+}
+
+function regionList(text: string): readonly RegionId[] {
+  const ids = text.split(",").map((id) => id.trim());
+  const unknown = ids.find((id) => !isRegionId(id));
+  if (unknown !== undefined) throw new InvalidArgumentError(`There is no region "${unknown}".`);
+  return [...new Set(ids.filter(isRegionId))];
+}

@@ -1,0 +1,150 @@
+// `meridian doctor`: checks this machine, the configuration, its origins, and the CDN that runs here or at `--api`, and
+// compares the site with and without that CDN. A deployment also probes its platform. Each finding has advice. Exit
+// codes: 0 no problem (warnings are none), 1 a problem, 2 bad usage.
+
+import type { Command } from "commander";
+import { regionsOf } from "../../../../config/world/places.ts";
+import type { Diagnosis } from "../../../api/observe/diagnosis.ts";
+import { ROUTES } from "../../../api/routes.ts";
+import type { RunRecord } from "../../local/state/state-files.ts";
+import { isAlive } from "../../local/supervision/processes.node.ts";
+import { CONFIG_NAME } from "../../package/locations.node.ts";
+import { addCommonOptions, type CommonOptions, connect, isLoopback } from "../common-options.node.ts";
+import { checkCdn, checkReach } from "../doctor/cdn-checks.ts";
+import type { CheckResult, CheckSeverity } from "../doctor/check-result.ts";
+import { checkConfiguration } from "../doctor/configuration-checks.ts";
+import { checkMachine } from "../doctor/machine-checks.ts";
+import { checkOrigins } from "../doctor/origin-checks.ts";
+import { checkProbes } from "../doctor/probe-checks.ts";
+import { checkSite, type SiteFacts } from "../doctor/site/site-checks.ts";
+import { EXIT } from "../exit-codes.ts";
+import { CLI_LIMITS } from "../limits.ts";
+import { readRun } from "../local-run.node.ts";
+import { allRoutes, openOrigins } from "../platform-settings.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { drawTable } from "../text/table.node.ts";
+
+interface DoctorOptions extends CommonOptions {
+  readonly config?: string;
+  readonly url?: string;
+}
+
+const NO_CDN: SiteFacts = {
+  kind: "not-compared",
+  reason: "no running CDN has answered",
+  advice:
+    "To compare the site with and without Meridian, run this again while npx meridian up runs, or with --api and a token",
+};
+
+/** Adds `doctor`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  addCommonOptions(
+    program
+      .command("doctor")
+      .description("check this machine, the configuration and a running CDN, and compare the site with its origin")
+      .option("--config <file>", `configuration file (default: ${CONFIG_NAME})`)
+      .option("--url <url>", "the first page to compare, as a URL or a path (default: /)"),
+  )
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npx meridian doctor                                          this machine, and the local run if there is one
+  npx meridian doctor --url /shop/                             the same, beginning at another page
+  npx meridian doctor --api http://control.localhost:8787      wrangler dev
+  npx meridian doctor --api https://cdn-control.example.com    a deployment; needs a token with the scope admin
+  npx meridian doctor --json | jq '.results[] | select(.severity != "ok")'
+
+Exit codes: 0 no problem, 1 a problem, 2 bad usage. Warnings do not count as problems.`,
+    )
+    .action((_options: unknown, command: Command) => doctor(command, terminal));
+}
+
+async function doctor(command: Command, terminal: Terminal): Promise<void> {
+  const options = command.optsWithGlobals<DoctorOptions>();
+  const { url: page = "/" } = options;
+  if (!/^\/(?![/\\])/.test(page) && !(/^https?:\/\//.test(page) && URL.canParse(page))) {
+    command.error(`error: --url takes an http or https URL, or a path such as /shop/, not "${page}"`);
+  }
+  const client = connect(command, options, terminal);
+  const begin = (what: string): void => {
+    if (terminal.watched) terminal.err(`Checking ${what} ...`);
+  };
+  // Imported here, so that the other commands do not load wrangler and a browser's driver.
+  const [{ configurationFacts }, { machineFacts }, { originFacts }, { platformFacts }, { siteFacts }] =
+    await Promise.all([
+      import("../doctor/configuration-facts.node.ts"),
+      import("../doctor/machine-facts.node.ts"),
+      import("../doctor/origin-facts.node.ts"),
+      import("../doctor/probe-facts.node.ts"),
+      import("../doctor/site/site-facts.node.ts"),
+    ]);
+
+  begin("this machine and the configuration");
+  const run = liveRun(terminal.folder);
+  const configuration = await configurationFacts(options.config);
+  const config = configuration.kind === "loaded" ? configuration.config : undefined;
+  const machine = await machineFacts(config === undefined ? [] : regionsOf(config), run);
+  begin("the origins");
+  const origins =
+    configuration.kind === "loaded" ? await originFacts(openOrigins(configuration.config, configuration.settings)) : [];
+  begin(`the CDN at ${client.api}`);
+  const answer = await client.ask(ROUTES.diagnosis, {}, { timeoutMillis: CLI_LIMITS.diagnosisMillis });
+  begin("the site with and without Meridian");
+  const ownRun = run?.control === client.api ? run : undefined;
+  const sources = { client, configuration, run: ownRun, page, environment: terminal.environment };
+  const visited = answer.kind === "answer" ? await siteFacts(sources) : NO_CDN;
+  const site = checkSite(visited);
+  const isProbed = answer.kind === "answer" && isDeployment(client.api, answer.value);
+  if (isProbed) begin("the platform");
+  const platform = isProbed ? checkProbes(await platformFacts(client, visited)) : [];
+  await client.close();
+
+  const isNamed = options.api !== undefined || terminal.environment.MERIDIAN_API !== undefined || run !== undefined;
+  const runsOn = isLoopback(new URL(client.api).hostname) ? "machine" : "platform";
+  const results = [
+    ...checkMachine(machine),
+    ...checkConfiguration(configuration),
+    ...checkOrigins(origins, configuration.kind === "loaded" ? allRoutes(configuration.settings) : []),
+    ...(answer.kind === "answer"
+      ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...platform, ...site]
+      : [...site, checkReach(answer.failure, isNamed)]),
+  ];
+  const diagnosis = answer.kind === "answer" ? { diagnosis: answer.value } : {};
+  terminal.out(options.json ? JSON.stringify({ results, ...diagnosis }) : doctorText(results, terminal));
+  terminal.exit(results.some(({ severity }) => severity === "problem") ? EXIT.failed : EXIT.done);
+}
+
+/**
+ * Neither a local run, which has no version, nor `wrangler dev` says anything about the platform. A deployment may be
+ * reached through a tunnel on this machine.
+ */
+function isDeployment(api: string, { edge }: Diagnosis): boolean {
+  const { hostname } = new URL(api);
+  return !isLoopback(hostname) || (edge.version !== undefined && hostname !== "control.localhost");
+}
+
+/** The local run's record, unless its launcher was killed. */
+function liveRun(folder: string): RunRecord | undefined {
+  const run = readRun(folder);
+  return run !== undefined && isAlive(run.launcherPid) ? run : undefined;
+}
+
+/** Formats the results of `meridian doctor`: a row for each check, and under it what to do. */
+function doctorText(results: readonly CheckResult[], terminal: Terminal): string {
+  const { colours } = terminal;
+  const tone = { ok: colours.green, warning: colours.yellow, problem: colours.red } as const;
+  const rows = results.flatMap(({ severity, check, detail, advice }) => [
+    [tone[severity](severity), check, detail],
+    ...(advice === undefined ? [] : [["", "", colours.dim(`-> ${advice}`)]]),
+  ]);
+  const table = drawTable(["RESULT", "CHECK", "FOUND"], rows, terminal);
+  return `${table}\n\n${countText(results)}`;
+}
+
+function countText(results: readonly CheckResult[]): string {
+  const count = (severity: CheckSeverity): number => results.filter((result) => result.severity === severity).length;
+  const [problems, warnings] = [count("problem"), count("warning")];
+  if (problems + warnings === 0) return "Everything is in order.";
+  return `${problems} ${problems === 1 ? "problem" : "problems"}, ${warnings} ${warnings === 1 ? "warning" : "warnings"}.`;
+}

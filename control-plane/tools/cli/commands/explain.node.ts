@@ -1,0 +1,120 @@
+// `meridian explain URL`: the region, shard and rules that would serve a URL to a client at a given place, and why.
+// With `--live` also what each region has stored. Instead of a URL it takes the id of a recent request, and shows how
+// that was answered. It calls the API, which asks no origin and stores nothing for it.
+
+import type { Command } from "commander";
+import { NAVIGATION_LINES } from "../../../../config/browser-fields.ts";
+import { millis } from "../../../../config/units.ts";
+import type { TracedRequest } from "../../../api/observe/traced.ts";
+import { ROUTES } from "../../../api/routes.ts";
+import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { OLDER_RELEASE } from "../failure.ts";
+import { siteUrl } from "../local-run.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { explanationText } from "../text/explain-text.node.ts";
+import { formatAge, formatDuration } from "../text/measures.ts";
+import { findingLines } from "../text/status-text.node.ts";
+import { drawTable, right } from "../text/table.node.ts";
+
+interface ExplainOptions extends CommonOptions {
+  readonly from?: string;
+  readonly method: string;
+  readonly content?: string;
+  readonly live?: boolean;
+  readonly header?: readonly string[];
+}
+
+/** Adds `explain`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  addCommonOptions(
+    program
+      .command("explain <url-or-request-id>")
+      .description("show which region, shard and rules would serve a URL, or how a recent request was answered")
+      .option("--from <place>", "the client's place: a country (JP), an IP address or latitude,longitude")
+      .option("--method <method>", "the request's method", (text) => text.toUpperCase(), "GET")
+      .option("--content <text>", "the request's content, for a QUERY or a POST that is cached by it")
+      .option("--live", "ask every region what it has stored, and what the next request would get")
+      .option(
+        "--header <line>",
+        "a request field, repeatable (default with --live: those of a browser without cookies)",
+        (line: string, lines: readonly string[] = []) => [...lines, line],
+      ),
+  )
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npx meridian explain /products/7 --from DE      (of the local run)
+  npx meridian explain /products/7 --live
+  npx meridian explain "https://shop.example/a.jpg?v=2" --live --header "Accept: image/avif" --json
+  npx meridian explain 5f0c8a2be1d94c7fa3b6e2d81c0947aa    (a response's Meridian-Request-Id)`,
+    )
+    .action((url: string, _options: unknown, command: Command) => explain(url, command, terminal));
+}
+
+async function explain(url: string, command: Command, terminal: Terminal): Promise<void> {
+  const options = command.optsWithGlobals<ExplainOptions>();
+  const client = connect(command, options, terminal);
+  if (/^[0-9a-f]{32}$/i.test(url)) {
+    const found = await client.ask(ROUTES.request, { parameters: { id: url.toLowerCase() } });
+    await client.close();
+    if (found.kind === "failed") return fail(found.failure, options, terminal);
+    terminal.out(options.json ? JSON.stringify(found.value) : tracedText(found.value, terminal));
+    return terminal.exit(EXIT.done);
+  }
+  const { method, from, content, header = options.live ? NAVIGATION_LINES : [] } = options;
+  const live = options.live ? "true" : undefined;
+  const fields = header.join("\n") || undefined;
+  const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields, content, live } as const;
+  const answer = await client.ask(ROUTES.explain, { query });
+  // Lost regions and cut links explain why a region is not the first. The explanation is useful without them.
+  const regions = answer.kind === "failed" || options.json ? undefined : await client.ask(ROUTES.regions, {});
+  await client.close();
+  if (answer.kind === "failed") return fail(answer.failure, options, terminal);
+  if (options.live && answer.value.live === undefined) terminal.err(`--live was ignored. ${OLDER_RELEASE}`);
+  const now = Date.now();
+  terminal.out(options.json ? JSON.stringify(answer.value) : explanationText(answer.value, now, terminal));
+  const links = regions?.kind === "answer" ? findingLines(regions.value, now, terminal) : [];
+  if (links.length > 0) terminal.out(["", ...links].join("\n"));
+  terminal.exit(EXIT.done);
+}
+
+const COLUMNS = [
+  "REGION",
+  "AS",
+  "STATUS",
+  "OUTCOME",
+  right("AGE"),
+  "TIME OF EACH TIER",
+  "WHY NOT FROM ITS STORE",
+] as const;
+
+/**
+ * Formats how a recent request was answered: a row for each tier that took part, and what to do if the cache was
+ * missed.
+ */
+function tracedText({ method, url, route, responses }: TracedRequest, terminal: Terminal): string {
+  const { colours } = terminal;
+  const rows = responses.map(({ region, tier, status, outcome, ageSeconds, timingsMillis, cause }) => [
+    region,
+    tier,
+    `${status}`,
+    outcome,
+    ageSeconds === undefined ? "-" : formatAge(millis(ageSeconds * 1000)),
+    Object.entries(timingsMillis)
+      .map(([name, time]) => `${name} ${formatDuration(millis(time))}`)
+      .join(", ") || "-",
+    cause ?? "-",
+  ]);
+  const advice = new Set(responses.flatMap((response) => (response.advice === undefined ? [] : [response.advice])));
+  const status = responses[0]?.cacheStatus ?? [];
+  return [
+    `${method} ${colours.bold(url)}`,
+    `${responses[0]?.at ?? ""}, route ${route}`,
+    "",
+    drawTable(COLUMNS, rows, terminal),
+    ...(status.length === 0 ? [] : ["", `Cache-Status: ${status.join(", ")}`]),
+    ...(advice.size === 0 ? [] : ["", "What to do:", ...[...advice].map((text) => `  ${text}`)]),
+  ].join("\n");
+}

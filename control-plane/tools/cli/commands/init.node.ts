@@ -1,0 +1,126 @@
+// `meridian init URL`: looks at a site and writes a first configuration for it, with comments, in place of the
+// example's. It adds a wrangler configuration if the project has none for Meridian.
+
+import { existsSync, readFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { type Command, InvalidArgumentError } from "commander";
+import { lossText, lostFields } from "../../../../config/lost-fields.ts";
+import { DEFAULT_CONFIG, EXAMPLE_CONFIG, loadConfiguration } from "../../local/prepare/configuration.node.ts";
+import { DEFAULT_FRONT_DOOR } from "../../local/prepare/ports.ts";
+import {
+  CONFIG_NAME,
+  IS_CLONE,
+  makeStateFolder,
+  PROJECT,
+  shown,
+  withDocumentPaths,
+} from "../../package/locations.node.ts";
+import { addWranglerFile } from "../../package/wrangler-file.node.ts";
+import { isLoopback } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
+import { adviceOn } from "../init/advice.ts";
+import { configurationText } from "../init/configuration-text.ts";
+import { isFixedHost } from "../init/find-host.ts";
+import { askerOf } from "../init/look.node.ts";
+import { survey } from "../init/survey.ts";
+import { CLI_LIMITS } from "../limits.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+
+interface InitOptions {
+  readonly host?: string;
+  readonly print?: boolean;
+  readonly force?: boolean;
+}
+
+/** Adds `init`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  program
+    .command("init")
+    .description("look at a site, and write a first configuration for it")
+    .argument("<url>", "the site's address, without the CDN")
+    .option("--host <name>", "the site's name, if its server has several sites (default: found by trying)", parseHost)
+    .option("--print", `print the configuration instead of writing it to ${CONFIG_NAME}`)
+    .option("--force", "replace a configuration that is not the example's")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npx meridian init https://www.my-site.example
+  npx meridian init localhost:3000 --print
+  npx meridian init http://192.0.2.7 --host www.my-site.example
+
+It requests the page and some of what it links to.`,
+    )
+    .action((url: string, options: InitOptions, command: Command) => init(url, options, command, terminal));
+}
+
+async function init(
+  text: string,
+  { host, print, force }: InitOptions,
+  command: Command,
+  terminal: Terminal,
+): Promise<void> {
+  const url = siteAddress(text);
+  if (url === undefined) {
+    return command.error(`error: "${text}" is not an address like https://www.my-site.example`);
+  }
+  const fail = (message: string): void => {
+    terminal.err(message);
+    terminal.exit(EXIT.failed);
+  };
+  if (print !== true && force !== true && !(await mayReplace(DEFAULT_CONFIG))) {
+    return fail(`${CONFIG_NAME} is no longer the example's: use --force to replace it, or --print`);
+  }
+  const ask = askerOf(url.origin, AbortSignal.timeout(CLI_LIMITS.wholeLookMillis));
+  const found = await survey(ask, url, `127.0.0.1:${DEFAULT_FRONT_DOOR}`, host);
+  if (found.kind === "failed") return fail(found.reason);
+  const advice = adviceOn(found);
+  const configuration = withDocumentPaths(configurationText(advice, IS_CLONE ? "./schema/schema.ts" : "meridian"));
+  if (print === true) terminal.out(configuration.trimEnd());
+  else {
+    await writeFile(DEFAULT_CONFIG, configuration);
+    makeStateFolder();
+    const written = addWranglerFile();
+    if (written !== undefined) terminal.out(`Wrote ${shown(written)}, for deployments.`);
+    terminal.out(`Wrote ${CONFIG_NAME}. Its comments say what to decide. To run it:  npx meridian up`);
+  }
+  const losses = lostFields(found.seen.map(({ fields }) => ({ get: (name) => fields[name] })))
+    .map(lossText)
+    .map(({ finding, advice }) => `The site ${finding}. ${advice}.`);
+  for (const warning of [...advice.warnings, ...losses, ...otherNode()])
+    terminal.err(withDocumentPaths(`warning: ${warning}`));
+  terminal.exit(EXIT.done);
+}
+
+/** npm puts the Node from Meridian's dependencies on the search path of all of a project's scripts. */
+function otherNode(): string[] {
+  const [, usual] = /^npm\/\S+ node\/v(\d+)/.exec(process.env.npm_config_user_agent ?? "") ?? [];
+  const [own] = process.versions.node.split(".");
+  const manifest = join(PROJECT.folder, "package.json");
+  const hasScripts = existsSync(manifest) && /"(?:build|dev|start)"\s*:/.test(readFileSync(manifest, "utf8"));
+  if (IS_CLONE || !hasScripts || usual === undefined || usual === own) return [];
+  return [`npm runs this project's scripts with Meridian's Node ${own}. To keep Node ${usual}, see docs/installing.md`];
+}
+
+function parseHost(text: string): string {
+  if (isFixedHost(text)) return text.toLowerCase();
+  throw new InvalidArgumentError("Give a host without scheme or path, such as www.my-site.example.");
+}
+
+/** The address that a person means: without a scheme, https, or http on this machine. */
+function siteAddress(text: string): URL | undefined {
+  const url = URL.parse(/^https?:\/\//i.test(text) ? text : `https://${text}`);
+  if (url === null || text.includes("@")) return undefined;
+  const isHere = isLoopback(url.hostname);
+  if (!/^https?:/i.test(text) && isHere) url.protocol = "http:";
+  return isHere || url.hostname.includes(".") || /^https?:/i.test(text) ? url : undefined;
+}
+
+/** Whether a configuration can be replaced without a loss: it is missing, or exactly that of the example shop. */
+export async function mayReplace(file: string): Promise<boolean> {
+  if (!existsSync(file)) return true;
+  const [own, example] = await Promise.all([loadConfiguration(file), loadConfiguration(EXAMPLE_CONFIG)]);
+  return isDeepStrictEqual(own, example);
+}

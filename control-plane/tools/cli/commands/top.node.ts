@@ -1,0 +1,97 @@
+// `meridian top`: what is requested most, what misses the cache most, why, and what to do about it.
+
+import type { Command } from "commander";
+import type { Top, TopsAnswer } from "../../../api/observe/top.ts";
+import { ROUTES } from "../../../api/routes.ts";
+import { addCommonOptions, callApi, done } from "../common-options.node.ts";
+import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { formatCount, formatShare } from "../text/measures.ts";
+import { drawTable, right } from "../text/table.node.ts";
+import { wholeNumber } from "../whole-number.node.ts";
+
+interface TopOptions {
+  readonly rows: number;
+}
+
+/** Adds `top`. */
+export function register(program: Command, terminal: Terminal = processTerminal()): void {
+  addCommonOptions(
+    program
+      .command("top")
+      .description("show the most requested URLs, the most frequent misses and why, and the lowest hit ratios")
+      .option("--rows <number>", "rows of each table, 1 to 20", wholeNumber(1, 20), 5),
+  )
+    .addHelpText(
+      "after",
+      "\nCounts are estimates for the last ten to twenty minutes.\n\nExamples:\n  npx meridian top --rows 10\n  npx meridian top --json | jq '.missed[].name'",
+    )
+    .action((_options: unknown, command: Command) => top(command, terminal));
+}
+
+const top = (command: Command, terminal: Terminal): Promise<void> =>
+  callApi(command, terminal, async (client) => {
+    const answer = await client.ask(ROUTES.top, {});
+    const { rows } = command.opts<TopOptions>();
+    return answer.kind === "failed" ? answer : done(answer.value, topText(answer.value, rows, terminal));
+  });
+
+/**
+ * Formats what is requested most, and what misses the cache: a table for each list, and below them the advice for the
+ * causes shown.
+ */
+function topText(tops: TopsAnswer, rows: number, terminal: Terminal): string {
+  const { colours } = terminal;
+  const first = (list: readonly Top[]): readonly Top[] => list.slice(0, rows);
+  const [urls, missed, outdated] = [first(tops.urls), first(tops.missed), first(tops.outdated)];
+  const [routes, tags] = [first(tops.routes), first(tops.tags)];
+  if (urls.length === 0)
+    return ["There have been no requests in the last minutes.", ...silence(tops, terminal)].join("\n");
+  const ratios = (title: string, list: readonly Top[]): string[] =>
+    list.length === 0
+      ? []
+      : [
+          "",
+          drawTable(
+            [title, right("REQUESTS"), right("HITS"), "MAIN CAUSE OF MISSES"],
+            list.map((top) => [top.name, formatCount(top.requests), formatShare(top.hitRatio), causeOf(top)]),
+            terminal,
+          ),
+        ];
+  const urlsBy = (count: string, title: string, list: readonly Top[]): string[] =>
+    list.length === 0
+      ? []
+      : [
+          "",
+          drawTable(
+            [right(count), title, "MAIN CAUSE"],
+            list.map((top) => [formatCount(top.requests), top.name, causeOf(top)]),
+            terminal,
+          ),
+        ];
+  const advice = new Map(
+    [...missed, ...outdated, ...routes, ...tags].flatMap(({ causes }) => causes.slice(0, 1)).map(adviceOf),
+  );
+  advice.delete("");
+  return [
+    drawTable(
+      [right("REQUESTS"), right("HITS"), "MOST REQUESTED URLS"],
+      urls.map(({ name, requests, hitRatio }) => [formatCount(requests), formatShare(hitRatio), name]),
+      terminal,
+    ),
+    ...urlsBy("MISSES", "URLS WITH THE MOST MISSES", missed),
+    ...urlsBy("RESPONSES", "URLS WITH OUTDATED RESPONSES", outdated),
+    ...ratios("ROUTE", routes),
+    ...ratios("TAG", tags),
+    ...(advice.size === 0 ? [] : ["", "What to do:"]),
+    ...[...advice].map(([text, what]) => `  ${colours.bold(text)}: ${what}`),
+    ...silence(tops, terminal),
+  ].join("\n");
+}
+
+const causeOf = ({ causes: [first] }: Top): string => first?.text ?? "-";
+
+const adviceOf = ({ text, advice }: Top["causes"][number]): [string, string] =>
+  advice === undefined ? ["", ""] : [text, advice];
+
+const silence = ({ missing }: TopsAnswer, { colours }: Terminal): string[] =>
+  missing.length === 0 ? [] : ["", colours.yellow(`Without ${missing.join(", ")}, which did not answer.`)];

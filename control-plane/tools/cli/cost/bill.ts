@@ -1,0 +1,76 @@
+// A month's bill: the expected requests, times what they cause, times the list prices. It leaves out what is free
+// (traffic) or small (storage of hubs and meters), and what purges cost: three requests for each region and shard.
+
+import { MiB } from "../../../../config/units.ts";
+import { OBJECT_GIGABYTES, PLAN_DOLLARS, PRICES, UNITS } from "./prices.ts";
+import { type Measured, ratiosAt } from "./ratios.ts";
+
+/** An average month, in seconds. */
+const MONTH_SECONDS = (365.25 / 12) * 86_400;
+
+/**
+ * Processor time of the edge for one request, in milliseconds: an assumption on the safe side, because the platform's
+ * processors cannot be measured here.
+ */
+const EDGE_MILLIS = 2;
+
+/** The average size of a response: an assumption, as in `test/cost/`. */
+const RESPONSE_BYTES = 45_000;
+
+export interface Traffic {
+  /** Client requests a month. */
+  readonly requests: number;
+  readonly regions: number;
+  /** Shards in each region. */
+  readonly shards: number;
+  /** The share of requests whose response is stored in the client's region, 0 to 1. */
+  readonly hits: number;
+  /** Disk for stored responses in each shard. */
+  readonly shelfMiB: number;
+}
+
+export interface Item {
+  readonly name: string;
+  readonly amount: number;
+  readonly unit: keyof typeof UNITS;
+  readonly dollars: number;
+}
+
+export interface Bill {
+  readonly items: readonly Item[];
+  /** With the plan's price, in dollars. */
+  readonly total: number;
+}
+
+/** The bill for a month of `traffic`, by what was `measured`. */
+export function billOf({ requests, regions, shards, hits, shelfMiB }: Traffic, measured: readonly Measured[]): Bill {
+  const perShard = requests / MONTH_SECONDS / (regions * shards);
+  const ratios = ratiosAt(measured, { regions, perShard, hits });
+  const thousands = requests / 1000;
+  const { shard, lease, shield, hub, meter, alarm } = ratios;
+  // Each region has its shards, a hub and a meter, and none is billed for more than all the time.
+  const activeSeconds = Math.min(thousands * ratios.activeSeconds, regions * (shards + 2) * MONTH_SECONDS);
+  return priced({
+    workerRequests: requests,
+    workerMillis: requests * EDGE_MILLIS,
+    objectRequests: thousands * (shard + lease + shield + hub + meter + alarm),
+    objectDuration: activeSeconds * OBJECT_GIGABYTES,
+    rowsWritten: thousands * ratios.rowsWritten,
+    rowsRead: thousands * ratios.rowsRead,
+    // At most: a site that is smaller than the shards' disks stores less.
+    storedBytes: Math.min(regions * shards * shelfMiB * MiB, requests * RESPONSE_BYTES),
+  });
+}
+
+/** The bill for the same traffic with the platform's own cache in front of a Worker, which runs for misses only. */
+export const platformCacheBill = ({ requests, hits }: Pick<Traffic, "requests" | "hits">): Bill =>
+  priced({ workerRequests: requests, workerMillis: requests * (1 - hits) * EDGE_MILLIS });
+
+function priced(amounts: Partial<Record<keyof typeof PRICES, number>>): Bill {
+  const items = Object.entries(PRICES).map(([key, { name, dollars, unit, included, billed }]) => {
+    const amount = Math.round(amounts[key as keyof typeof PRICES] ?? 0);
+    const units = Math.max(0, amount - included) / UNITS[unit];
+    return { name, amount, unit, dollars: (billed === "rounded-up" ? Math.ceil(units) : units) * dollars };
+  });
+  return { items, total: items.reduce((sum, { dollars }) => sum + dollars, PLAN_DOLLARS) };
+}

@@ -1,0 +1,123 @@
+// Checks before a deployment, beyond a valid configuration: origins that Cloudflare can reach, Host fields that it can
+// send, and secrets that are set. Pure: deploy.node.ts gathers the facts and acts. Only what can never work is an
+// error; what may be intended is a warning.
+
+import { type Entrances, serverFaults } from "../../../config/deployment/origin-reach.ts";
+import { hostPattern, siteRoutes } from "../../../config/deployment/public-routes.ts";
+import { noMajorityWarning } from "../../../config/schema/majority.ts";
+import type { Config, Origin } from "../../../config/schema/schema.ts";
+import { REQUIRED_SECRETS } from "../../../config/schema/secrets.ts";
+import { regionsOf } from "../../../config/world/places.ts";
+import { REGIONS, type RegionId } from "../../../config/world/regions.ts";
+import { isExampleOrigin } from "../local/prepare/effective-config.ts";
+import { entrancesOf, originKind, type PlatformSettings } from "./platform-settings.ts";
+
+export interface Finding {
+  /**
+   * An `error` stops a deployment, a `warning` is only printed. `example` stops one too: the example configuration's
+   * origin.
+   */
+  readonly severity: "error" | "warning" | "example";
+  /** Where in the configuration. */
+  readonly path: string;
+  readonly detail: string;
+}
+
+/** A finding that stops a deployment. */
+export const error = (path: string, detail: string): Finding => ({ severity: "error", path, detail });
+/** A finding that is only printed. */
+export const warning = (path: string, detail: string): Finding => ({ severity: "warning", path, detail });
+
+/** Published times to a new object with a hint that is not followed (where.durableobjects.live, 2026-07-05). */
+const PUBLISHED: Readonly<Partial<Record<RegionId, string>>> = {
+  sam: "a new object takes 99 ms from São Paulo, and 92 ms in enam",
+  afr: "a new object takes 109 ms from Johannesburg, and 114 ms in weur",
+  me: "a new object takes 479 ms from Dubai, and 103 ms in apac",
+};
+
+/** Warnings about regions in which the platform runs no objects: each costs a copy and misses, and helps no client. */
+const checkPlaces = (config: Config): Finding[] =>
+  regionsOf(config).flatMap((region) => {
+    const { runsIn } = REGIONS[region];
+    if (runsIn === undefined) return [];
+    const detail =
+      `has no Durable Objects of its own: Cloudflare starts them in ${runsIn}, where they are one more copy and no faster ` +
+      `for any client (${PUBLISHED[region]}); remove it, or use ${runsIn}`;
+    return [warning(`regions.${region}`, detail)];
+  });
+
+/** Errors and warnings about an origin that is a server. */
+function checkServer(name: string, origin: Origin, kind: "server" | "certificate", entrances: Entrances): Finding[] {
+  const path = `origins.${name}`;
+  const url = new URL(origin.url);
+  const severity = isExampleOrigin(origin) ? "example" : "error";
+  const findings: Finding[] = serverFaults(name, origin, entrances).map((fault) => ({ severity, ...fault }));
+  const isRefused = (field: string): boolean => findings.some((finding) => finding.path === `${path}.${field}`);
+  if (url.protocol === "http:" && !isRefused("url")) {
+    findings.push(
+      warning(`${path}.url`, "is not encrypted: anyone between Cloudflare and the origin can read and change it"),
+    );
+  }
+  const sent = origin.host === "client" ? "the site's name" : origin.host;
+  const sites = siteRoutes(entrances.routes, entrances.controlHost).map(hostPattern);
+  const isOwn = (origin.host === "client" ? sites : [origin.host ?? url.host]).every((host) => host === url.host);
+  if (!isOwn && !isRefused("host")) {
+    findings.push(
+      kind === "certificate"
+        ? error(`${path}.host`, `must not be set with a client certificate: requests would go to ${sent} itself`)
+        : warning(
+            `${path}.host`,
+            `is sent to ${url.hostname} only if that name is proxied, and both are in this Worker's zone (Cloudflare's resolveOverride); ` +
+              `otherwise requests go to the DNS record of ${sent}, so let that lead to the same server`,
+          ),
+    );
+  }
+  // A certificate and a signature prove as much.
+  if (origin.secretHeader === undefined && origin.s3 === undefined && kind === "server") {
+    findings.push(
+      warning(
+        path,
+        "has no secretHeader: the origin cannot distinguish requests through Meridian from others, so visitors can bypass the CDN",
+      ),
+    );
+  }
+  return findings;
+}
+
+/** Errors and warnings about deploying this configuration with these settings. */
+export function checkDeployment(config: Config, settings: PlatformSettings = {}): Finding[] {
+  const entrances = entrancesOf(settings, config);
+  const findings = Object.entries(config.origins).flatMap(([name, origin]) => {
+    const kind = originKind(name, settings);
+    return kind === "worker" || kind === "bucket" ? [] : checkServer(name, origin, kind, entrances);
+  });
+  findings.push(...checkPlaces(config));
+  const lonely = noMajorityWarning(regionsOf(config).length);
+  if (lonely !== undefined) findings.push(warning("regions", lonely));
+  if (entrances.controlHost === undefined) {
+    findings.push(
+      warning(
+        "controlHost",
+        "is not set: the deployment has no control API and no dashboard, so nothing can be purged; give it a host name such as cdn-control.example.com",
+      ),
+    );
+  }
+  return findings;
+}
+
+/**
+ * What to do about secrets that are missing, one line each. `environment` is wrangler's, if it is not the default one.
+ */
+export function describeMissingSecrets(missing: readonly string[], environment: string | undefined): string[] {
+  const suffix = environment === undefined ? "" : ` --env ${environment}`;
+  const own = REQUIRED_SECRETS.filter((name) => missing.includes(name));
+  const lines = [
+    `These secrets are not set${environment === undefined ? "" : ` in ${environment}`}: ${missing.join(", ")}.`,
+  ];
+  if (own.length > 0) lines.push(`Create the deployment's own:  npx meridian deploy --new-secrets${suffix}`);
+  for (const name of missing) {
+    if (own.some((other) => other === name)) continue;
+    lines.push(`Set the one that the configuration refers to:  npx meridian wrangler secret put ${name}${suffix}`);
+  }
+  return lines;
+}

@@ -1,0 +1,49 @@
+// Whether a configuration is valid, and which errors and warnings a deployment of it would cause. A local run only
+// needs a valid one.
+
+import type { Config } from "../../../../config/schema/schema.ts";
+import { checkDeployment } from "../deploy-checks.ts";
+import { checkPlatform } from "../platform-checks.ts";
+import type { PlatformSettings } from "../platform-settings.ts";
+import { type CheckResult, ok, problem, warning } from "./check-result.ts";
+
+/** The configuration, or its errors: a heading and a line for each. */
+export type ConfigurationFacts =
+  | { readonly kind: "loaded"; readonly config: Config; readonly settings: PlatformSettings }
+  | { readonly kind: "unusable"; readonly lines: readonly string[] };
+
+export function checkConfiguration(facts: ConfigurationFacts): CheckResult[] {
+  if (facts.kind === "unusable") {
+    const [heading = "", ...faults] = facts.lines;
+    const detail = faults.length === 0 ? heading : faults.map((line) => line.trim()).join("; ");
+    return [problem("configuration", detail, "Correct it: npx meridian up and npx meridian deploy refuse it")];
+  }
+  const { config, settings } = facts;
+  const { routes, origins, regions } = config;
+  const size = { routes: routes.length, origins: Object.keys(origins).length, regions: Object.keys(regions).length };
+  const valid = ok(
+    "configuration",
+    `valid (routes: ${size.routes}, origins: ${size.origins}, regions: ${size.regions})`,
+  );
+  const findings = [...checkDeployment(config, settings), ...checkPlatform(settings, config)];
+  // The other checks of a deployment come after this one.
+  if (findings.some(({ severity }) => severity === "example")) {
+    return [
+      valid,
+      warning("deployment", "the configuration has the example origin", "Describe your site: npx meridian init URL"),
+    ];
+  }
+  if (findings.length === 0) return [valid, ok("deployment", "nothing to correct first")];
+  return [
+    valid,
+    ...findings.map(({ severity, path, detail }) =>
+      warning(
+        "deployment",
+        `${path} ${detail}`,
+        severity === "warning"
+          ? "Decide before you deploy"
+          : "Correct it before you deploy: npx meridian deploy refuses it",
+      ),
+    ),
+  ];
+}

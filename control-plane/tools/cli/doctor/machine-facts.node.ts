@@ -1,0 +1,59 @@
+// Gathers the facts about this machine.
+
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { bytes } from "../../../../config/units.ts";
+import { REGION_IDS, type RegionId } from "../../../../config/world/regions.ts";
+import { isFree } from "../../local/prepare/free-ports.node.ts";
+import { DEFAULT_FRONT_DOOR, portPlan } from "../../local/prepare/ports.ts";
+import type { RunRecord } from "../../local/state/state-files.ts";
+import { IS_CLONE, PROJECT } from "../../package/locations.node.ts";
+import type { CloneFacts, MachineFacts } from "./machine-checks.ts";
+
+const runProgram = promisify(execFile);
+
+/** `configured`: the configuration's regions; `run`: the local run, if there is one. */
+export async function machineFacts(configured: readonly RegionId[], run: RunRecord | undefined): Promise<MachineFacts> {
+  return {
+    node: process.versions.node,
+    takenPorts: await findTakenPorts(run),
+    availableMemory: bytes(process.availableMemory()),
+    regions: configured.filter((region) => run?.regions[region] === undefined),
+    ...(IS_CLONE && { clone: await cloneFacts() }),
+  };
+}
+
+async function cloneFacts(): Promise<CloneFacts> {
+  // Imported here, because the browser's driver is not installed with the package.
+  const { findBrowser } = await import("./find-browser.node.ts");
+  const [npm, packageFault] = await Promise.all([npmVersion(), findPackageFault()]);
+  return { npm, packageFault, browser: findBrowser() };
+}
+
+const npmVersion = (): Promise<string | undefined> =>
+  runProgram("npm", ["--version"]).then(
+    ({ stdout }) => stdout.trim(),
+    () => undefined,
+  );
+
+/** Runs the same check as `npm start`. */
+const findPackageFault = (): Promise<string | undefined> =>
+  runProgram(process.execPath, [".ci/install-if-missing.mjs", "--check"], { cwd: PROJECT.folder }).then(
+    () => undefined,
+    ({ stdout, message }: { readonly stdout?: string; readonly message: string }) => stdout?.trim() || message,
+  );
+
+async function findTakenPorts(run: RunRecord | undefined): Promise<MachineFacts["takenPorts"]> {
+  // A local run uses these ports itself.
+  if (run !== undefined && new URL(run.frontDoor).port === `${DEFAULT_FRONT_DOOR}`) return [];
+  const { frontDoor, control, exampleOrigin, exampleCopy, edges } = portPlan(DEFAULT_FRONT_DOOR);
+  const ports = [
+    { port: control, purpose: "control API" },
+    { port: frontDoor, purpose: "front door" },
+    { port: exampleOrigin, purpose: "example origin" },
+    { port: exampleCopy, purpose: "copy of the example origin" },
+    ...REGION_IDS.map((region) => ({ port: edges[region], purpose: `edge of ${region}` })),
+  ];
+  const free = await Promise.all(ports.map(({ port }) => isFree(port)));
+  return ports.filter((_, index) => free[index] === false);
+}

@@ -1,0 +1,57 @@
+// Requests a page and a file twice from each origin. If there is a cache in front of it, the second response comes from
+// there. Then it requests a few pages that the first one leads to, since a site may tag only its articles or products.
+
+import type { Config, Origin } from "../../../../config/schema/schema.ts";
+import { isExampleOrigin } from "../../local/prepare/effective-config.ts";
+import { CLI_LIMITS } from "../limits.ts";
+import type { OriginFacts } from "./origin-checks.ts";
+import { fetchResponse } from "./site/fetch-response.node.ts";
+import type { SeenResponse } from "./site/observation.ts";
+import { linksOfPage, looksLikeAction } from "./site/page-links.ts";
+
+/** The facts of all origins except the example, which runs only with the CDN. */
+export const originFacts = (origins: Config["origins"]): Promise<OriginFacts[]> =>
+  Promise.all(
+    Object.entries(origins)
+      .filter(([, origin]) => !isExampleOrigin(origin))
+      .map(async ([name, origin]) => ({ name, url: origin.url, answers: await askOrigin(origin) })),
+  );
+
+/**
+ * A page and a file: by default some caches store only URLs with the extension of a static file, whatever the status.
+ */
+const PROBED = ["/", "/favicon.ico"];
+
+async function askOrigin({ url, host = "client" }: Origin): Promise<OriginFacts["answers"]> {
+  const ask = (path: string) => fetchResponse({ server: url, path, fields: host === "client" ? {} : { host } });
+  const site = new URL(host === "client" ? url : `${new URL(url).protocol}//${host}`);
+  const fields = [];
+  const paths = new Set(PROBED);
+  for (const path of PROBED.flatMap((each) => [each, each])) {
+    const response = await ask(path);
+    if (!("status" in response)) return { fault: response.clause, advice: response.advice };
+    fields.push(response.fields);
+    if (path === "/") for (const next of pagesAfter(response, site)) paths.add(next);
+  }
+  // The set grows while it is read: the first page may only redirect to the one with the links.
+  let left: number = CLI_LIMITS.originPages;
+  for (const path of paths) {
+    if (PROBED.includes(path)) continue;
+    const response = left-- > 0 ? await ask(path) : undefined;
+    if (response === undefined || !("status" in response)) break;
+    fields.push(response.fields);
+    for (const next of pagesAfter(response, new URL(site.origin + path))) paths.add(next);
+  }
+  return { fields };
+}
+
+/** The paths of the pages on its own host to which a response redirects or links, without those that may be actions. */
+function pagesAfter({ fields, body }: SeenResponse, page: URL): readonly string[] {
+  const { location, "content-type": type = "" } = fields;
+  const target = location === undefined ? null : URL.parse(location, page.href);
+  const links = /^text\/html/i.test(type) ? linksOfPage(body, page) : [];
+  const pages = links.filter(({ destination, isAction }) => destination === "document" && !isAction);
+  return (target === null ? pages.map(({ url }) => url) : [target])
+    .filter((url) => url.host === page.host && !looksLikeAction(url, "document"))
+    .map(({ pathname, search }) => pathname + search);
+}

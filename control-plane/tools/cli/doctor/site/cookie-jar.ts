@@ -1,0 +1,50 @@
+// One visitor's cookies for one site (RFC 6265 section 5.3), as far as a visit of a minute needs them: a cookie has a
+// name, a path and a value, and may be deleted. Domains are not enforced: `site-checks.ts` reports a wrong one once,
+// and its consequences would only repeat that.
+
+import type { EpochMillis } from "../../../../../config/units.ts";
+import { SITE_LIMITS } from "./limits.ts";
+
+export interface ParsedCookie {
+  readonly name: string;
+  readonly value: string;
+  /** By lower-case name. */
+  readonly attributes: ReadonlyMap<string, string>;
+}
+
+/** Reads the value of one `Set-Cookie`. */
+export function parseSetCookie(line: string): ParsedCookie {
+  const [[name, value] = ["", ""], ...rest] = line.split(";").map((part): [string, string] => {
+    const [left = "", ...right] = part.split("=");
+    return [left.trim(), right.join("=").trim()];
+  });
+  return { name, value, attributes: new Map(rest.map(([attribute, text]) => [attribute.toLowerCase(), text])) };
+}
+
+/** Keeps at most `comparedCookies` cookies, and ignores further ones. */
+export class CookieJar {
+  readonly #cookies = new Map<string, { readonly value: string; readonly path: string }>();
+
+  /** Applies the `Set-Cookie` fields of a response to a request for `requestPath`. */
+  receive(lines: readonly string[], requestPath: string, now: EpochMillis): void {
+    for (const { name, value, attributes } of lines.map(parseSetCookie)) {
+      const maxAge = attributes.get("max-age");
+      const isExpired = maxAge === undefined ? Date.parse(attributes.get("expires") ?? "") <= now : Number(maxAge) <= 0;
+      const path = attributes.get("path") ?? requestPath.slice(0, requestPath.lastIndexOf("/"));
+      this.#cookies.delete(name);
+      if (!isExpired && this.#cookies.size < SITE_LIMITS.comparedCookies) this.#cookies.set(name, { value, path });
+    }
+  }
+
+  /** The `name=value` pairs for a request. */
+  pairsFor(requestPath: string): string[] {
+    return [...this.#cookies]
+      .filter(([, { path }]) => `${requestPath}/`.startsWith(path.endsWith("/") ? path : `${path}/`))
+      .map(([name, { value }]) => `${name}=${value}`);
+  }
+
+  /** A copy of all values, by name. */
+  values(): ReadonlyMap<string, string> {
+    return new Map([...this.#cookies].map(([name, { value }]) => [name, value]));
+  }
+}

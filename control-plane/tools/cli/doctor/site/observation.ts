@@ -1,0 +1,86 @@
+// What two visitors saw of a site, at its origin and through Meridian. `walk.ts` gathers these facts, and
+// `site-checks.ts` judges them. Each visitor requests a URL several times on each side, so that a judgement can tell
+// what Meridian changes from what changes by itself.
+
+import type { Origin, Route } from "../../../../../config/schema/schema.ts";
+import type { ConnectionFault } from "../../../connection-faults.ts";
+
+export interface SeenResponse {
+  readonly status: number;
+  /** By lower-case name. */
+  readonly fields: Readonly<Record<string, string>>;
+  readonly setCookies: readonly string[];
+  /** Without its content coding: the text, or a digest of other content. */
+  readonly body: string;
+  /** False if only the beginning of the body was read. */
+  readonly isWhole: boolean;
+}
+
+/** A response, and the cookies that its visitor has afterwards. */
+export interface SeenVisit extends SeenResponse {
+  readonly cookies: ReadonlyMap<string, string>;
+}
+
+/** The visits of both visitors to one URL on one side, in order. From its second visit on, a visitor is returning. */
+export type SideVisits = readonly [first: readonly SeenVisit[], second: readonly SeenVisit[]];
+
+/** How the running CDN serves a URL. */
+export interface UrlPlan {
+  readonly route: Route;
+  readonly origin: Origin;
+  /** Path and query after the route's rewrites. */
+  readonly originPath: string;
+  /** Fields that the origin needs besides a browser's. */
+  readonly originFields: Readonly<Record<string, string>>;
+  /** Why the origin is not asked directly, and how to change that. Without advice, there is nothing to compare. */
+  readonly notDirect?: { readonly reason: string; readonly advice?: string };
+}
+
+/** What the two visitors' browsers differ in. */
+export type VisitorTrait = "language" | "device";
+
+export interface ObservedUrl {
+  /** As clients request it. */
+  readonly url: URL;
+  readonly plan: UrlPlan;
+  readonly direct: SideVisits;
+  readonly through: SideVisits;
+  /** Why a side's visits ended early. */
+  readonly faults: { readonly direct?: ConnectionFault; readonly through?: ConnectionFault };
+  /** After a difference: the origin's responses to the first visitor with one trait of the second. */
+  readonly withTrait: Readonly<Partial<Record<VisitorTrait, SeenResponse>>>;
+}
+
+/** The `Host` that the origin gets for a URL. */
+export function hostAtOrigin({ url, plan: { origin } }: Pick<ObservedUrl, "url" | "plan">): string {
+  return origin.host === "client" ? url.host : (origin.host?.toLowerCase() ?? new URL(origin.url).host);
+}
+
+/** The hosts by which the site and its origin are known. */
+export function hostsOfSite(observed: Pick<ObservedUrl, "url" | "plan">): string[] {
+  const { hostname, port } = new URL(observed.plan.origin.url);
+  const seen = hostAtOrigin(observed);
+  // Servers join the name in `Host` with their own port, and have several names for this machine.
+  const names = [seen.replace(/:\d+$/, ""), ...(LOOPBACK.includes(hostname) ? LOOPBACK : [hostname])];
+  return [...new Set([observed.url.host, seen, ...names.map((name) => (port === "" ? name : `${name}:${port}`))])];
+}
+
+const LOOPBACK = ["localhost", "127.0.0.1", "[::1]", "0.0.0.0"];
+
+/** The target of a redirect; undefined for other responses. */
+export function redirectTarget(response: SeenResponse | undefined, base: URL): URL | undefined {
+  if (response === undefined || response.status < 300 || response.status >= 400) return undefined;
+  const { location } = response.fields;
+  return location !== undefined && URL.canParse(location, base.href) ? new URL(location, base.href) : undefined;
+}
+
+/** The media type without parameters, in lower case. */
+export const mediaTypeOf = ({ fields }: SeenResponse): string =>
+  (fields["content-type"] ?? "").replace(/;.*/, "").trim().toLowerCase();
+
+/** Whether a rate limit or a waiting room has answered, which says nothing about the page. */
+export const isThrottled = ({ status, fields }: SeenResponse): boolean =>
+  status === 429 || (status === 503 && /http_request_denied/.test(fields["proxy-status"] ?? ""));
+
+/** Path and query. */
+export const pathAndQuery = ({ pathname, search }: URL): string => pathname + search;

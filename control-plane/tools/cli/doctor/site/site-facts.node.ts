@@ -1,0 +1,143 @@
+// Finds the site of a running CDN and walks it. Routes and origins come from the control API, because the file may
+// differ from what runs. A secret from this environment goes only to an origin for which the file or the local run
+// names it, so a control API cannot direct one elsewhere.
+
+import * as z from "zod";
+import { originSchema } from "../../../../../config/schema/origin-schema.ts";
+import { type Config, type Origin, type Route, routeSchema } from "../../../../../config/schema/schema.ts";
+import { epochMillis } from "../../../../../config/units.ts";
+import { ROUTES } from "../../../../api/routes.ts";
+import type { RunRecord } from "../../../local/state/state-files.ts";
+import type { ApiClient } from "../../client.node.ts";
+import { isLoopback } from "../../common-options.node.ts";
+import { originKind } from "../../platform-settings.ts";
+import type { Terminal } from "../../terminal.node.ts";
+import type { ConfigurationFacts } from "../configuration-checks.ts";
+import { fetchResponse } from "./fetch-response.node.ts";
+import { pathAndQuery, type UrlPlan } from "./observation.ts";
+import type { SiteFacts } from "./site-checks.ts";
+import { walkSite } from "./walk.ts";
+
+export interface SiteSources {
+  readonly client: ApiClient;
+  readonly configuration: ConfigurationFacts;
+  /** The local run, if `client` is connected to it. */
+  readonly run: RunRecord | undefined;
+  /** The first page: an absolute URL, or a path. */
+  readonly page: string;
+  readonly environment: Terminal["environment"];
+}
+
+type RunningSettings = Pick<Config, "origins" | "routes">;
+
+/** What two visitors see of the site, or why it cannot be visited. */
+export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
+  const notCompared = (reason: string, advice = "Name a page of the site: --url URL"): SiteFacts => ({
+    kind: "not-compared",
+    reason,
+    advice,
+  });
+  const settings = await runningSettings(sources.client);
+  if (settings === undefined) {
+    return notCompared("the CDN's routes cannot be read", "npx meridian config diff shows why");
+  }
+  const door = await localDoor(sources);
+  const start = URL.parse(sources.page, door === undefined ? deployedSite(sources) : localSite(door, settings));
+  if (start === null) return notCompared("the site's address is unknown");
+  // A local run has no TLS.
+  if (door !== undefined) start.protocol = "http:";
+  const [first, ...others] = await walkSite(start, {
+    cdn: door ?? start.origin,
+    plan: (url) => planOf(url, settings, sources),
+    get: fetchResponse,
+    now: () => epochMillis(Date.now()),
+  });
+  return first === undefined
+    ? notCompared(`the CDN names no route for ${start}`)
+    : { kind: "observed", urls: [first, ...others] };
+}
+
+async function runningSettings(client: ApiClient): Promise<RunningSettings | undefined> {
+  const state = await client.ask(ROUTES.config, {});
+  if (state.kind === "failed") return undefined;
+  const version = await client.ask(ROUTES.version, { parameters: { id: state.value.version } });
+  if (version.kind === "failed") return undefined;
+  return runningSchema.safeParse(version.value).data;
+}
+
+const runningSchema = z.object({ origins: z.record(z.string(), originSchema), routes: z.array(routeSchema) });
+
+/** The front door of a CDN on this machine. */
+async function localDoor({ client, run }: SiteSources): Promise<string | undefined> {
+  if (run !== undefined) return run.frontDoor;
+  const { hostname, port } = new URL(client.api);
+  if (hostname === "control.localhost") return `http://localhost:${port}`;
+  if (!isLoopback(hostname)) return undefined;
+  // A run with another state folder has its front door at the next port. Its aliases confirm that the port is its own.
+  const door = `http://127.0.0.1:${Number(port) + 1}`;
+  const answer = await client.ask(ROUTES.explain, { query: { url: door.replace("127.0.0.1", "localhost") } });
+  return answer.kind === "answer" && answer.value.url === `${door}/` ? door : undefined;
+}
+
+/** The door itself, unless every route is for certain hosts. */
+function localSite(door: string, { routes }: RunningSettings): string {
+  if (routes.some(({ match }) => match.hosts === undefined)) return door;
+  const host = routes.flatMap(({ match }) => match.hosts ?? []).find((name) => !name.startsWith("*"));
+  return host === undefined ? door : `http://${host}:${new URL(door).port}`;
+}
+
+/** The first other host in wrangler.toml, if that file describes the deployment of this control API. */
+function deployedSite({ client, configuration }: SiteSources): string | undefined {
+  const routes = configuration.kind === "loaded" ? (configuration.settings.routes ?? []) : [];
+  const patterns = routes.map((route) => (typeof route === "string" ? route : route.pattern));
+  const hosts = patterns.map((pattern) => pattern.replace(/^https?:\/\//, "").replace(/\/.*/, ""));
+  const control = new URL(client.api).host;
+  const site = hosts.find((host) => host !== control && !host.includes("*"));
+  return site !== undefined && hosts.includes(control) ? `https://${site}` : undefined;
+}
+
+async function planOf(
+  url: URL,
+  { origins, routes }: RunningSettings,
+  sources: SiteSources,
+): Promise<UrlPlan | undefined> {
+  const answer = await sources.client.ask(ROUTES.explain, { query: { url: url.href } });
+  if (answer.kind === "failed") return undefined;
+  const {
+    edgeAnswer,
+    originPath = pathAndQuery(url),
+    origin: { name },
+  } = answer.value;
+  const [route, origin] = [routes.find((each) => each.name === answer.value.route), origins[name]];
+  if (route === undefined || origin === undefined) return undefined;
+  const plan = { route, origin, originPath, originFields: fieldsOfRoute(route, url) };
+  const notDirect = (reason: string, advice?: string): UrlPlan => ({ ...plan, notDirect: { reason, advice } });
+  if (edgeAnswer !== undefined) return notDirect(`the route ${route.name} answers by itself (${edgeAnswer.reason})`);
+  const { configuration } = sources;
+  if (
+    origin.s3 !== undefined ||
+    (configuration.kind === "loaded" && originKind(name, configuration.settings) !== "server")
+  ) {
+    return notDirect(`only Meridian can reach the origin ${name}`);
+  }
+  const { secretHeader } = origin;
+  if (secretHeader === undefined) return plan;
+  const secret = mayGetSecret(origin, sources) ? sources.environment[secretHeader.secret] : undefined;
+  if (secret) return { ...plan, originFields: { ...plan.originFields, [secretHeader.name]: secret } };
+  const advice = `Set ${secretHeader.secret} in the environment of this command, and give the CDN's own file with --config`;
+  return notDirect(`the origin ${name} expects a secret`, advice);
+}
+
+/** The constant fields that a route adds, and the scheme for an origin that leaves TLS to the CDN. */
+function fieldsOfRoute({ actions }: Route, { protocol }: URL): UrlPlan["originFields"] {
+  const added = Object.entries({ ...actions?.request?.add, ...actions?.request?.set });
+  const constant = added.flatMap(([name, value]) => (typeof value === "string" ? [[name.toLowerCase(), value]] : []));
+  return { ...(protocol === "https:" && { "x-forwarded-proto": "https" }), ...Object.fromEntries(constant) };
+}
+
+function mayGetSecret({ url, secretHeader }: Origin, { run, configuration }: SiteSources): boolean {
+  const inFile = configuration.kind === "loaded" ? Object.values(configuration.config.origins) : [];
+  return (
+    run !== undefined || inFile.some((own) => own.url === url && own.secretHeader?.secret === secretHeader?.secret)
+  );
+}

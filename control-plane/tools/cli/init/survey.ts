@@ -1,0 +1,116 @@
+// A look at a site: its first page under the right `Host`, some of what that links to, and the same pages in other
+// languages. It collects facts, and advice.ts decides what follows from them. The number of requests is bounded.
+
+import { connectionFault } from "../../connection-faults.ts";
+import { looksLikeAction } from "../doctor/site/page-links.ts";
+import { CLI_LIMITS } from "../limits.ts";
+import { type FirstPage, findHost, type Naming, namingOf } from "./find-host.ts";
+import { type AskSite, cookiesSetBy, isFile, linksIn, redirectOf, type Seen, variesBy } from "./seen.ts";
+
+/** What a look has found. */
+export interface SiteSurvey {
+  readonly kind: "survey";
+  /** Scheme and host of the server. */
+  readonly origin: string;
+  /** The `Host` with which it serves the site. */
+  readonly host: string;
+  /** The host of the local run's front door. */
+  readonly door: string;
+  readonly naming: Naming;
+  /** The first page comes first. */
+  readonly seen: readonly Seen[];
+  /** Responses that depend on `Accept-Language`, although their `Vary` does not say so. */
+  readonly byLanguage: readonly Seen[];
+}
+
+/** Why a site has no page to look at, and what to do. */
+export interface NoSurvey {
+  readonly kind: "failed";
+  readonly reason: string;
+}
+
+/** Looks at the site whose first page is `start`. `host` is the user's choice of a `Host`. */
+export async function survey(ask: AskSite, start: URL, door: string, host?: string): Promise<SiteSurvey | NoSurvey> {
+  let visit: FirstPage;
+  try {
+    visit = await findHost(ask, start, host);
+  } catch (error) {
+    const { name, code = "", message } = error as Error & { readonly code?: string };
+    const { clause, advice } = connectionFault(name === "TimeoutError" ? "UND_ERR_HEADERS_TIMEOUT" : code, message);
+    const remedy = ["ERR_TLS_CERT_ALTNAME_INVALID", "UND_ERR_SOCKET"].includes(code) ? NAME_IT : advice;
+    return { kind: "failed", reason: `${start.origin} cannot be looked at: ${clause}${remedy ? `. ${remedy}` : ""}` };
+  }
+  const { page } = visit;
+  const site = `${start.protocol}//${visit.host}`;
+  if (page.status >= 300) return { kind: "failed", reason: `${start.href} ${whyNoPage(page, site)}` };
+  const naming = await namingOf(ask, visit, door);
+  const tryTo: Try = (path, fields) => ask(path, { host: visit.host, ...fields }).catch(() => undefined);
+  const seen: Seen[] = [];
+  const byLanguage: Seen[] = [];
+  const note = async (one: Seen | undefined): Promise<void> => {
+    if (one === undefined) return;
+    seen.push(one);
+    if (await hidesLanguage(tryTo, one)) byLanguage.push(one);
+  };
+  for (const one of [page, ...visit.redirects]) await note(one);
+  const links = linksIn(page, site).filter((path) => path !== page.path);
+  const files = links.filter(isFile);
+  // Files of one folder are usually served alike.
+  const samples = new Set([...new Map(files.map((path) => [path.split("/")[1], path])).values(), ...files]);
+  const pages = links
+    .filter((path) => !isFile(path) && !looksLikeAction(new URL(site + path), "document"))
+    .slice(0, CLI_LIMITS.lookedAtPages);
+  for (const path of [...[...samples].slice(0, CLI_LIMITS.lookedAt), ...pages]) {
+    const one = await tryTo(path);
+    // File servers redirect a link to a folder to its name with a slash.
+    const isFolder = one !== undefined && redirectOf(one, site)?.pathname === `${path}/`;
+    await note(isFolder ? await tryTo(`${path}/`) : one);
+  }
+  return { kind: "survey", origin: start.origin, host: visit.host, door, naming, seen, byLanguage };
+}
+
+/** Like `AskSite`, for a request without which the look continues. */
+type Try = (...request: Parameters<AskSite>) => Promise<Seen | undefined>;
+
+const NAME_IT = "If the server knows the site by another name, give that to init: --host www.my-site.example";
+
+function whyNoPage(page: Seen, site: string): string {
+  const { status } = page;
+  const target = redirectOf(page, site);
+  if (target?.origin === site) return "redirects without end: give the address of a page";
+  if (target !== undefined) return `redirects to ${target.href}: give that address, or that of the server behind it`;
+  if (status >= 500) return `answers ${status}: try again when the site works`;
+  const wanted = status === 401 || status === 403 ? "every visitor gets" : "exists";
+  return `answers ${status}: give the address of a page that ${wanted}. ${NAME_IT}`;
+}
+
+/** Asked for in addition to the translations that a page names. */
+const COMMON_LANGUAGES: readonly string[] = "de fr es pt it nl pl sv tr ru ar ja ko zh en".split(" ");
+
+const languageOf = ({ fields, text }: Seen): string | undefined =>
+  (fields["content-language"] ?? /<html[^<>]*\slang=["']?([\w-]+)/i.exec(text)?.[1])?.toLowerCase();
+
+/** Whether a page or redirect changes for a visitor who accepts every language but its own, without a `Vary` for it. */
+async function hidesLanguage(tryTo: Try, page: Seen): Promise<boolean> {
+  const isPage = page.status < 400 && (page.text !== "" || page.fields.location !== undefined);
+  if (!isPage || variesBy(page).includes("accept-language")) return false;
+  const own = (languageOf(page) ?? /\/([a-z]{2})\b/.exec(page.fields.location ?? "")?.[1] ?? "en").split("-")[0];
+  const named = `${page.fields.link} ${page.text}`.toLowerCase().match(/(?<=hreflang=["']?)[a-z]{2,3}\b/g) ?? [];
+  const others = [...new Set([...named.slice(0, CLI_LIMITS.lookedAt), ...COMMON_LANGUAGES])].filter(
+    (one) => one !== own,
+  );
+  const foreign = await tryTo(page.path, { "accept-language": others.join(",") });
+  if (foreign === undefined || foreign.status >= 400) return false;
+  const aspects: readonly ((seen: Seen) => unknown)[] = [
+    ({ status }) => status,
+    ({ fields }) => fields.location,
+    ({ text }) => text,
+    languageOf,
+    (seen) => cookiesSetBy(seen).join(),
+  ];
+  const changed = aspects.filter((of) => of(foreign) !== of(page));
+  if (changed.length === 0) return false;
+  // A time or a nonce changes with every request.
+  const again = await tryTo(page.path);
+  return again !== undefined && changed.some((of) => of(again) === of(page));
+}

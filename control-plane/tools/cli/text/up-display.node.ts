@@ -1,0 +1,81 @@
+// Output of `meridian up`: the steps of the start with their times, the addresses, a few commands to try, and later the
+// run's events. As text for people, or as one JSON object per line. The last line of a start is fixed.
+
+import pc from "picocolors";
+import { printable } from "../../../../config/printable.ts";
+import type { Cluster } from "../../local/cluster.node.ts";
+import type { LaunchEvent } from "../../local/events.ts";
+import { DEFAULT_STATE_FOLDER } from "../../local/state/state-folder.node.ts";
+import { shellWord } from "./shell-word.ts";
+
+export interface Display {
+  readonly event: (event: LaunchEvent) => void;
+  readonly ready: (cluster: Cluster) => void;
+  readonly stopping: () => void;
+}
+
+/** A display on standard output. */
+export const createDisplay = (asJson: boolean): Display => (asJson ? jsonDisplay() : textDisplay());
+
+function jsonDisplay(): Display {
+  const print = (value: object): void => console.log(printable(JSON.stringify(value)));
+  return {
+    event: print,
+    ready: (cluster) =>
+      print({ kind: "ready", ...cluster.addresses, exampleOrigin: cluster.origin?.url, regions: cluster.regions() }),
+    stopping: () => print({ kind: "stopping" }),
+  };
+}
+
+function textDisplay(): Display {
+  const startedAt = performance.now();
+  const secondsSince = (): string => `${((performance.now() - startedAt) / 1000).toFixed(1)} s`.padStart(7);
+  return {
+    event: (event) => {
+      const text = event.kind === "step" ? event.step : toneOf(event)(event.text);
+      console.log(printable(`${pc.dim(secondsSince())}  ${text}`));
+    },
+    ready: (cluster) => {
+      for (const line of [...addresses(cluster), "", ...commands(cluster), ""]) console.log(line);
+      console.log("Meridian is ready");
+    },
+    stopping: () => console.log(`${pc.dim(secondsSince())}  stopping`),
+  };
+}
+
+/** Losses are red, recoveries green, notices yellow. */
+function toneOf(event: Exclude<LaunchEvent, { kind: "step" }>): (text: string) => string {
+  if (event.kind === "notice") return pc.yellow;
+  return event.kind === "process" && event.state === "restarted" ? pc.green : pc.red;
+}
+
+function addresses(cluster: Cluster): string[] {
+  const { frontDoor, control } = cluster.addresses;
+  const rows: (readonly [name: string, url: string, note: string])[] = [
+    ["front door", frontDoor, "the site, from the nearest live region, as anycast would"],
+    ...(cluster.origin === undefined
+      ? []
+      : [["example origin", cluster.origin.url, "the shop behind the CDN"] as const]),
+    ["control API", control, "OpenAPI at /v1/openapi.json"],
+  ];
+  const width = Math.max(...rows.map(([, url]) => url.length)) + 2;
+  return [
+    "",
+    ...rows.map(([name, url, note]) => `  ${name.padEnd(16)}${pc.bold(url.padEnd(width))}${pc.dim(note)}`),
+    `  ${"dashboard".padEnd(16)}${pc.underline(`${control}/#token=${cluster.token}`)}`,
+  ];
+}
+
+function commands(cluster: Cluster): string[] {
+  const { frontDoor, control } = cluster.addresses;
+  // The commands find a run in the usual folder; for any other they need options.
+  const isUsual = cluster.stateFolder === DEFAULT_STATE_FOLDER;
+  const api = isUsual ? "" : ` --api ${control} --token "$(cat ${shellWord(`${cluster.stateFolder}/token`)})"`;
+  const rows: (readonly [command: string, meaning: string])[] = [
+    [`curl -i ${frontDoor}/ -H 'Meridian-From: JP'`, "as a client in Japan; Cache-Status says what happened"],
+    [`npx meridian purge ${frontDoor}/${api}`, "invalidate it in every region"],
+    [`npx meridian latency${isUsual ? "" : ` --url ${frontDoor}`}`, "measure from every region"],
+  ];
+  const width = Math.max(...rows.map(([command]) => command.length)) + 2;
+  return rows.map(([command, meaning]) => `  ${command.padEnd(width)}${pc.dim(meaning)}`);
+}

@@ -1,0 +1,114 @@
+// The history of measurements: each run's percentiles, and how the latest run compares with the earlier ones. A run
+// after an hour differs from the one before by more than chance within a run, so here the earlier runs themselves are
+// the yardstick.
+
+import * as z from "zod";
+import { parseJson } from "../../../../config/parse-json.ts";
+import { readShape } from "../../../../config/read-shape.ts";
+import { epochMillis } from "../../../../config/units.ts";
+import { quantile } from "../compare/quantiles.ts";
+import { PROBE_KINDS, type ProbeKind } from "../plan.ts";
+import type { LatencyReport } from "../report.ts";
+
+const times = z.object({ p50: z.number(), p90: z.number(), p99: z.number(), errors: z.number() });
+const pastRun = z.object({
+  v: z.literal(1),
+  startedAt: z.number().transform(epochMillis),
+  url: z.string(),
+  /** Requests a second, if they were sent at a fixed rate: such times include waiting. */
+  perSecond: z.number().optional(),
+  places: z.array(
+    z.object({
+      name: z.string(),
+      series: z.object({ cold: times.optional(), warm: times.optional(), direct: times.optional() }),
+    }),
+  ),
+});
+
+/** One run in the history. Times are milliseconds. */
+export type PastRun = z.output<typeof pastRun>;
+
+/** A report's line in the history, without the line's end. Series without an answer are left out. */
+export function historyLine({ v, startedAt, url, perSecond, places }: LatencyReport): string {
+  const run: PastRun = {
+    v,
+    startedAt,
+    url,
+    perSecond,
+    places: places.map(({ name, series }) => ({
+      name,
+      series: Object.fromEntries(
+        Object.entries(series).flatMap(([kind, { timeToFirstByte: found, errors }]) =>
+          found === undefined ? [] : [[kind, { p50: found.p50, p90: found.p90, p99: found.p99, errors }]],
+        ),
+      ),
+    })),
+  };
+  return JSON.stringify(run);
+}
+
+/** Reads the history's lines. Lines that are damaged, for instance by a full disk, are left out. */
+export function readHistory(text: string): PastRun[] {
+  return text.split("\n").flatMap((line) => {
+    const read = readShape(pastRun, parseJson(line));
+    return read.success ? [read.data] : [];
+  });
+}
+
+/** How one series of one URL developed. */
+export interface LatencyTrend {
+  readonly url: string;
+  readonly perSecond?: number;
+  readonly place: string;
+  readonly kind: ProbeKind;
+  /** The p50 of each run in milliseconds, oldest first. */
+  readonly p50: readonly number[];
+  readonly latestP90: number;
+  /** The median of the earlier runs' p50; absent for a single run. */
+  readonly usualP50?: number;
+  /**
+   * `slower`: than each of the runs before, which are at least nineteen. By chance that is true of one run in twenty at
+   * most, however much runs differ from each other. `faster` likewise. `too-few`: fewer runs before.
+   */
+  readonly latest: "usual" | "slower" | "faster" | "too-few";
+}
+
+/** So many earlier runs make the latest one the slowest by chance in one case of twenty. */
+const EARLIER_RUNS = 19;
+
+/** The trend of every series that the latest run of its URL has, over its last `most` runs. */
+export function trendsOf(runs: readonly PastRun[], most: number): LatencyTrend[] {
+  const groups = Map.groupBy(runs, ({ url, perSecond }) => `${url} ${perSecond}`);
+  return [...groups.values()].flatMap((group) => {
+    const last = group.at(-1) as PastRun;
+    return last.places.flatMap(({ name, series }) =>
+      PROBE_KINDS.flatMap((kind): LatencyTrend[] => {
+        const latest = series[kind];
+        if (latest === undefined) return [];
+        const p50 = group
+          .flatMap(({ places }) => places.find((place) => place.name === name)?.series[kind]?.p50 ?? [])
+          .slice(-most);
+        const earlier = p50.slice(0, -1).sort((a, b) => a - b);
+        return [
+          {
+            url: last.url,
+            perSecond: last.perSecond,
+            place: name,
+            kind,
+            p50,
+            latestP90: latest.p90,
+            ...(earlier.length === 0 ? {} : { usualP50: quantile(earlier, 0.5) }),
+            latest: judge(latest.p50, earlier),
+          },
+        ];
+      }),
+    );
+  });
+}
+
+/** `earlier` is sorted. */
+function judge(latest: number, earlier: readonly number[]): LatencyTrend["latest"] {
+  if (earlier.length < EARLIER_RUNS) return "too-few";
+  if (latest > (earlier.at(-1) as number)) return "slower";
+  return latest < (earlier[0] as number) ? "faster" : "usual";
+}

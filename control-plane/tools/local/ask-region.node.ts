@@ -1,0 +1,69 @@
+// The launcher's own requests to a region's control API: its health, and the drained regions. Failures are values,
+// since regions are stopped and started.
+
+import { createHmac } from "node:crypto";
+import { TOKEN_IMPORT_PATH } from "../../../config/legacy/tokens.ts";
+import type { Millis } from "../../../config/units.ts";
+import { isRegionId, type RegionId } from "../../../config/world/regions.ts";
+import type { Refusal, TokenCommand } from "../../hub/commands.ts";
+
+/**
+ * Whether the region behind a control port is healthy: its API answers, and its hub accepts purges. Otherwise the
+ * reason.
+ */
+export async function askHealth(controlPort: number): Promise<"well" | { readonly lacks: string }> {
+  try {
+    const answer = await fetch(`http://127.0.0.1:${controlPort}/v1/health`);
+    const said = await answer.text();
+    if (answer.status >= 500) return { lacks: `its control API answers ${answer.status}` };
+    const { status, detail } = JSON.parse(said) as { readonly status?: string; readonly detail?: string };
+    return status === "degraded" ? { lacks: detail ?? "its hub accepts no purges" } : "well";
+  } catch (error) {
+    // No answer, or not the API's: the caller retries.
+    return { lacks: `its control API does not answer (${(error as Error).message})` };
+  }
+}
+
+/** The drained regions according to the control API behind `port`; undefined if it does not answer. */
+export async function askDrained(port: number, token: string): Promise<ReadonlySet<RegionId> | undefined> {
+  try {
+    const answer = await fetch(`http://127.0.0.1:${port}/v1/regions`, {
+      headers: { Authorization: `Bearer ${token}` },
+    });
+    const { regions } = (await answer.json()) as { regions?: { id?: string; drained?: boolean }[] };
+    if (!Array.isArray(regions)) return undefined;
+    const ids = regions.flatMap(({ id, drained }) => (drained === true && id !== undefined ? [id] : []));
+    return new Set(ids.filter(isRegionId));
+  } catch {
+    // The region is stopping, or its API is down: the caller tries the next one.
+    return undefined;
+  }
+}
+
+/**
+ * Sets the clock of the region behind `controlPort` so much ahead of the machine's. False if the region does not do it;
+ * rejects if it is down.
+ */
+export async function sendClock(controlPort: number, clusterKey: string, ahead: Millis): Promise<boolean> {
+  const mac = createHmac("sha256", clusterKey).update(`clock ${ahead}`).digest("base64url");
+  const answer = await fetch(`http://127.0.0.1:${controlPort}/clock?ahead=${ahead}&mac=${mac}`, { method: "POST" });
+  await answer.body?.cancel();
+  return answer.ok;
+}
+
+/** Has the hub behind `controlPort` create a token, and returns its refusal, if any. Rejects if it gives no answer. */
+export async function sendToken(
+  controlPort: number,
+  clusterKey: string,
+  token: TokenCommand,
+): Promise<Refusal | undefined> {
+  const command = JSON.stringify(token);
+  const mac = createHmac("sha256", clusterKey).update(`token ${command}`).digest("base64url");
+  const query = new URLSearchParams({ command, mac });
+  const answer = await fetch(`http://127.0.0.1:${controlPort}${TOKEN_IMPORT_PATH}?${query}`, { method: "POST" });
+  if (!answer.headers.get("content-type")?.includes("json")) {
+    throw new Error(`the token ${token.name} could not be imported (status ${answer.status}): start again`);
+  }
+  const body = await answer.json();
+  return answer.ok ? undefined : (body as Refusal);
+}

@@ -1,0 +1,147 @@
+// The three doors of a local run: the front door, which sends clients to a region as anycast would; the control door,
+// which stays up while one region is; and the direct door, which leads to the origin without the CDN, for comparison.
+// Distances are those of a connection that is already open: setting one up costs no extra round trip here.
+
+import { createHmac, randomUUID } from "node:crypto";
+import type { IncomingMessage, Server } from "node:http";
+import { LIMITS } from "../../../../config/limits.ts";
+import { CLIENT_FIELD, formatClientAssertion, signedText } from "../../../../config/node/client-assertion.ts";
+import { type EpochMillis, epochMillis, type Millis, millis } from "../../../../config/units.ts";
+import { roundTrip } from "../../../../config/world/distance.ts";
+import type { Coordinates, RegionId } from "../../../../config/world/regions.ts";
+import { LOCAL_LIMITS } from "../limits.ts";
+import { createDoor } from "./door.node.ts";
+import { type Atlas, type Door, nearestFirst, placeClient } from "./nearest.ts";
+import type { Handed, ProxyTarget } from "./proxy.node.ts";
+import { RegionQueue } from "./region-queue.ts";
+import { answersProbe } from "./sign-of-life.node.ts";
+
+/** The doors' view of the run; read for each request, because regions come and go. */
+export interface Surroundings {
+  readonly atlas: Atlas;
+  readonly doors: () => readonly Door[];
+  readonly edgePort: (region: RegionId) => number;
+  readonly controlPort: (region: RegionId) => number;
+  readonly clusterKey: string;
+  /** Whether distances are emulated. */
+  readonly distances: "emulated" | "none";
+}
+
+/** How long a region may leave any request unanswered, before it is abandoned for the next one. */
+const PATIENCE_MILLIS = LIMITS.aliveProbeAfterMillis + LIMITS.aliveProbeTimeoutMillis;
+
+const now = (): EpochMillis => epochMillis(Date.now());
+
+const roundTripOf = (surroundings: Surroundings, from: Coordinates, to: Coordinates | undefined): Millis =>
+  surroundings.distances === "none" || to === undefined ? millis(0) : roundTrip(from, to);
+
+const placeOf = (request: IncomingMessage, surroundings: Surroundings): Coordinates => {
+  const from = request.headers["meridian-from"];
+  return placeClient(Array.isArray(from) ? from[0] : from, surroundings.atlas).place;
+};
+
+/** Fields reserved for Meridian's own processes: a door removes them from every client's request. */
+const INTERNAL = ["meridian-internal-*"];
+
+/**
+ * The front door: leads to the nearest live region's edge, and asserts the client's address under the cluster key.
+ * `onHanded` is called after each request.
+ */
+export function createFrontDoor(
+  surroundings: Surroundings,
+  onHanded?: (request: IncomingMessage, handed: Handed) => void,
+): Server {
+  /** Until when each unresponsive port is tried last; at most one entry per region. */
+  const silentUntil = new Map<number, number>();
+  const isSilent = ({ port }: ProxyTarget): boolean => (silentUntil.get(port) ?? 0) > Date.now();
+  /** By port, as well. */
+  const queues = new Map<number, RegionQueue>();
+  const queueOf = (port: number): RegionQueue => {
+    const probe = () => answersProbe({ host: "127.0.0.1", port }, PATIENCE_MILLIS);
+    const queue = queues.get(port) ?? new RegionQueue(now, probe);
+    queues.set(port, queue);
+    return queue;
+  };
+  return createDoor({
+    name: "meridian-front-door",
+    choose: (request) => {
+      const place = placeOf(request, surroundings);
+      const targets = nearestFirst(place, surroundings.doors())
+        .map((door): ProxyTarget => {
+          const port = surroundings.edgePort(door.region);
+          const roundTrip = roundTripOf(surroundings, place, door.place);
+          return { host: "127.0.0.1", port, expects: "continue", queue: queueOf(port), roundTrip };
+        })
+        .sort((a, b) => Number(isSilent(a)) - Number(isSilent(b)));
+      const onSilent = ({ port }: ProxyTarget): void => {
+        silentUntil.set(port, Date.now() + LOCAL_LIMITS.silentEdgeMillis);
+      };
+      const address = request.socket.remoteAddress ?? "127.0.0.1";
+      const client = signClient(surroundings.clusterKey, address, Date.now());
+      return { targets, fields: [[CLIENT_FIELD, client]], drop: INTERNAL, onSilent };
+    },
+    ...(onHanded && { onHanded }),
+  });
+}
+
+/** The control API's door: any live region's, nearest to home first. `onHanded` is called after each request. */
+export function createControlDoor(
+  surroundings: Surroundings,
+  onHanded: (request: IncomingMessage, handed: Handed) => void,
+): Server {
+  return createDoor({
+    name: "meridian-control-door",
+    choose: () => ({
+      targets: nearestFirst(surroundings.atlas.home, surroundings.doors()).map((door) => ({
+        host: "127.0.0.1",
+        port: surroundings.controlPort(door.region),
+        expects: "continue",
+        roundTrip: millis(0),
+      })),
+      drop: INTERNAL,
+    }),
+    onHanded,
+  });
+}
+
+/** The direct door's target. */
+export interface DirectOrigin {
+  readonly url: URL;
+  /** The `Host` that the origin gets; by default that of `url`. */
+  readonly host?: string | undefined;
+  /** Absent when the origin's place is unknown: then nothing is added to its real distance. */
+  readonly place: Coordinates | undefined;
+}
+
+/** The door to the origin without the CDN, at the client's own distance. */
+export function createDirectDoor(surroundings: Surroundings, origin: DirectOrigin): Server {
+  const { url } = origin;
+  const isSecure = url.protocol === "https:";
+  return createDoor({
+    name: "meridian-direct-door",
+    choose: (request) => ({
+      targets: [
+        {
+          host: url.hostname,
+          port: Number(url.port || (isSecure ? 443 : 80)),
+          secure: isSecure,
+          roundTrip: roundTripOf(surroundings, placeOf(request, surroundings), origin.place),
+        },
+      ],
+      fields: [["Host", origin.host ?? url.host]],
+      drop: [...INTERNAL, "meridian-from"],
+    }),
+  });
+}
+
+/**
+ * The value of `Meridian-Internal-Client` for a client at `address`, signed at `nowMillis`. Edges verify it
+ * (config/node/client-assertion.ts).
+ */
+export function signClient(clusterKey: string, address: string, nowMillis: number): string {
+  // A dual-stack socket reports IPv4 clients as mapped IPv6 addresses; a zone has no meaning beyond this machine.
+  const plain = address.replace(/^::ffff:(?=\d+\.)/i, "").replace(/%.*$/, "");
+  const assertion = { address: plain, timestampMillis: nowMillis, nonce: randomUUID() };
+  const signature = createHmac("sha256", clusterKey).update(signedText(assertion)).digest("base64url");
+  return formatClientAssertion(assertion, signature);
+}

@@ -1,0 +1,196 @@
+// A link: the emulated way from one place to another, as a TCP forwarder that delays bytes in both directions. It can
+// be cut, slowed down and healed. It never inspects the bytes. Bounded: connections by count, bytes in flight per
+// direction. A cut is silent (bytes stay in flight, like lost packets that are retransmitted) or resets the
+// connections. A link to an https origin adds TLS, because the runtime cannot connect to one name and ask for another.
+
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
+import { type Millis, millis } from "../../../../config/units.ts";
+import { connectionFault } from "../../connection-faults.ts";
+import { LOCAL_LIMITS } from "../limits.ts";
+import { DelayStream } from "./delay-stream.node.ts";
+import type { OriginAddress } from "./origin-address.node.ts";
+
+/** How a link fails: `silent` delivers nothing, `reset` resets every connection at once. */
+export type Cut = "silent" | "reset";
+
+/** What a link does to what it delivers. */
+export interface Impairment {
+  /** Added to the delay in each direction. */
+  readonly delay: Millis;
+  /** The share of chunks that are lost and sent again, 0 to 1. */
+  readonly loss: number;
+}
+
+/** A link's target and length. */
+export interface LinkOptions extends OriginAddress {
+  /** One-way delay. */
+  readonly oneWay: Millis;
+  /** Whether a refused connection is answered with 521, not reset. Failover must know that nothing has arrived. */
+  readonly reportsRefusal?: boolean;
+}
+
+interface Connection {
+  readonly near: Socket;
+  /** Absent until the connection to the far end is made, which waits while the link is cut. */
+  far?: Socket;
+  readonly outward: DelayStream;
+  readonly homeward: DelayStream;
+}
+
+/** Answers with the status by which the platform reports a failed connection (origin/failure.ts). */
+function reportFailure({ near }: Connection, status: number): void {
+  const answer = `HTTP/1.1 ${status} No Connection\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`;
+  // The runtime takes an answer that precedes its request for a lost connection.
+  near.once("data", () => near.end(answer)).once("end", () => near.end());
+}
+
+/** One direction of requests between two places; answers return over the same connections. */
+export class Link {
+  readonly #options: LinkOptions;
+  readonly #server: Server;
+  readonly #connections = new Set<Connection>();
+  #cut: Cut | undefined;
+  #impairment: Impairment | undefined;
+
+  constructor(options: LinkOptions) {
+    this.#options = options;
+    // Half-open ends are kept: what an end has sent before it closed still has to arrive.
+    this.#server = createServer({ allowHalfOpen: true, noDelay: true }, (near) => this.#accept(near));
+    this.#server.maxConnections = LOCAL_LIMITS.linkConnections;
+  }
+
+  /** Starts listening on 127.0.0.1. Returns the port that leads over this link. */
+  async listen(): Promise<number> {
+    this.#server.listen(0, "127.0.0.1");
+    await once(this.#server, "listening");
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  /** Cuts the link. Cutting again changes how it is cut. */
+  cut(how: Cut = "silent"): void {
+    this.#cut = how;
+    for (const connection of this.#connections) {
+      if (how === "reset") this.#reset(connection);
+      else {
+        connection.outward.hold();
+        connection.homeward.hold();
+      }
+    }
+  }
+
+  /** Makes the link slower or lossy, for open connections as well. */
+  impair(impairment: Impairment | undefined): void {
+    this.#impairment = impairment;
+    for (const connection of this.#connections) this.#impair(connection);
+  }
+
+  /** Heals the link: bytes in flight arrive, pending connections are made, and it is as fast as before. */
+  heal(): void {
+    this.#cut = undefined;
+    this.impair(undefined);
+    for (const connection of this.#connections) {
+      connection.outward.release();
+      connection.homeward.release();
+      if (connection.far === undefined) this.#callFarEnd(connection);
+    }
+  }
+
+  get state(): "whole" | "impaired" | Cut {
+    return this.#cut ?? (this.#impairment === undefined ? "whole" : "impaired");
+  }
+
+  get connections(): number {
+    return this.#connections.size;
+  }
+
+  /** Closes every connection and stops listening. */
+  async close(): Promise<void> {
+    for (const connection of this.#connections) this.#reset(connection);
+    if (!this.#server.listening) return;
+    this.#server.close();
+    await once(this.#server, "close");
+  }
+
+  #accept(near: Socket): void {
+    if (this.#cut === "reset") {
+      near.resetAndDestroy();
+      return;
+    }
+    const connection: Connection = {
+      near,
+      outward: new DelayStream(this.#options.oneWay),
+      homeward: new DelayStream(this.#options.oneWay),
+    };
+    this.#connections.add(connection);
+    if (this.#impairment !== undefined) this.#impair(connection);
+    this.#watch(connection, near);
+    if (this.#cut === undefined) this.#callFarEnd(connection);
+    else {
+      connection.outward.hold();
+      connection.homeward.hold();
+    }
+  }
+
+  #impair({ outward, homeward }: Connection): void {
+    const { delay = 0, loss = 0 } = this.#impairment ?? {};
+    for (const way of [outward, homeward]) way.impair(millis(this.#options.oneWay + delay), loss);
+  }
+
+  #callFarEnd(connection: Connection): void {
+    const { host, port, tls } = this.#options;
+    const far = connect({ host, port, allowHalfOpen: true, noDelay: true });
+    connection.far = far;
+    if (tls === undefined && this.#options.reportsRefusal) {
+      const report = ({ code }: NodeJS.ErrnoException): void =>
+        code === "ECONNREFUSED" ? reportFailure(connection, 521) : this.#reset(connection);
+      far.on("error", report).once("connect", () => this.#join(connection, far.off("error", report)));
+      return;
+    }
+    if (tls === undefined) {
+      this.#join(connection, far);
+      return;
+    }
+    const secure = connectTls({ ...tls, host, socket: far });
+    const report = ({ code = "", message }: NodeJS.ErrnoException): void => {
+      const { kind } = connectionFault(code, message);
+      const unreachable = code === "ENOTFOUND" ? 530 : code === "ECONNREFUSED" ? 521 : 523;
+      const status = secure.authorizationError ? 526 : kind === "tls" ? 525 : unreachable;
+      reportFailure(connection, status);
+    };
+    secure.setTimeout(LOCAL_LIMITS.linkHandshakeMillis, () => secure.destroy(new Error("no handshake in time")));
+    secure.on("error", report).once("secureConnect", () => {
+      this.#join(connection, secure.off("error", report).setTimeout(0));
+    });
+  }
+
+  #join(connection: Connection, far: Socket): void {
+    this.#watch(connection, far);
+    connection.near.pipe(connection.outward);
+    connection.outward.pipe(far, { end: false });
+    // A caller that closes has given up: workerd never closes one direction only. The far end is reset, because
+    // workerd, as a server, would treat a close as the end of the request and continue the work.
+    connection.outward.on("end", () => this.#reset(connection));
+    far.pipe(connection.homeward).pipe(connection.near);
+  }
+
+  /** `pipe` ends each direction separately. The connection is closed when both ends are, or at once if one breaks. */
+  #watch(connection: Connection, end: Socket): void {
+    end.on("error", () => this.#reset(connection));
+    end.on("close", () => {
+      const { near, far } = connection;
+      if (!end.readableEnded || far === undefined) this.#reset(connection);
+      else if (near.closed && far.closed) this.#connections.delete(connection);
+    });
+  }
+
+  #reset(connection: Connection): void {
+    // A reset, not a plain close: workerd notices only the former while it waits for an answer.
+    connection.near.resetAndDestroy();
+    connection.far?.resetAndDestroy();
+    connection.outward.destroy();
+    connection.homeward.destroy();
+    this.#connections.delete(connection);
+  }
+}

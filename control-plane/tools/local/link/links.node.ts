@@ -1,0 +1,117 @@
+// All links of a run: one for each ordered pair of regions, and one from each region to each origin. Decides the target
+// of each region's bindings. With distances off they delay nothing, but still signal a caller's abort to the far end
+// (link.node.ts), and can be cut. Origins over TLS are at their real distance, so their links add no delay.
+
+import { originGroup } from "../../../../config/schema/origin-group.ts";
+import type { Config } from "../../../../config/schema/schema.ts";
+import { millis } from "../../../../config/units.ts";
+import { roundTrip } from "../../../../config/world/distance.ts";
+import { isRegionId, type RegionId } from "../../../../config/world/regions.ts";
+import { originPlace, regionPlace } from "../prepare/effective-config.ts";
+import { type Cut, type Impairment, Link, type LinkOptions } from "./link.node.ts";
+import { originAddress } from "./origin-address.node.ts";
+
+/** The end of a link: a region, or an origin by its name. */
+export type LinkEnd = RegionId | `origin:${string}`;
+
+/** The links, and for each region the local port of each service binding. */
+export interface Cabling {
+  readonly links: ReadonlyMap<string, Link>;
+  readonly bindings: Readonly<Record<string, Readonly<Record<string, number>>>>;
+}
+
+/** The name of a link in `Cabling.links`. */
+export const linkName = (from: RegionId, to: LinkEnd): string => `${from}>${to}`;
+
+/** The links of a run, to cut and heal them. Each method returns false if there is no such link. */
+export class Cables {
+  readonly links: ReadonlyMap<string, Link>;
+
+  /** `links`: by their names. */
+  constructor(links: ReadonlyMap<string, Link>) {
+    this.links = links;
+  }
+
+  cut(from: RegionId, to: string, how: Cut): boolean {
+    return this.#change([`${from}>${to}`], (link) => link.cut(how));
+  }
+
+  impair(from: RegionId, to: string, impairment: Impairment): boolean {
+    return this.#change([`${from}>${to}`], (link) => link.impair(impairment));
+  }
+
+  heal(from: RegionId, to: string): boolean {
+    return this.#change([`${from}>${to}`], (link) => link.heal());
+  }
+
+  /** Cuts the links between a region and all others, in both directions. Clients and origins still reach it. */
+  isolate(region: RegionId): boolean {
+    return this.#change(this.#peersOf(region), (link) => link.cut());
+  }
+
+  /** Heals the links between a region and all others. */
+  rejoin(region: RegionId): boolean {
+    return this.#change(this.#peersOf(region), (link) => link.heal());
+  }
+
+  /** The targets of a region's cut links: regions, and origins as `origin:NAME`. */
+  cutFrom(region: RegionId): string[] {
+    const own = `${region}>`;
+    const isCut = ({ state }: Link): boolean => state === "silent" || state === "reset";
+    return [...this.links].flatMap(([name, link]) =>
+      name.startsWith(own) && isCut(link) ? [name.slice(own.length)] : [],
+    );
+  }
+
+  #peersOf(region: RegionId): string[] {
+    return [...this.links.keys()].filter((name) => {
+      const [from, to = ""] = name.split(">");
+      return to === region || (from === region && isRegionId(to));
+    });
+  }
+
+  #change(names: readonly string[], action: (link: Link) => void): boolean {
+    const found = names.flatMap((name) => this.links.get(name) ?? []);
+    for (const link of found) action(link);
+    return found.length > 0;
+  }
+}
+
+const peerBinding = (region: RegionId): string => `PEER_${region.toUpperCase()}`;
+const originBinding = (name: string): string => `ORIGIN_${name.toUpperCase().replaceAll("-", "_")}`;
+
+/** Creates every link between `regions`, whose processes listen on `internalPorts`. */
+export async function layLinks(
+  config: Config,
+  regions: readonly RegionId[],
+  internalPorts: Readonly<Partial<Record<RegionId, number>>>,
+  distances: "emulated" | "none",
+): Promise<Cabling> {
+  const links = new Map<string, Link>();
+  const bindings: Record<string, Record<string, number>> = {};
+  const lay = async (from: RegionId, to: LinkEnd, target: LinkOptions): Promise<number> => {
+    const link = new Link({ ...target, oneWay: distances === "none" ? millis(0) : target.oneWay });
+    links.set(linkName(from, to), link);
+    return link.listen();
+  };
+  const sites = Object.keys(config.origins).map((name) => originGroup(name, config));
+  for (const from of regions) {
+    const own: Record<string, number> = {};
+    const here = regionPlace(config, from);
+    for (const to of regions) {
+      const port = internalPorts[to];
+      if (to === from || port === undefined) continue;
+      const oneWay = millis(roundTrip(here, regionPlace(config, to)) / 2);
+      own[peerBinding(to)] = await lay(from, to, { host: "127.0.0.1", port, oneWay });
+    }
+    for (const [name, origin] of Object.entries(config.origins)) {
+      const place = originPlace(config, origin);
+      const address = originAddress(origin);
+      const oneWay = millis(place === undefined || address.tls !== undefined ? 0 : roundTrip(here, place) / 2);
+      const reportsRefusal = sites.some((origins) => origins.length > 1 && origins.includes(name));
+      own[originBinding(name)] = await lay(from, `origin:${name}`, { ...address, oneWay, reportsRefusal });
+    }
+    bindings[from] = own;
+  }
+  return { links, bindings };
+}

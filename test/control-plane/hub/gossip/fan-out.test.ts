@@ -1,0 +1,40 @@
+// The hubs that a hub notifies, and the pauses between repairs.
+
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
+import { chooseTargets, repairDelay, sample } from "../../../../control-plane/hub/gossip/fan-out.ts";
+import { GOSSIP_LIMITS } from "../../../../control-plane/hub/gossip/limits.ts";
+
+const peers = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
+const never = (): number => {
+  throw new Error("asked for randomness");
+};
+
+describe("the hubs to notify", () => {
+  test("are all of them up to a limit, and a random few beyond it", () => {
+    expect(chooseTargets(peers(GOSSIP_LIMITS.gossipDirect), never)).toEqual(peers(GOSSIP_LIMITS.gossipDirect));
+    expect(chooseTargets(peers(GOSSIP_LIMITS.gossipDirect + 1), () => 0.999)).toHaveLength(GOSSIP_LIMITS.gossipFanOut);
+  });
+
+  test("a sample has no peer twice and as many as there are", () => {
+    fc.assert(
+      fc.property(
+        fc.nat(20),
+        fc.nat(25),
+        fc.infiniteStream(fc.double({ min: 0, max: 0.999999, noNaN: true })),
+        (count, wanted, stream) => {
+          const chosen = sample(peers(count), wanted, () => stream.next().value as number);
+          expect(chosen).toHaveLength(Math.min(count, wanted));
+          expect(new Set(chosen).size).toBe(chosen.length);
+        },
+      ),
+    );
+  });
+});
+
+test("the pauses between repairs grow up to a limit", () => {
+  expect(repairDelay(0, 0)).toBe(GOSSIP_LIMITS.gossipRepairFirstMillis);
+  expect(repairDelay(1, 0)).toBe(2 * GOSSIP_LIMITS.gossipRepairFirstMillis);
+  expect(repairDelay(1, 0.999)).toBeGreaterThanOrEqual(GOSSIP_LIMITS.gossipRepairFirstMillis);
+  expect(repairDelay(1_000_000, 0)).toBe(GOSSIP_LIMITS.gossipRepairMostMillis);
+});

@@ -1,0 +1,250 @@
+// Versions of the configuration spread among hubs like other decisions: no region loses one, and one region's trial
+// decides for all.
+
+import { describe, expect, test } from "vitest";
+import { LIMITS } from "../../../../config/limits.ts";
+import { epochMillis, seconds } from "../../../../config/units.ts";
+import type { RegionId } from "../../../../config/world/regions.ts";
+import { LEASES_EXPIRE_AFTER } from "../../../../control-plane/hub/receipts/lease-times.ts";
+import type { VersionCommand } from "../../../../control-plane/hub/rollout/messages.ts";
+import { decidedVersions } from "../../../../control-plane/hub/rollout/own-version.ts";
+import type { RequestCounts } from "../../../../control-plane/hub/rollout/trial.ts";
+import { Network } from "../network.ts";
+
+const REGIONS: readonly RegionId[] = ["weur", "enam", "apac"];
+
+async function joined(): Promise<Network> {
+  const network = new Network(REGIONS);
+  await network.run(5_000);
+  for (const region of REGIONS) await network.sync(region, 0);
+  return network;
+}
+
+const command = (how: Partial<VersionCommand> = {}): VersionCommand => ({
+  v: 1,
+  settings: "{}",
+  kept: {},
+  neverCached: [],
+  replaces: "0",
+  by: "tester",
+  ...how,
+});
+const TRIAL = { trial: { region: "weur", seconds: seconds(10) } } as const;
+
+/** Applies a version at one hub, and returns its id. */
+async function apply(network: Network, how: Partial<VersionCommand> = {}, at: RegionId = "enam"): Promise<string> {
+  const refusal = await network.finish(network.hub(at).rollout.apply(command(how)));
+  expect(refusal).toBeUndefined();
+  await network.run(200);
+  return network.hub(at).rollout.state().versions[0]?.id ?? "none";
+}
+
+const used = (network: Network) => REGIONS.map((region) => network.hub(region).rollout.state().own.version);
+const bad: RequestCounts = { requests: 100, errors: 50, originRequests: 0, originErrors: 0 };
+const good: RequestCounts = { requests: 100, errors: 0, originRequests: 0, originErrors: 0 };
+const none: RequestCounts = { requests: 0, errors: 0, originRequests: 0, originErrors: 0 };
+
+/** Shards sync for a while, as with traffic. */
+async function serve(network: Network, duration: number): Promise<void> {
+  for (let passed = 0; passed < duration; passed += 1_000) {
+    for (const region of REGIONS) await network.sync(region, 0);
+    await network.run(1_000);
+  }
+}
+
+describe("a version", () => {
+  test("is used by every region, and in force once no shard and no edge can use the one before", async () => {
+    const network = await joined();
+    const id = await apply(network);
+    expect(used(network)).toEqual([id, id, id]);
+    expect(network.hub("weur").rollout.state().own.isInForce).toBe(false);
+    await network.run(LEASES_EXPIRE_AFTER);
+    // A shard has confirmed the version before to an edge, at the end of its lease.
+    expect(network.hub("weur").rollout.state().own.isInForce).toBe(false);
+    await network.run(LIMITS.versionHeldMillis);
+    expect(network.hub("weur").rollout.state().own.isInForce).toBe(true);
+  });
+
+  test("is known after a restart, and to a hub that was away", async () => {
+    const network = await joined();
+    network.kill("apac");
+    const id = await apply(network);
+    network.start("apac");
+    await network.run(10_000);
+    for (const region of REGIONS) await network.sync(region, 0);
+    network.kill("weur");
+    network.start("weur");
+    expect(used(network)).toEqual([id, id, id]);
+    expect(await network.finish(network.hub("apac").version(id))).toMatchObject({ settings: "{}", by: "tester" });
+  });
+
+  test("is not used by a region whose release cannot, which keeps the last good one and reports why", async () => {
+    const network = await joined();
+    const first = await apply(network);
+    network.faultOfVersions = "routes[0].new is unknown";
+    const second = await apply(network, { replaces: first });
+    expect(used(network)).toEqual([first, first, first]);
+    const { own, active } = network.hub("weur").rollout.state();
+    expect(own.problem).toBe("routes[0].new is unknown");
+    expect(active).toEqual({ weur: second, enam: second, apac: second });
+  });
+
+  test("is used by a region that has been added since", () => {
+    const activation = { v: 1, kind: "activation", version: "v1", compiled: "a", by: "tester" } as const;
+    const events = (["weur", "enam"] as const).map((region, index) => ({
+      ...activation,
+      region,
+      dot: { hub: "weur.aaaa" as const, counter: index + 1 },
+      at: epochMillis(index),
+    }));
+    const state = { events, replaced: [] };
+    expect(decidedVersions(state, REGIONS, "a").versions).toEqual({ weur: "v1", enam: "v1", apac: "v1" });
+    expect(decidedVersions(state, REGIONS, "b").versions).toEqual({});
+  });
+
+  test("is refused if another one was applied meanwhile", async () => {
+    const network = await joined();
+    await apply(network);
+    const refusal = await network.finish(network.hub("apac").rollout.apply(command()));
+    expect(refusal).toMatchObject({ code: "version-replaced" });
+  });
+});
+
+describe("a trial", () => {
+  test("ends in its region alone if errors rise there", async () => {
+    const network = await joined();
+    network.counts = { weur: none, enam: good, apac: good };
+    const id = await apply(network, TRIAL);
+    expect(used(network)).toEqual([id, "0", "0"]);
+    const refusal = await network.finish(network.hub("apac").rollout.apply(command()));
+    expect(refusal).toMatchObject({ code: "trial-under-way" });
+    await serve(network, 5_000);
+    network.counts = { ...network.counts, weur: bad };
+    await serve(network, 3_000);
+    expect(used(network)).toEqual(["0", "0", "0"]);
+    const [last] = network.hub("apac").rollout.state().activations;
+    expect(last).toMatchObject({ region: "weur", version: "0", reason: expect.stringContaining("50 % of its 100") });
+  });
+
+  test("leads to all regions if they do not", async () => {
+    const network = await joined();
+    network.counts = { weur: none, enam: good, apac: good };
+    const id = await apply(network, TRIAL);
+    await serve(network, 5_000);
+    network.counts = { ...network.counts, weur: good };
+    await serve(network, 5_000);
+    expect(used(network)).toEqual([id, "0", "0"]);
+    await serve(network, 6_000);
+    expect(used(network)).toEqual([id, id, id]);
+    expect(network.hub("apac").rollout.state().trial).toBeUndefined();
+  });
+
+  test("continues after a restart of the region's hub, and ends by a command at any hub", async () => {
+    const network = await joined();
+    network.counts = { weur: good, enam: good, apac: good };
+    await apply(network, TRIAL);
+    await serve(network, 4_000);
+    network.kill("weur");
+    network.start("weur");
+    expect(network.hub("weur").rollout.state().trial).toMatchObject({ region: "weur" });
+    await network.finish(network.hub("apac").rollout.endTrial({ by: "tester", reason: "enough" }));
+    await network.run(200);
+    expect(used(network)).toEqual(["0", "0", "0"]);
+  });
+
+  test("that was ended elsewhere never spreads, although its region has not heard of that", async () => {
+    const network = await joined();
+    network.counts = { weur: none, enam: good, apac: good };
+    await apply(network, TRIAL);
+    await serve(network, 6_000);
+    network.counts = { ...network.counts, weur: good };
+    network.isolate("weur");
+    await network.finish(network.hub("apac").rollout.endTrial({ by: "tester", reason: "enough" }));
+    await serve(network, 8_000);
+    network.isolate("weur", false);
+    await serve(network, 5_000);
+    expect(used(network)).toEqual(["0", "0", "0"]);
+  });
+
+  test("whose region is lost is ended by the others", async () => {
+    const network = await joined();
+    await apply(network, TRIAL);
+    network.kill("weur");
+    await network.run(59_000);
+    expect(network.hub("enam").rollout.state().trial).toBeDefined();
+    for (let looks = 0; looks < 10; looks += 1) {
+      await network.run(1_000);
+      for (const region of ["enam", "apac"] as const) network.hub(region).rollout.state();
+    }
+    const { trial, activations } = network.hub("apac").rollout.state();
+    expect(trial).toBeUndefined();
+    expect(activations.map(({ reason }) => reason)).toEqual(["weur has reported no result", undefined]);
+    network.start("weur");
+    await serve(network, 5_000);
+    expect(used(network)).toEqual(["0", "0", "0"]);
+  });
+
+  test("that failed in a region without contact returns that region to what the others use by then", async () => {
+    const network = await joined();
+    network.counts = { weur: none, enam: good, apac: good };
+    await apply(network, TRIAL);
+    await serve(network, 2_000);
+    network.isolate("weur");
+    await network.finish(network.hub("apac").rollout.endTrial({ by: "tester", reason: "enough" }));
+    const id = await apply(network, {}, "apac");
+    network.counts = { ...network.counts, weur: bad };
+    await serve(network, 4_000);
+    expect(used(network)).toEqual(["0", id, id]);
+    network.isolate("weur", false);
+    await serve(network, 5_000);
+    expect(used(network)).toEqual([id, id, id]);
+  });
+
+  test("that fails returns its region to what the others use by then", async () => {
+    const network = await joined();
+    network.isolate("apac");
+    const id = await apply(network);
+    const { seconds: tried } = TRIAL.trial;
+    const trial = { region: "apac", seconds: tried } as const;
+    await network.finish(network.hub("apac").rollout.apply(command({ trial })));
+    network.isolate("apac", false);
+    await network.run(30_000);
+    expect(used(network).slice(0, 2)).toEqual([id, id]);
+    expect(used(network)[2]).not.toBe(id);
+    await network.finish(network.hub("weur").rollout.endTrial({ by: "tester", reason: "enough" }));
+    await network.run(200);
+    expect(used(network)).toEqual([id, id, id]);
+  });
+
+  test("leaves the others at their version, even if one of them last ended a trial without knowing it", async () => {
+    const regions = ["weur", "enam"] as const;
+    const network = new Network(regions);
+    await network.run(5_000);
+    network.isolate("enam");
+    const { seconds: tried } = TRIAL.trial;
+    await network.finish(network.hub("enam").rollout.apply(command({ trial: { region: "enam", seconds: tried } })));
+    const common = await apply(network, {}, "weur");
+    await network.finish(network.hub("enam").rollout.endTrial({ by: "tester", reason: "enough" }));
+    network.isolate("enam", false);
+    await network.run(30_000);
+    const id = await apply(network, { replaces: common, ...TRIAL }, "weur");
+    expect(regions.map((region) => network.hub(region).rollout.state().own.version)).toEqual([id, common]);
+  });
+
+  test("that has passed is not ended by a hub that has not heard of that", async () => {
+    const network = await joined();
+    network.counts = { weur: none, enam: good, apac: good };
+    const id = await apply(network, TRIAL);
+    await serve(network, 6_000);
+    network.counts = { ...network.counts, weur: good };
+    network.isolate("apac");
+    await serve(network, 8_000);
+    network.isolate("apac", false);
+    await network.run(2_000);
+    const { rollout } = network.hub("apac");
+    expect(rollout.state().trial).toBeDefined();
+    await network.finish(rollout.endTrial({ by: "tester", reason: "enough" }));
+    expect(rollout.state()).toMatchObject({ settled: id, trial: undefined });
+    expect(rollout.state().activations.map(({ reason }) => reason)).not.toContain("enough");
+  });
+});

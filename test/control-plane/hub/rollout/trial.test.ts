@@ -1,0 +1,80 @@
+// When a region that tries a version returns to the one before, and when all others follow.
+
+import { describe, expect, test } from "vitest";
+import { seriesKey } from "../../../../config/metrics/tally.ts";
+import { millis, seconds } from "../../../../config/units.ts";
+import { ROLLOUT_LIMITS } from "../../../../control-plane/hub/rollout/limits.ts";
+import {
+  countsIn,
+  countsOfTrial,
+  judgeTrial,
+  type RequestCounts,
+} from "../../../../control-plane/hub/rollout/trial.ts";
+
+const counted = (requests: number, errors: number, originRequests = 0, originErrors = 0): RequestCounts => ({
+  requests,
+  errors,
+  originRequests,
+  originErrors,
+});
+
+interface Trial {
+  readonly region: RequestCounts;
+  readonly others?: RequestCounts;
+  /** Counts of the region from before the trial. */
+  readonly earlier?: RequestCounts;
+  readonly after?: number;
+}
+
+const judge = ({ region, others = counted(1000, 0), earlier = counted(1000, 0), after = 60 }: Trial) =>
+  judgeTrial(
+    { region: earlier, others: counted(1000, 0, 1000, 0) },
+    { region, others },
+    { elapsed: millis(after * 1000), duration: seconds(60), proven: region.requests },
+  ).kind;
+
+const { trialRequests: enough, trialErrors: few, trialExtensions } = ROLLOUT_LIMITS;
+
+describe("a trial", () => {
+  test.each<[string, Trial, string]>([
+    ["passes after its time without errors", { region: counted(enough, 0) }, "passed"],
+    ["continues until then", { region: counted(enough, 0), after: 59 }, "continues"],
+    ["ends at once if errors rise", { region: counted(100, 10), after: 1 }, "failed"],
+    ["bears a few errors", { region: counted(enough, few - 1) }, "passed"],
+    ["bears as many errors as other regions have", { region: counted(100, 10), others: counted(1000, 100) }, "passed"],
+    [
+      "bears as many errors as the region had before",
+      { region: counted(100, 10), earlier: counted(900, 90) },
+      "passed",
+    ],
+    [
+      "ends if requests to origins fail in any region",
+      { region: counted(100, 0), others: counted(1000, 0, 90, 9) },
+      "failed",
+    ],
+    ["waits longer for enough requests", { region: counted(enough - 1, 0) }, "continues"],
+    ["ends without them after a while", { region: counted(enough - 1, 0), after: 60 * trialExtensions }, "failed"],
+  ])("%s", (_what, trial, verdict) => {
+    expect(judge(trial)).toBe(verdict);
+  });
+
+  test("counts what was counted since it began, by the regions that answered both times", () => {
+    const before = { weur: counted(10, 1), enam: counted(20, 2) };
+    const now = { weur: counted(15, 4), enam: counted(21, 2), apac: counted(500, 500) };
+    expect(countsOfTrial("weur", now, before)).toEqual({ region: counted(5, 3), others: counted(1, 0) });
+  });
+});
+
+test("errors are statuses from 400 on, and of origins those from 500 on and failures", () => {
+  const series = (name: "meridian_requests_total" | "meridian_origin_requests_total", status: string) =>
+    seriesKey(name, { status });
+  const counters = {
+    [series("meridian_requests_total", "2xx")]: 7,
+    [series("meridian_requests_total", "4xx")]: 2,
+    [series("meridian_requests_total", "5xx")]: 1,
+    [series("meridian_origin_requests_total", "4xx")]: 4,
+    [series("meridian_origin_requests_total", "5xx")]: 3,
+    [seriesKey("meridian_origin_failures_total", { failure: "timeout" })]: 2,
+  };
+  expect(countsIn(counters)).toEqual(counted(10, 3, 9, 5));
+});

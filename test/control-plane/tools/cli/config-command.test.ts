@@ -1,0 +1,135 @@
+// `meridian config` against a fake API: what it sends, how it shows a change, and its exit codes.
+
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
+import { register } from "../../../../control-plane/tools/cli/commands/config.node.ts";
+import { type Answering, FakeApi, problemReply } from "./fake-api.ts";
+import { runCommand } from "./run-command.ts";
+
+let api: FakeApi;
+beforeEach(() => {
+  api = new FakeApi();
+});
+afterEach(() => api.stop());
+
+const SETTINGS = { origins: { shop: { url: "https://b.example" } }, routes: [{ name: "pages", origin: "shop" }] };
+const ID = "weur.k3f9x2.18";
+const { trial, ...state } = EXAMPLES.configState;
+
+function fileWith(settings: object): string {
+  const file = join(mkdtempSync(join(tmpdir(), "meridian-")), "settings.json");
+  writeFileSync(file, JSON.stringify(settings));
+  return file;
+}
+
+async function run(answering: Answering, ...args: string[]) {
+  return runCommand(register, ["config", ...args, "--api", await api.start(answering)]);
+}
+
+describe("meridian config", () => {
+  test("diff shows each field that a file would change, with defaults", async () => {
+    const file = fileWith({ ...SETTINGS, routes: [{ name: "pages", origin: "shop", ttl: { edgeSeconds: 5 } }] });
+    const present = { id: "0", ...SETTINGS, routes: [{ name: "pages", origin: "shop", mode: "cache" }] };
+    const answering: Answering = ({ url }) => ({ status: 200, body: url === "/v1/config" ? state : present });
+    const shown = await run(answering, "diff", file);
+    expect(shown).toMatchObject({ exit: 0, out: "routes.pages.ttl.edgeSeconds\n  + 5" });
+    expect((await run(answering, "diff", fileWith(SETTINGS))).out).toMatch(/^No differences from version 0/);
+  });
+
+  test("diff shows of a new route only what is not a default, and says what is wrong with an invalid file", async () => {
+    const live = { name: "live", match: { paths: ["/live/*"] }, origin: "shop", mode: "bypass" };
+    const answering: Answering = ({ url }) => ({
+      status: 200,
+      body: url === "/v1/config" ? state : { id: "0", ...SETTINGS },
+    });
+    const shown = await run(answering, "diff", fileWith({ ...SETTINGS, routes: [live, ...SETTINGS.routes] }));
+    expect(shown.out).toContain(`routes.live\n  + ${JSON.stringify(live)}\n`);
+    const wrong = { ...SETTINGS, routes: [{ name: "pages", origin: "shopp" }] };
+    expect(await run(answering, "diff", fileWith(wrong))).toMatchObject({
+      exit: 2,
+      err: expect.stringContaining("routes[0].origin: must be an origin of this configuration: shop"),
+    });
+  });
+
+  test("apply shows the trial, and fails if it was rolled back", async () => {
+    const reason = "50 % of its 100 responses were errors";
+    const changes = [{ at: state.changes[0].at, region: "weur", version: "0", by: "ci", reason }, ...state.changes];
+    const answering: Answering = ({ method }) =>
+      method === "POST"
+        ? { status: 202, body: { ...EXAMPLES.configState, written: ID } }
+        : { status: 200, body: { ...state, regions: [], changes } };
+    const shown = await run(answering, "apply", fileWith(SETTINGS), "--canary", "weur", "--watch", "30");
+    expect(api.asked[0]).toMatchObject({ method: "POST", url: "/v1/config/versions" });
+    expect(shown.err).toContain(`weur tries ${ID} for ${trial.seconds} s: 310 requests, 0.3 % errors`);
+    expect(shown).toMatchObject({ exit: 1, out: `Rolled back to 0: weur tried ${ID}, but ${reason}` });
+  });
+
+  test("apply fails if somebody else has applied another version meanwhile", async () => {
+    const answering: Answering = ({ method }) =>
+      method === "POST"
+        ? { status: 202, body: { ...state, version: ID, written: "weur.k3f9x2.17" } }
+        : problemReply("internal", "");
+    const shown = await run(answering, "apply", fileWith(SETTINGS), "--canary", "none");
+    expect(shown).toMatchObject({ exit: 1, out: expect.stringContaining("Version weur.k3f9x2.17 is not used") });
+  });
+
+  test("a rollback that ends a trial succeeds, although a hub may report the trial for a moment longer", async () => {
+    const answering: Answering = ({ method }) =>
+      method === "POST"
+        ? { status: 202, body: { ...state, version: "0", trial } }
+        : { status: 200, body: { ...state, version: "0" } };
+    expect(await run(answering, "rollback")).toMatchObject({ exit: 0 });
+  });
+
+  test("the default file is the project's, in whatever folder the command runs", async () => {
+    const before = process.cwd();
+    process.chdir(tmpdir());
+    try {
+      const answering: Answering = ({ url }) => ({
+        status: 200,
+        body: url === "/v1/config" ? state : { id: "0", ...SETTINGS },
+      });
+      expect(await run(answering, "diff")).toMatchObject({ exit: 0, err: "" });
+    } finally {
+      process.chdir(before);
+    }
+  });
+
+  test("apply --dry-run lists URLs that would change, and changes nothing", async () => {
+    const shown = await run(() => ({ status: 200, body: EXAMPLES.preview }), "apply", fileWith(SETTINGS), "--dry-run");
+    expect(api.asked).toMatchObject([{ url: "/v1/config/preview" }]);
+    expect(shown.out).toMatch(/shop\.example\/a\?x=1 +key +\/a\?x=1 +\/a\n\n1 of 1 URLs would change\.$/);
+  });
+
+  test("history lists versions, and which region used which", async () => {
+    const shown = await run(() => ({ status: 200, body: state }), "history");
+    expect(shown.out).toMatch(new RegExp(`${ID} +2026-11-20 10:20:00 +deploy +0`));
+    expect(shown.out).toMatch(new RegExp(`weur +${ID} +deploy had it tried`));
+  });
+
+  test("rollback says what it returned to, because that is a version of its own", async () => {
+    const versions = [{ ...state.versions[0], comment: "rollback to 0" }];
+    const shown = await run(() => ({ status: 202, body: { ...state, version: ID, versions } }), "rollback");
+    expect(shown.out).toContain(`${ID} (rollback to 0)`);
+  });
+
+  test("rollback names the version, and reports a refusal", async () => {
+    const shown = await run(() => problemReply("no-such-version", "no hub has it"), "rollback", "x");
+    expect(shown).toMatchObject({ exit: 1, err: expect.stringContaining("no hub has it") });
+  });
+
+  test.each([
+    [["apply", "gone.json"], "cannot be read"],
+    [["apply", fileWith({ routes: [] })], "no origins"],
+    [["diff", fileWith({ origins: null, routes: [] })], "no origins"],
+    [["apply", fileWith(SETTINGS), "--canary", "mars"], "unknown region mars"],
+    [["apply", fileWith(SETTINGS), "--urls", "x"], "--urls needs --dry-run"],
+  ])("refuses %j before it asks", async (args, message) => {
+    const shown = await run(() => ({ status: 200, body: state }), ...args);
+    expect(shown).toMatchObject({ exit: 2, err: expect.stringContaining(message) });
+    expect(api.asked).toEqual([]);
+  });
+});

@@ -1,0 +1,110 @@
+// `meridian cost`: amounts between the measured loads, list prices beyond what the plan includes, and the options.
+
+import { describe, expect, test } from "vitest";
+import { register } from "../../../../control-plane/tools/cli/commands/cost.node.ts";
+import { billOf, platformCacheBill } from "../../../../control-plane/tools/cli/cost/bill.ts";
+import { MEASURED } from "../../../../control-plane/tools/cli/cost/measured.generated.ts";
+import { type Measured, ratiosAt } from "../../../../control-plane/tools/cli/cost/ratios.ts";
+import { runCommand } from "./run-command.ts";
+
+const CAUSED = { shard: 1000, lease: 0, shield: 0, meter: 0, alarm: 0, subrequests: 0, rowsWritten: 0, rowsRead: 0 };
+const at = (regions: number, perShard: number, hits: number, hub: number, activeSeconds = 0): Measured => ({
+  load: { regions, perShard, hits },
+  ratios: { ...CAUSED, hub, activeSeconds },
+});
+const TABLE = [
+  at(1, 1, 0.5, 100),
+  at(1, 1, 1, 50),
+  at(1, 100, 0.5, 20),
+  at(1, 100, 1, 10),
+  at(3, 1, 0.5, 300),
+  at(3, 1, 1, 150),
+  at(3, 100, 0.5, 60),
+  at(3, 100, 1, 30),
+];
+
+describe("ratios between measured loads", () => {
+  test.each([
+    ["a measured load", 1, 1, 0.5, 100],
+    ["the last of all", 3, 100, 1, 30],
+    ["half the way between two hit ratios", 1, 1, 0.75, 75],
+    ["a hit ratio below the measured ones", 1, 1, 0, 150],
+    ["half the way between two rates, by their logarithm", 1, 10, 0.5, 60],
+    ["a rate below the measured ones", 1, 0.001, 0.5, 100],
+    ["a rate above the measured ones", 1, 10_000, 0.5, 20],
+    ["two regions", 2, 1, 0.5, 200],
+    ["more regions than were measured", 5, 1, 0.5, 500],
+  ])("%s", (_, regions, perShard, hits, hub) => {
+    expect(ratiosAt(TABLE, { regions, perShard, hits }).hub).toBeCloseTo(hub);
+  });
+});
+
+describe("a bill", () => {
+  test("without requests is the plan's price", () => {
+    expect(billOf({ requests: 0, regions: 9, shards: 64, hits: 0, shelfMiB: 8_192 }, MEASURED).total).toBe(5);
+  });
+
+  test("has the list price of what goes beyond the plan", () => {
+    const free = [at(1, 1, 1, 0)];
+    const { items, total } = billOf({ requests: 11e6, regions: 1, shards: 1, hits: 1, shelfMiB: 0 }, free);
+    expect(items.map(({ dollars }) => Number(dollars.toFixed(2)))).toEqual([0.3, 0, 1.5, 0, 0, 0, 0]);
+    expect(total).toBeCloseTo(6.8);
+  });
+
+  test.each([
+    [400_000, 0],
+    [400_001, 12.5],
+    [1_400_000, 12.5],
+    // Example 2 of Cloudflare's page "Pricing" of Durable Objects.
+    [11_059_200, 137.5],
+  ])("rounds the objects' duration up: %d GB-s cost %d dollars", (gigabyteSeconds, dollars) => {
+    const measured = [at(1, 1, 1, 0, gigabyteSeconds / 0.128)];
+    const { items } = billOf({ requests: 1_000, regions: 1, shards: 64, hits: 1, shelfMiB: 0 }, measured);
+    expect(items[3]).toMatchObject({ amount: gigabyteSeconds, dollars });
+  });
+
+  test("rounds the objects' requests up, but not the Worker's", () => {
+    const { items } = billOf({ requests: 10.5e6, regions: 1, shards: 1, hits: 1, shelfMiB: 0 }, [at(1, 1, 1, 0)]);
+    expect(items.slice(0, 3).map(({ dollars }) => dollars)).toEqual([0.15, 0, 1.5]);
+  });
+
+  test("has no more time than there is", () => {
+    const { items } = billOf({ requests: 100e6, regions: 1, shards: 4, hits: 1, shelfMiB: 0 }, [at(1, 1, 1, 0, 1e6)]);
+    expect(items[3]?.amount).toBe(Math.round(6 * 2_629_800 * 0.128));
+  });
+
+  test.each([
+    ["the full disks of all shards", 100e6, 12 * 1_024 * 2 ** 20],
+    ["the responses to all requests, if they are smaller", 1_000, 45e6],
+  ])("has storage for %s", (_, requests, expected) => {
+    const { items } = billOf({ requests, regions: 3, shards: 4, hits: 1, shelfMiB: 1_024 }, MEASURED);
+    expect(items.at(-1)?.amount).toBe(expected);
+  });
+
+  test("with the platform's cache has every request, and processor time for misses", () => {
+    const { items, total } = platformCacheBill({ requests: 100e6, hits: 0.8 });
+    expect(items.slice(0, 2).map(({ amount }) => amount)).toEqual([100e6, 40e6]);
+    expect(total).toBeCloseTo(32.2);
+  });
+});
+
+test("the command prints each item and the total beside the previous design's", async () => {
+  const { out, exit } = await runCommand(register, ["cost", "--requests", "100M", "--regions", "wnam,weur,apac"]);
+  expect(exit).toBe(0);
+  expect(out).toMatch(/^ITEM +AMOUNT +DOLLARS +PLATFORM'S CACHE$/m);
+  expect(out).toMatch(/^Worker requests +100\.00 M +27\.00 +27\.00$/m);
+  expect(out).toMatch(/^Total +\d+\.\d\d +\d+\.\d\d$/m);
+});
+
+test("--json has the same figures for scripts", async () => {
+  const { out } = await runCommand(register, ["cost", "--requests", "100k", "--regions", "weur", "--json"]);
+  expect(JSON.parse(out)).toMatchObject({ requests: 100_000, regions: ["weur"], shards: 4, total: 5 });
+});
+
+test.each([
+  ["an amount that is none", ["--requests", "many"]],
+  ["an unknown region", ["--requests", "1M", "--regions", "moon"]],
+  ["a hit ratio beyond 100 %", ["--requests", "1M", "--hits", "101"]],
+])("%s is a usage error", async (_, options) => {
+  expect(await runCommand(register, ["cost", ...options])).toMatchObject({ out: "", exit: 2 });
+});

@@ -1,0 +1,96 @@
+// What the comparison of a site reads from pages and fields: links, stable text, cookies and causes of misses.
+
+import { expect, test } from "vitest";
+import { epochMillis } from "../../../../../config/units.ts";
+import { CookieJar } from "../../../../../control-plane/tools/cli/doctor/site/cookie-jar.ts";
+import { missCauseOf } from "../../../../../control-plane/tools/cli/doctor/site/misses.ts";
+import { linksOfPage } from "../../../../../control-plane/tools/cli/doctor/site/page-links.ts";
+import { departureFrom, wordsOf } from "../../../../../control-plane/tools/cli/doctor/site/stable-text.ts";
+
+const followed = (html: string): string[] =>
+  linksOfPage(html, new URL("https://a.example/blog/")).flatMap(({ url, isAction }) =>
+    isAction ? [] : [url.pathname + url.search],
+  );
+
+test.each([
+  ["<A HREF=post>Post</A>", "/blog/post"],
+  ['<base href="/x/"><a data-href="/no" href="address">', "/x/address"],
+  ["<a href='/?cat=1&#038;paged=2&amp;s=a'>", "/?cat=1&paged=2&s=a"],
+  ['<link href="/reset.css?ver=6" rel="stylesheet">', "/reset.css?ver=6"],
+  ['<script src="/a.js">"<a href=/no>"</script>', "/a.js"],
+  ['<img src="/_next/image?url=%2Fa.png&w=64">', "/_next/image?url=%2Fa.png&w=64"],
+])("%s leads to %s", (html, path) => {
+  expect(followed(html)).toEqual([path]);
+});
+
+test.each([
+  ...[
+    "/logout",
+    "/users/sign_out",
+    "/Account/LogOff",
+    "/%6cogout",
+    "/dologout.php",
+    "/cart/add/7",
+    "/deleteItem/7",
+    "/?add-to-cart=7",
+    "/x?token=1",
+    "/unsubscribe/7",
+    "mailto:a@a.example",
+  ].map((url) => `<a href="${url}">`),
+  '<a href="/session" data-turbo-method="delete">',
+  '<a href="/x" rel="nofollow">',
+  '<a href="/bye">Log out</a>',
+  '<img src="/vote?id=1">',
+  '<form action="/search">',
+  '<link rel="canonical" href="/a">',
+  '<!-- <a href="/a"> -->',
+])("%s is not requested", (html) => {
+  expect(followed(html)).toEqual([]);
+});
+
+const differs = (direct: string, through: string): boolean => {
+  const hosts = ["origin.example:8080", "a.example"];
+  return departureFrom(wordsOf(direct, hosts), wordsOf(through, hosts)) !== undefined;
+};
+
+test.each([
+  ["2026-01-02T09:59:59.120Z", "2026-01-03T10:00:00.000Z"],
+  ["Fri, 25 Dec 2026 9:59 AM", "Sat, 26 Dec 2026 10:00 PM"],
+  ["made in 0.031 seconds at 1798199999", "made in 0.5 seconds at 1798200000"],
+  ['{"_wpnonce":"9f86d08188"}', '{"_wpnonce":"abcdefabc1"}'],
+  ["token a1b2c3d4e5x6", "token xyzxyzxyzxyz"],
+  [
+    '"http:\\/\\/origin.example:8080\\/a" http%3A%2F%2Forigin.example%3A8080',
+    '"https:\\/\\/a.example\\/a" https%3A%2F%2Fa.example',
+  ],
+])("%s is the same as %s", (direct, through) => {
+  expect(differs(direct, through)).toBe(false);
+});
+
+test.each([
+  ["Price 10.99", "Price 12.99"],
+  ["/app-1a2b3c4d5e.js", "/app-9f8e7d6c5b.js"],
+  ["Hello", "Hello Alice"],
+  ["Hello Alice", "Hello"],
+])("%s differs from %s", (direct, through) => {
+  expect(differs(direct, through)).toBe(true);
+});
+
+test("a jar sends cookies below their paths until they are deleted", () => {
+  const jar = new CookieJar();
+  const now = epochMillis(Date.UTC(2026, 0));
+  jar.receive(["a=1=2; Path=/", "b=2", "c=3; path=/", "d=4; Path=/"], "/shop/cart", now);
+  jar.receive(["c=; Max-Age=0", "d=; Expires=Thu, 01 Jan 1970 00:00:00 GMT"], "/", now);
+  expect([jar.pairsFor("/shop"), jar.pairsFor("/shopping")]).toEqual([["a=1=2", "b=2"], ["a=1=2"]]);
+});
+
+test.each([
+  ["meridian-shard;hit;ttl=5", undefined],
+  ["meridian-shard;fwd=uri-miss;collapsed", undefined],
+  ['other;hit, meridian-shard;fwd=uri-miss;key="/a;hit";detail=private', "private"],
+  ["meridian-shard;fwd=stale;fwd-status=304", "stale"],
+  ["meridian-shield;fwd=miss;detail=origin-dns-error, meridian-shard;fwd=miss;detail=shield-error", "origin-dns-error"],
+])("Cache-Status: %s has the cause %s", (value, cause) => {
+  const response = { status: 200, fields: { "cache-status": value }, setCookies: [], body: "", isWhole: true };
+  expect(missCauseOf(response)).toBe(cause);
+});

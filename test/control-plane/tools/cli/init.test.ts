@@ -1,0 +1,304 @@
+// `meridian init`: what it finds out about a site, and that its configurations are valid.
+
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import example from "../../../../config/example.config.ts";
+import { validate } from "../../../../config/schema/validate.ts";
+import { mayReplace, register } from "../../../../control-plane/tools/cli/commands/init.node.ts";
+import { adaptExample } from "../../../../control-plane/tools/cli/init/adapt-example.node.ts";
+import { type Advice, adviceOn } from "../../../../control-plane/tools/cli/init/advice.ts";
+import { configurationText } from "../../../../control-plane/tools/cli/init/configuration-text.ts";
+import { askerOf } from "../../../../control-plane/tools/cli/init/look.node.ts";
+import type { Seen } from "../../../../control-plane/tools/cli/init/seen.ts";
+import { survey } from "../../../../control-plane/tools/cli/init/survey.ts";
+import { runCommand } from "./run-command.ts";
+
+const SITE = "https://site.test";
+const seen = (text: string, fields: Seen["fields"] = { "cache-control": "max-age=60" }, path = "/"): Seen => ({
+  path,
+  status: 200,
+  fields,
+  text,
+});
+
+/** The configuration that the text exports. */
+function evaluated(text: string): unknown {
+  const code = text.replace(/^import .*$/m, "").replace("export default defineConfig(", "return (");
+  return new Function(code)();
+}
+
+const DOOR = "127.0.0.1:8787";
+type Site = (fields: Readonly<Record<string, string>>, path: string) => Seen;
+
+/** The advice for a site, after a check that its text is a valid configuration with the same routes. */
+async function advised(site: Site, host?: string): Promise<Advice> {
+  const found = await survey(async (path, fields = {}) => ({ ...site(fields, path), path }), new URL(SITE), DOOR, host);
+  if (found.kind === "failed") throw new Error(found.reason);
+  const advice = adviceOn(found);
+  const written = evaluated(configurationText(advice));
+  expect(validate(written)).toMatchObject({ kind: "valid" });
+  expect(written).toMatchObject({ origins: { site: advice.origin }, routes: advice.routes.map(({ route }) => route) });
+  return advice;
+}
+const routesOf = async (site: Site) => (await advised(site)).routes.map(({ route }) => route);
+
+/** The last route for a site of one page, with the notes that depend on its fields. */
+async function lastRoute(page: Seen) {
+  const last = (await advised(() => page)).routes.at(-1);
+  return { detectVary: false, ...last?.route, notes: last?.notes.filter((note) => !/bypassCookies|^Next/.test(note)) };
+}
+
+const redirect = (location: string): Seen => ({ ...seen("", { location }), status: 307 });
+const refusal: Seen = { ...seen(""), status: 403 };
+const linking = (host = ""): Seen => seen(`<a href="https://${host}/a">`);
+const wordPress = (home: string, fields = {}): Seen => ({
+  ...linking(home),
+  fields: { link: `<https://${home}/?rest_route=/>; rel="https://api.w.org/"`, ...fields },
+});
+
+describe("the origin's host", () => {
+  test.each<[string, Site, object, RegExp?]>([
+    [
+      "relative links",
+      () => seen('<link rel="canonical" href="https://site.test/"><a href="/a">'),
+      { originHeader: "host" },
+    ],
+    ["links by Host", ({ host }) => linking(host), { host: "client" }],
+    ["links by X-Forwarded-Host", (sent) => linking(sent["x-forwarded-host"] ?? sent.host), { originHeader: "site" }],
+    [
+      "a hoster that refuses others",
+      ({ host }) => (host === "site.test" ? linking(host) : refusal),
+      { originHeader: "host" },
+      /base URL/,
+    ],
+    [
+      "a list of forwarded hosts",
+      (sent) => (sent["x-forwarded-host"] ? refusal : seen("<p>")),
+      { originHeader: "host" },
+      /hosts that it allows/,
+    ],
+    ["WordPress at the origin's address", () => wordPress("site.test"), { originHeader: "host" }, /WP_HOME/],
+    ["WordPress at a public name", () => wordPress("www.test"), { host: "www.test" }, /deployed under that name/],
+    [
+      "WordPress at the front door",
+      ({ host }) => (host === DOOR ? wordPress(DOOR) : redirect(`http://${DOOR}/`)),
+      { host: DOOR },
+    ],
+    ["WordPress at another port", () => wordPress("localhost:9000"), { host: "localhost:9000" }, /--port 9000/],
+  ])("is found for a site with %s", async (_, site, settings, warning) => {
+    const { origin, warnings } = await advised(site);
+    expect(origin).toEqual({ url: SITE, ...settings });
+    expect(warnings).toEqual(warning === undefined ? [] : [expect.stringMatching(warning)]);
+  });
+
+  test("is asked for if the server does not reveal it", async () => {
+    const site: Site = ({ host }) => (host === "www.test" ? seen("<p>") : refusal);
+    await expect(advised(site)).rejects.toThrow("--host");
+    expect((await advised(site, "www.test")).origin.host).toBe("www.test");
+  });
+
+  test("is not searched for ever", async () => {
+    await expect(advised(({ host }) => redirect(`https://a.${host}/`))).rejects.toThrow("to https://a.site.test/");
+  });
+});
+
+describe("languages", () => {
+  let count = 0;
+  const finnish = seen('<html lang="en"><link rel="alternate" hreflang="fi" href="/fi">');
+  test.each<[string, (accepted: string) => Seen, boolean]>([
+    ["redirects by language", (accepted) => (accepted.includes("fi") ? redirect("/fi") : finnish), true],
+    ["has another text", (accepted) => seen(accepted.includes("fr") ? "Salut" : "Hello"), true],
+    ["has a nonce and a language", (accepted) => seen(`<html lang="${accepted ? "de" : "en"}">${count++}`), true],
+    ["has only a nonce", () => seen(`<p>${count++}`), false],
+    [
+      "has Vary",
+      (accepted) => seen(`<p>${accepted}`, { "cache-control": "max-age=9", vary: "Accept-Language" }),
+      false,
+    ],
+    ["is private", (accepted) => seen(`<p>${accepted}`, { "cache-control": "private" }), false],
+  ])("select variants of pages only if needed: a page that %s", async (_, page, isNeeded) => {
+    const routes = await routesOf((sent) => page(sent["accept-language"] ?? ""));
+    expect(routes.map((route) => route.variantHeaders)).toEqual(
+      isNeeded ? [undefined, ["Accept-Language"]] : [undefined],
+    );
+  });
+});
+
+describe("a lifetime", () => {
+  const withLifetime = async (site: Site) => (await routesOf(site)).filter(({ ttl }) => ttl).map(({ name }) => name);
+
+  test("is given to WordPress's pages unless the plugin gives one", async () => {
+    expect(await withLifetime(() => wordPress(DOOR))).toEqual(["files", "all"]);
+    expect(await withLifetime(() => wordPress(DOOR, { "meridian-cdn-cache-control": "max-age=9" }))).toEqual(["files"]);
+  });
+
+  test("is not given to a program that only links to a blog and shows its pictures", async () => {
+    const shop = seen('<a href="/blog"><img src="https://blog.test/wp-content/uploads/a.png">', {});
+    expect(await withLifetime((_, path) => (path === "/" ? shop : wordPress("site.test")))).toEqual([]);
+  });
+
+  test("is given to pages that are files, and to their kind only if there are no others", async () => {
+    const file = seen("<a href=docs><a href=/me/>", { etag: '"1"', "last-modified": "Tue, 01 Dec 2026 10:00:00 GMT" });
+    const server: Site = (_, path) => (path === "/docs" ? redirect("/docs/") : file);
+    expect((await routesOf(server))[1]?.match?.paths).toEqual(["*.html", "/", "*/"]);
+    const mixed = await routesOf((_, path) => (path === "/me/" ? seen("<p>", {}) : server({}, path)));
+    expect([mixed[1]?.match?.paths, mixed[2]?.ttl]).toEqual([["/", "/docs/"], undefined]);
+  });
+});
+
+describe("a look at a site", () => {
+  test.each<[string, Seen]>([
+    ["next", seen('<script src="/_next/static/a.js">')],
+    ["wordpress", seen("", { link: '<https://site.test/wp-json/>; rel="https://api.w.org/"' })],
+    ["inertia", seen("", { vary: "X-Inertia" })],
+    ["rails", seen('<meta name="csrf-param">', { "x-runtime": "0.01" })],
+    ["htmx", seen('<a hx-get="/more">')],
+  ])("recognizes %s", async (framework, page) => {
+    expect((await lastRoute(page)).framework).toBe(framework);
+  });
+
+  test("is written as the formatter would, so that the project's own checks accept it", async () => {
+    const text = configurationText(await advised(() => wordPress("site.test")));
+    expect(text).toContain('match: { paths: ["/wp-json/*", "/wp-cron.php"] },');
+    expect(text).toContain('\n        paths: [\n          "*.css",\n');
+    expect(Math.max(...text.split("\n").map(({ length }) => length))).toBeLessThanOrEqual(120);
+  });
+
+  test("keeps the site's text inside comments", async () => {
+    const advice = await advised(() => seen("", { "cache-control": "private\u2028oops()" }));
+    expect(configurationText(advice)).toContain("private?oops()");
+  });
+
+  test("says what keeps pages out of the cache", async () => {
+    const advice = await advised(() => seen("", { "set-cookie": "session=1; Path=/, ab=2", age: "3" }));
+    expect(advice.routes[0]?.notes.join(" ")).toMatch(/without a lifetime: \/\..*for each request.*\(session, ab\)/);
+    expect(advice.originNotes).toContainEqual(expect.stringContaining("Another cache"));
+  });
+
+  test.each([
+    ["s-maxage=31536000, stale-while-revalidate", undefined],
+    ["max-age=0", undefined],
+    ["no-cache, private", /forbids to store: \/ \(no-cache, private\)/],
+    ["no-store, no-cache, must-revalidate", /forbids to store/],
+    ["public", /without a lifetime/],
+  ])("reads Cache-Control: %s", async (control, note) => {
+    const { notes } = await lastRoute(seen("", { "cache-control": control }));
+    expect(notes).toEqual(note === undefined ? [] : [expect.stringMatching(note)]);
+  });
+
+  test("believes the field for CDNs before the one for all caches", async () => {
+    const fields = { "cache-control": "private", "cdn-cache-control": "max-age=600" };
+    expect((await lastRoute(seen("", fields))).notes).toEqual([]);
+  });
+
+  test.each([
+    ["Accept-Encoding, Cookie, Accept", false, []],
+    ["RSC, Next-Router-Prefetch", false, []],
+    ["X-Currency", true, [expect.stringContaining("vary by x-currency")]],
+    ["User-Agent", false, [expect.stringContaining("key.device")]],
+    ["*", false, [expect.stringContaining("Vary: * keeps")]],
+  ])("of a Next.js site that varies by %s: detectVary %s", async (vary, detectVary, notes) => {
+    const fields = { "cache-control": "max-age=60", "x-powered-by": "Next.js", vary };
+    const advice = await lastRoute(seen("", fields));
+    expect(advice).toMatchObject({ detectVary, notes });
+  });
+
+  test("says for how long pages with a Last-Modified alone are stored", async () => {
+    const { notes } = await lastRoute(seen("", { "last-modified": "Tue, 01 Dec 2026 10:00:00 GMT" }));
+    expect(notes).toEqual([expect.stringContaining("a tenth of its age, at most a day")]);
+  });
+});
+
+describe("the command", () => {
+  let site: Server;
+  let address: string;
+  beforeAll(async () => {
+    site = createServer((request, response) => {
+      if (request.url === "/none") response.writeHead(404).end();
+      else if (request.url === "/old") response.writeHead(301, { location: "https://new.test/" }).end();
+      else if (request.url === "/start") response.writeHead(302, { location: "/en?a=b" }).end();
+      else if (request.url === "/loop") response.writeHead(302, { location: "/loop" }).end();
+      else if (request.url === "/endless") response.writeHead(200, { "content-type": "text/html" }).write("<p>");
+      else response.writeHead(200, { "content-type": "text/html" }).end('<a href="/login">Log in</a>');
+    });
+    await new Promise<void>((resolve) => site.listen(0, "127.0.0.1", resolve));
+    address = `127.0.0.1:${(site.address() as AddressInfo).port}`;
+  });
+  afterAll(() => void site.close());
+
+  test("prints a configuration that can be used as it is", async () => {
+    const { out, exit } = await runCommand(register, ["init", address, "--print"]);
+    expect(exit).toBe(0);
+    expect(validate(evaluated(out)).kind).toBe("valid");
+    expect(out).toContain("without a lifetime: /, /login");
+  });
+
+  test.each([
+    ["my-site", 2, "is not an address like"],
+    ["http://127.0.0.1:9", 1, "cannot be looked at"],
+  ])("refuses %s", async (url, exit, words) => {
+    const run = await runCommand(register, ["init", url, "--print"]);
+    expect([run.exit, run.err]).toEqual([exit, expect.stringContaining(words)]);
+  });
+
+  test("names the address that a site redirects to", async () => {
+    const { err, exit } = await runCommand(register, ["init", `http://${address}/old`, "--print"]);
+    expect([exit, err]).toEqual([1, expect.stringContaining("redirects to https://new.test/")]);
+  });
+
+  test("follows redirects within the site, as visitors do, and not for ever", async () => {
+    const run = await runCommand(register, ["init", `${address}/start`, "--print"]);
+    expect([run.exit, run.out]).toEqual([0, expect.stringContaining("/en?a=b, /login")]);
+    const { err, exit } = await runCommand(register, ["init", `${address}/loop`, "--print"]);
+    expect([exit, err]).toEqual([1, expect.stringContaining("redirects without end")]);
+  });
+
+  test("judges a page that never ends by its beginning", async () => {
+    const page = await askerOf(`http://${address}`, new AbortController().signal, 50)("/endless");
+    expect(page).toMatchObject({ status: 200, text: "<p>" });
+  });
+
+  test("gives `up --origin` its routes, under the example's names", async () => {
+    const { config, notices } = await adaptExample(example, `http://${address}`, 8787);
+    expect(config?.routes).toMatchObject([{ name: "pages", origin: "shop" }]);
+    expect(notices).toEqual([expect.stringContaining(`meridian init http://${address}`)]);
+  });
+
+  test("refuses a URL as a host", async () => {
+    const { err, exit } = await runCommand(register, ["init", address, "--print", "--host", "https://a.test/"]);
+    expect([exit, err]).toEqual([2, expect.stringContaining("without scheme")]);
+  });
+
+  test("does not guess from an error", async () => {
+    const { err, exit } = await runCommand(register, ["init", `${address}/none`, "--print"]);
+    expect([exit, err]).toEqual([1, expect.stringContaining("answers 404")]);
+  });
+
+  const shop = { ...example.origins.shop, url: "https://my.site" };
+  test.each([
+    ["replaces the example's configuration", example, true],
+    ["writes one that is missing", undefined, true],
+    [
+      "keeps an example that somebody has begun to change",
+      { ...example, origins: { ...example.origins, shop } },
+      false,
+    ],
+  ])("%s without --force", async (_, config, expected) => {
+    const file = join(mkdtempSync(join(tmpdir(), "meridian-")), "meridian.config.ts");
+    if (config !== undefined) writeFileSync(file, `export default ${JSON.stringify(config)};`);
+    expect(await mayReplace(file)).toBe(expected);
+  });
+});
+
+test("a look at a site follows no link that may change something", async () => {
+  const asked = new Set<string>();
+  await advised((_, path) => {
+    asked.add(path);
+    return seen('<a href="/about"><a href="/logout"><a href="/?add-to-cart=7">');
+  });
+  expect([...asked]).toEqual(["/", "/about"]);
+});

@@ -1,0 +1,48 @@
+// `meridian top` against a fake API: its tables, and the advice for the causes that they show.
+
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { explainCause } from "../../../../config/causes.ts";
+import type { Top, TopsAnswer } from "../../../../control-plane/api/observe/top.ts";
+import { register } from "../../../../control-plane/tools/cli/commands/top.node.ts";
+import { FakeApi } from "./fake-api.ts";
+import { runCommand } from "./run-command.ts";
+
+let api: FakeApi;
+beforeEach(() => {
+  api = new FakeApi();
+});
+afterEach(() => api.stop());
+
+const top = (name: string, requests: number, hitRatio: number, cause?: string): Top => ({
+  name,
+  requests,
+  hitRatio,
+  causes: cause === undefined ? [] : [{ cause, misses: requests, ...explainCause(cause) }],
+});
+const TOPS: TopsAnswer = {
+  urls: [top("https://shop.example/a", 5210, 0.999), top("https://shop.example/b", 12, 1)],
+  missed: [top("https://shop.example/search", 820, 0, "query")],
+  outdated: [top("https://shop.example/news", 40, 0, "changed-at-origin")],
+  routes: [top("pages", 9100, 0.91, "cookie")],
+  tags: [],
+  missing: ["apac"],
+};
+
+it("shows what is requested most, why it misses, and what to do", async () => {
+  const address = await api.start(() => ({ status: 200, body: TOPS }));
+  const run = await runCommand(register, ["top", "--rows", "1", "--api", address]);
+  expect(run.exit).toBe(0);
+  expect(run.out).toMatch(/5,210 +99\.9 % +https:\/\/shop\.example\/a\n/);
+  expect(run.out).not.toContain("https://shop.example/b");
+  expect(run.out).toMatch(/820 +https:\/\/shop\.example\/search +each query is stored by itself/);
+  expect(run.out).toMatch(/40 +https:\/\/shop\.example\/news +the origin has changed it without a purge/);
+  expect(run.out).toMatch(/pages +9,100 +91\.0 % +requests have cookies that are not in the key/);
+  expect(run.out).toMatch(/What to do:\n +each query is stored by itself: List the parameters/);
+  expect(run.out).toContain("Without apac, which did not answer.");
+});
+
+it("prints the answer alone with --json, and says if there is nothing to show", async () => {
+  const address = await api.start((_, count) => ({ status: 200, body: count === 1 ? TOPS : { ...TOPS, urls: [] } }));
+  expect(JSON.parse((await runCommand(register, ["top", "--json", "--api", address])).out)).toEqual(TOPS);
+  expect((await runCommand(register, ["top", "--api", address])).out).toContain("There have been no requests");
+});

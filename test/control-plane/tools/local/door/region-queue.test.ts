@@ -1,0 +1,180 @@
+// A region with more requests than it can process, in virtual time. Its process works in rounds, as the runtime does:
+// it takes all that has arrived, processes it whether or not the clients are still there, and only then looks again.
+
+import { describe, expect, test } from "vitest";
+import { type EpochMillis, epochMillis } from "../../../../../config/units.ts";
+import { type QueuePlace, RegionQueue, type Turn } from "../../../../../control-plane/tools/local/door/region-queue.ts";
+import { LOCAL_LIMITS } from "../../../../../control-plane/tools/local/limits.ts";
+
+const COST_MILLIS = 20;
+const CAPACITY = 1_000 / COST_MILLIS;
+const PATIENCE_MILLIS = 2_000;
+const STEP_MILLIS = 5;
+
+class World {
+  now: EpochMillis = epochMillis(0);
+  #freeAt = 0;
+  #arrived: (() => void)[] = [];
+  #round: (() => void)[] = [];
+  #probes: (() => void)[] = [];
+  readonly queue = new RegionQueue(
+    () => this.now,
+    () => new Promise((resolve) => this.#probes.push(() => resolve(true))),
+  );
+
+  /** Sends a request to the process. Resolves when it is processed. */
+  process = (): Promise<void> => new Promise((resolve) => this.#arrived.push(resolve));
+
+  /** Lets time pass. `each` is called at each step. */
+  async pass(millis: number, each: () => void = () => undefined): Promise<void> {
+    for (const end = this.now + millis; this.now < end; this.now = epochMillis(this.now + STEP_MILLIS)) {
+      each();
+      if (this.now >= this.#freeAt) {
+        for (const done of [...this.#round, ...this.#probes.splice(0)]) done();
+        this.#round = this.#arrived.splice(0);
+        this.#freeAt = this.now + this.#round.length * COST_MILLIS;
+      }
+      await new Promise(setImmediate);
+    }
+  }
+}
+
+type Outcome = Turn | "answered" | "waiting";
+
+/** A client that requests something, and leaves after its patience. */
+class Client {
+  outcome: Outcome = "waiting";
+  readonly #since: EpochMillis;
+  readonly #place: QueuePlace | undefined;
+
+  constructor(world: World, { queued }: { readonly queued: boolean }) {
+    this.#since = world.now;
+    this.#place = queued ? world.queue.enter() : undefined;
+    void this.#ask(world);
+  }
+
+  async #ask(world: World): Promise<void> {
+    const turn = (await this.#place?.turn) ?? "send";
+    if (turn !== "send") {
+      this.outcome = turn;
+      return;
+    }
+    await world.process();
+    this.#place?.answered();
+    if (this.outcome === "waiting") this.outcome = "answered";
+  }
+
+  leaveIfLate(now: EpochMillis): void {
+    if (this.outcome !== "waiting" || now - this.#since < PATIENCE_MILLIS) return;
+    this.outcome = "left";
+    this.#place?.leave();
+  }
+}
+
+/** Ten seconds of load, and one more client right after the last one of them has left. */
+async function overload(times: number, options: { readonly queued: boolean }) {
+  const world = new World();
+  const clients: Client[] = [];
+  const leave = () => {
+    for (const client of clients) client.leaveIfLate(world.now);
+  };
+  let due = 0;
+  await world.pass(10_000, () => {
+    for (due += (CAPACITY * times * STEP_MILLIS) / 1_000; due >= 1; due -= 1) clients.push(new Client(world, options));
+    leave();
+  });
+  const count = (outcome: Outcome) => clients.filter((client) => client.outcome === outcome).length;
+  const goodput = count("answered") / 10;
+  await world.pass(PATIENCE_MILLIS, leave);
+  const next = new Client(world, options);
+  await world.pass(PATIENCE_MILLIS, () => next.leaveIfLate(world.now));
+  return { goodput, refused: count("overloaded"), next: next.outcome };
+}
+
+describe("a region of the local run", () => {
+  test.each([1, 2, 4])(
+    "at %s times its capacity answers nine tenths of what it can process, and recovers at once",
+    async (times) => {
+      const { goodput, refused, next } = await overload(times, { queued: true });
+      expect(goodput).toBeGreaterThan(0.9 * CAPACITY);
+      expect(refused > 0).toBe(times > 1);
+      expect(next).toBe("answered");
+    },
+  );
+
+  test("would work for clients that have left if it got every request at once", async () => {
+    const { goodput, next } = await overload(4, { queued: false });
+    expect(goodput).toBeLessThan(0.2 * CAPACITY);
+    expect(next).not.toBe("answered");
+  });
+
+  test("answers a burst of any size completely, beside its usual clients", async () => {
+    const world = new World();
+    const clients = Array.from({ length: 20 * CAPACITY }, () => new Client(world, { queued: true }));
+    await world.pass(50_000, () => {
+      if (world.now % (2 * COST_MILLIS) === 0) clients.push(new Client(world, { queued: true }));
+    });
+    await world.pass(1_000);
+    expect(new Set(clients.map(({ outcome }) => outcome))).toEqual(new Set(["answered"]));
+  });
+
+  test("refuses nobody because it stalls after a quiet time", async () => {
+    const world = new World();
+    // They wait for an origin.
+    for (let sent = 0; sent < LOCAL_LIMITS.regionRequests; sent += 1) world.queue.enter();
+    await world.pass(10_000);
+    for (let work = 0; work < 800; work += COST_MILLIS) void world.process();
+    await world.pass(2 * STEP_MILLIS);
+    const first = new Client(world, { queued: true });
+    await world.pass(LOCAL_LIMITS.regionQueueMillis + 2 * STEP_MILLIS);
+    const second = new Client(world, { queued: true });
+    await world.pass(1_000);
+    expect([first.outcome, second.outcome]).toEqual(["answered", "answered"]);
+  });
+});
+
+describe("a place at the region", () => {
+  /** A queue whose region answers only probes, and these when told to. */
+  function fill(requests: number) {
+    const probes: ((isAlive: boolean) => void)[] = [];
+    const queue = new RegionQueue(
+      () => epochMillis(0),
+      () => new Promise((resolve) => probes.push(resolve)),
+    );
+    const turns: Turn[] = [];
+    const places = Array.from({ length: requests }, () => {
+      const place = queue.enter();
+      void place.turn.then((turn) => turns.push(turn));
+      return place;
+    });
+    const probed = async (isAlive: boolean) => {
+      probes.shift()?.(isAlive);
+      await new Promise(setImmediate);
+    };
+    return { places, turns, probed };
+  }
+  const { regionRequests } = LOCAL_LIMITS;
+
+  test("is free again once the process has done what it could, however long the origin takes", async () => {
+    const { turns, probed } = fill(3 * regionRequests);
+    await probed(true);
+    expect(turns).toHaveLength(2 * regionRequests);
+    await probed(true);
+    expect(turns).toHaveLength(3 * regionRequests);
+  });
+
+  test("is not free because its client has left", async () => {
+    const { places, turns, probed } = fill(regionRequests + 1);
+    for (const place of places.slice(0, regionRequests)) place.leave();
+    await new Promise(setImmediate);
+    expect(turns).toHaveLength(regionRequests);
+    await probed(true);
+    expect(turns).toHaveLength(regionRequests + 1);
+  });
+
+  test("is not waited for if the process does not answer", async () => {
+    const { turns, probed } = fill(regionRequests + 1);
+    await probed(false);
+    expect(turns.at(-1)).toBe("silent");
+  });
+});
