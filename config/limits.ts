@@ -2,7 +2,7 @@
 // body, retry, loop or fan-out) has a limit, with its unit in its name and its reason next to it. Values that a user
 // may want to change are in the configuration instead. docs/limits.md lists the limits that users can meet.
 
-import { KiB, MiB } from "./units.ts";
+import { KiB, MiB } from "./runtime/units.ts";
 
 export const LIMITS = {
   // --- the memory of an isolate (memory-budget.ts)

@@ -2,8 +2,8 @@
 // entries.
 
 import { LIMITS } from "../config/limits.ts";
-import { KiB, MiB } from "../config/units.ts";
-import { REGION_IDS } from "../config/world/regions.ts";
+import { KiB, MiB } from "../config/runtime/units.ts";
+import { REGION_IDS } from "../config/runtime/world/regions.ts";
 
 export const EDGE_LIMITS = {
   // --- versions of the configuration

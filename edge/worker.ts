@@ -4,8 +4,8 @@
 
 import { WorkerEntrypoint } from "cloudflare:workers";
 import configuration from "meridian:configuration";
-import type { Environment } from "../config/node/environment.worker.ts";
-import { isProbeName, useBundled } from "../config/node/nodes.worker.ts";
+import type { Environment } from "../config/runtime/node/environment.worker.ts";
+import { isProbeName, useBundled } from "../config/runtime/node/nodes.worker.ts";
 import { controlFetch, loadedWhenCreated, loadMeter } from "../control-plane/worker.ts";
 import { isForControlHost } from "./serve/control-host.worker.ts";
 import { explain } from "./serve/explain/explain.worker.ts";
@@ -14,7 +14,7 @@ import { serve } from "./serve/serve.worker.ts";
 import { warm } from "./serve/warm.worker.ts";
 import { answerPeer } from "./upstream/internal.worker.ts";
 
-export type { Environment } from "../config/node/environment.worker.ts";
+export type { Environment } from "../config/runtime/node/environment.worker.ts";
 export { Hub } from "../control-plane/worker.ts";
 export { Shard } from "./shard/shard.worker.ts";
 

@@ -3,7 +3,7 @@
 // upload that fails or is too slow before its turn is the client's fault (408, RFC 9110 section 15.5.9).
 
 import { LIMITS } from "../config/limits.ts";
-import { millis } from "../config/units.ts";
+import { millis } from "../config/runtime/units.ts";
 import type { OriginError } from "./failure.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type { OriginPorts, OriginRequest } from "./ports.ts";

@@ -3,8 +3,8 @@
 // the minimum rate continues, but is reported, so that it returns its slot. The first read must come within the
 // origin's own time limit, or the body is considered abandoned. Nothing is buffered.
 
-import type { After } from "../config/timers.ts";
-import { type Millis, millis } from "../config/units.ts";
+import type { After } from "../config/runtime/timers.ts";
+import { type Millis, millis } from "../config/runtime/units.ts";
 import { withoutSlack } from "./chunks.ts";
 import type { BytesReader } from "./early-body.worker.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";

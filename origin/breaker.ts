@@ -8,7 +8,7 @@
 // place: no page can cause it. **Decided: a passed check never outweighs failing pages.** A home page is often served
 // while everything behind it fails. So a check may end the pause, but then one more failure opens the breaker again.
 
-import { addMillis, between, type EpochMillis, epochMillis, type Millis, millis } from "../config/units.ts";
+import { addMillis, between, type EpochMillis, epochMillis, type Millis, millis } from "../config/runtime/units.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 
 export interface BreakerLimits {

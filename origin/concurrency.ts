@@ -6,7 +6,7 @@
 // **Decided: among the requests that were sent among few, the slow ones count.** Quick files then set no standard for
 // slow pages, in whatever order or mix they come, and no table of paths is needed.
 
-import type { EpochMillis } from "../config/units.ts";
+import type { EpochMillis } from "../config/runtime/units.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 
 /** Ends the measurement of an attempt, when its header arrives or it is given up. Call it once. */

@@ -5,7 +5,7 @@
 // until then a connection is left for the hub, and no origin, and not all shields together, take all the others.
 
 import { LIMITS } from "../config/limits.ts";
-import { millis } from "../config/units.ts";
+import { millis } from "../config/runtime/units.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type { CancelSignal, OriginPorts } from "./ports.ts";
 import { type TurnOutcome, Turns } from "./turns.ts";

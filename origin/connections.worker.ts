@@ -3,8 +3,8 @@
 // while it handles another, so a limit for each invocation is not mistaken for one for the whole object. No origin and
 // no other object takes part.
 
-import type { After } from "../config/timers.ts";
-import { millis } from "../config/units.ts";
+import type { After } from "../config/runtime/timers.ts";
+import { millis } from "../config/runtime/units.ts";
 import type { ConnectionSupply } from "./connections.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 

@@ -2,8 +2,8 @@
 // watched, paced, shared and passed on, which costs several times as much as the request itself. A body that takes
 // longer remains a stream from its first byte, so its header need not wait for it.
 
-import type { After } from "../config/timers.ts";
-import { millis } from "../config/units.ts";
+import type { After } from "../config/runtime/timers.ts";
+import { millis } from "../config/runtime/units.ts";
 import { joined } from "./chunks.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 

@@ -2,7 +2,7 @@
 // breaker counts it, whether the request may be retried, and whether another origin may get it. One table, so that they
 // never disagree. The origin's own error answers are responses, not failures (breaker.ts).
 
-import type { Seconds } from "../config/units.ts";
+import type { Seconds } from "../config/runtime/units.ts";
 import type { Evidence } from "./breaker.ts";
 import type { Elsewhere } from "./failover.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";

@@ -5,15 +5,15 @@
 // stateless Worker.
 
 import { AwsV4Signer } from "aws4fetch";
-import { isEventStream } from "../config/event-stream.ts";
-import { type Environment, secretNamed } from "../config/node/environment.worker.ts";
-import { configOf, ownRegion } from "../config/node/nodes.worker.ts";
-import { now } from "../config/node/timers.worker.ts";
+import { isEventStream } from "../config/runtime/event-stream.ts";
+import { type Environment, secretNamed } from "../config/runtime/node/environment.worker.ts";
+import { configOf, ownRegion } from "../config/runtime/node/nodes.worker.ts";
+import { now } from "../config/runtime/node/timers.worker.ts";
+import type { After } from "../config/runtime/timers.ts";
+import { millis, seconds, toMillis } from "../config/runtime/units.ts";
 import { originBinding } from "../config/schema/origin-binding.ts";
 import { passesFor } from "../config/schema/reserved-fields.ts";
 import type { Origin } from "../config/schema/schema.ts";
-import type { After } from "../config/timers.ts";
-import { millis, seconds, toMillis } from "../config/units.ts";
 import { watchBody } from "./body.worker.ts";
 import { bindingOf } from "./bucket.worker.ts";
 import type { Connections } from "./connections.ts";

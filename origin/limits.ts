@@ -1,6 +1,6 @@
 // Limits of requests to an origin.
 
-import { KiB } from "../config/units.ts";
+import { KiB } from "../config/runtime/units.ts";
 
 export const ORIGIN_LIMITS = {
   /** How long the mark of a request to the site's own name is valid. If it returns to an edge, it does so at once. */

@@ -3,9 +3,9 @@
 // always released once, and a permit is always settled once. Each attempt, including the retry, consults the breaker;
 // both share one timeout for the header. There is one client per origin and per isolate or object.
 
-import { isEventStream } from "../config/event-stream.ts";
+import { isEventStream } from "../config/runtime/event-stream.ts";
+import { epochMillis, type Millis, millis, type Seconds, seconds, toMillis } from "../config/runtime/units.ts";
 import type { Origin } from "../config/schema/schema.ts";
-import { epochMillis, type Millis, millis, type Seconds, seconds, toMillis } from "../config/units.ts";
 import { Beginnings } from "./beginnings.ts";
 import {
   Breaker,

@@ -5,8 +5,8 @@
 // It can therefore return only once, and no client can use the field to get past a route's rules.
 
 import { coversHost, hostPattern, routesIn } from "../config/deployment/public-routes.ts";
-import type { Environment } from "../config/node/environment.worker.ts";
-import { makeMac, verifyMac } from "../config/node/peer-signature.worker.ts";
+import type { Environment } from "../config/runtime/node/environment.worker.ts";
+import { makeMac, verifyMac } from "../config/runtime/node/peer-signature.worker.ts";
 import { INTERNAL_PREFIX } from "../config/schema/reserved-fields.ts";
 import type { Origin } from "../config/schema/schema.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";

@@ -4,7 +4,7 @@
 // `MinRequestBodyDataRate`).
 
 import { LIMITS } from "../config/limits.ts";
-import { type Millis, millis } from "../config/units.ts";
+import { type Millis, millis } from "../config/runtime/units.ts";
 
 /** `bytes` within every `within` of waiting. */
 export interface LeastRate {

@@ -2,8 +2,8 @@
 // connection. Fields are end-to-end: the caller has removed hop-by-hop fields (RFC 9110 section 7.6.1) and added those
 // that the origin should get.
 
-import type { After } from "../config/timers.ts";
-import type { EpochMillis } from "../config/units.ts";
+import type { After } from "../config/runtime/timers.ts";
+import type { EpochMillis } from "../config/runtime/units.ts";
 import type { OriginError, OriginFailure } from "./failure.ts";
 
 /** The part of the platform's `AbortSignal` that is used here. */

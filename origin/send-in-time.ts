@@ -1,7 +1,7 @@
 // Sends one request and waits for the header of its response: for a limited time, until the caller cancels, or until
 // the origin turns out to answer nothing at all. Then it aborts the request. It does not know the breaker or the gate.
 
-import { addMillis, between, epochMillis, type Millis, millis } from "../config/units.ts";
+import { addMillis, between, epochMillis, type Millis, millis } from "../config/runtime/units.ts";
 import { errorOfReply, type OriginError } from "./failure.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type { OriginPorts, OriginReply, OriginRequest, UploadState } from "./ports.ts";

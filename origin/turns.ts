@@ -1,7 +1,7 @@
 // Lets requests wait for the gate's decisions: a promise for each request, one timer for the queue, and a way to
 // cancel. It decides nothing itself. Invariant: an admitted request returns its turn exactly once.
 
-import { between, millis } from "../config/units.ts";
+import { between, millis } from "../config/runtime/units.ts";
 import { Gate, type GateEvent, type GateLimits, type Share } from "./gate.ts";
 import type { CancelSignal, OriginPorts } from "./ports.ts";
 

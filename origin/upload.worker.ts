@@ -4,8 +4,8 @@
 // which some servers refuse.
 
 import { LIMITS } from "../config/limits.ts";
-import type { After } from "../config/timers.ts";
-import { epochMillis, millis } from "../config/units.ts";
+import type { After } from "../config/runtime/timers.ts";
+import { epochMillis, millis } from "../config/runtime/units.ts";
 import { Pace } from "./pace.ts";
 import type { Gathering, UploadState } from "./ports.ts";
 

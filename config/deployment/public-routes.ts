@@ -2,7 +2,7 @@
 // the platform for them, so `meridian deploy` passes them on in a variable. Patterns follow Cloudflare's documents
 // ("Routes", "Matching behavior"): an optional scheme, a host that may begin with `*`, a path that may end with `*`.
 
-import { parseJson } from "../parse-json.ts";
+import { parseJson } from "../runtime/parse-json.ts";
 
 /** A route or a custom domain of the platform. */
 export interface PublicRoute {

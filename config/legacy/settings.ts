@@ -3,9 +3,9 @@
 // the schema to refuse. docs/upgrading.md lists the same forms.
 
 import { LIMITS } from "../limits.ts";
+import { normalHost } from "../runtime/spelling/normal-host.ts";
 import type { Report } from "../schema/rules.ts";
 import { formatPath } from "../schema/schema-errors.ts";
-import { normalHost } from "../spelling/normal-host.ts";
 import { isJsonObject, type JsonMembers } from "./json-members.ts";
 
 /** A configuration without old forms, and a notice for each one that it had. `input` is not changed. */

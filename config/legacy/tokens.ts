@@ -1,7 +1,7 @@
 // Release 5392365 kept a local run's API tokens in a file of the state folder. The launcher hands them to the hubs
 // (control-plane/tools/local/state/import-tokens.node.ts), where they are listed, rotated and revoked like any other.
 
-import { type EpochMillis, epochMillis } from "../units.ts";
+import { type EpochMillis, epochMillis } from "../runtime/units.ts";
 
 /** A list of records, as in the secret API_TOKENS. It is also the tokens' creator in the audit log. */
 export const TOKEN_FILE = "tokens.json";

@@ -4,8 +4,8 @@
 
 import * as z from "zod";
 import { LIMITS } from "../limits.ts";
-import { KEY_ID } from "../spelling/signed-url.ts";
-import { parseIpNetwork } from "../world/ip-network.ts";
+import { KEY_ID } from "../runtime/spelling/signed-url.ts";
+import { parseIpNetwork } from "../runtime/world/ip-network.ts";
 import { whyNotAnswered, whyNotSent, whyNotTaken } from "./action-fields.ts";
 import { cookieName, countryCode, distinctFields, fieldName, fieldNameUnless, rule, secretName } from "./rules.ts";
 

@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { LIMITS } from "../limits.ts";
-import { normalHost } from "../spelling/normal-host.ts";
+import { normalHost } from "../runtime/spelling/normal-host.ts";
 import { whyReserved } from "./reserved-fields.ts";
 import {
   cookieName,

@@ -3,9 +3,9 @@
 // validate.ts has the rules between fields.
 
 import * as z from "zod";
-import { normalHost } from "../spelling/normal-host.ts";
-import { countryPlace } from "../world/country-places.ts";
-import { REGION_IDS } from "../world/regions.ts";
+import { normalHost } from "../runtime/spelling/normal-host.ts";
+import { countryPlace } from "../runtime/world/country-places.ts";
+import { REGION_IDS } from "../runtime/world/regions.ts";
 
 /** Reports a fault of the field at `path`. */
 export type Report = (detail: string, ...path: PropertyKey[]) => void;

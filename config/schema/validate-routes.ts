@@ -1,8 +1,8 @@
 // Rules between the fields of routes, and between routes and the rest: references exist, lifetimes fit the retention,
 // and no route is hidden by an earlier one.
 
-import { spellPart } from "../spelling/normal-url.ts";
-import { regionsOf } from "../world/places.ts";
+import { spellPart } from "../runtime/spelling/normal-url.ts";
+import { regionsOf } from "../runtime/world/places.ts";
 import { withFramework } from "./frameworks.ts";
 import type { Report } from "./rules.ts";
 import type { Config, Route } from "./schema.ts";

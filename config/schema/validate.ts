@@ -4,11 +4,11 @@
 // fields only apply if the shape is right.
 
 import { upgradeSettings } from "../legacy/settings.ts";
-import { whyNoBudget } from "../memory-budget.ts";
-import { readShape } from "../read-shape.ts";
-import { normalHost } from "../spelling/normal-host.ts";
-import { configuredShields, regionsOf } from "../world/places.ts";
-import type { RegionId } from "../world/regions.ts";
+import { whyNoBudget } from "../runtime/memory-budget.ts";
+import { readShape } from "../runtime/read-shape.ts";
+import { normalHost } from "../runtime/spelling/normal-host.ts";
+import { configuredShields, regionsOf } from "../runtime/world/places.ts";
+import type { RegionId } from "../runtime/world/regions.ts";
 import { withFramework } from "./frameworks.ts";
 import { originGroup } from "./origin-group.ts";
 import type { Report } from "./rules.ts";

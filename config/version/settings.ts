@@ -3,14 +3,14 @@
 // response that was stored under other rules, or that came from another origin, is never found. This also holds after a
 // rollback, which is a version of its own.
 
-import { shortHash } from "../hash.ts";
 import { LIMITS } from "../limits.ts";
+import { shortHash } from "../runtime/hash.ts";
+import { migrateSettings, withFormat } from "../runtime/stored/applied-settings.ts";
 import { originGroup } from "../schema/origin-group.ts";
 import type { Config, ConfigInput, Route } from "../schema/schema.ts";
 import type { ConfigError } from "../schema/schema-errors.ts";
 import { sentSecrets } from "../schema/secrets.ts";
 import { type Validation, validate } from "../schema/validate.ts";
-import { migrateSettings, withFormat } from "../stored/applied-settings.ts";
 import { COMPILED, type VersionContent, type VersionId } from "./version.ts";
 
 /** The part of a configuration that can change at run time, as it is written. */

@@ -3,7 +3,7 @@
 // hubs' logs, and never changes. docs/operating.md explains how versions spread, and what happens to
 // stored responses.
 
-import type { RegionId } from "../world/regions.ts";
+import type { RegionId } from "../runtime/world/regions.ts";
 
 /** The dot of the event that has the version, as `formatDot` writes it; "0" is the compiled configuration. */
 export type VersionId = string;

@@ -2,7 +2,7 @@
 // 8.1). It buffers nothing beyond the limit, regardless of Content-Length.
 
 import type { z } from "zod";
-import { readShape } from "../../config/read-shape.ts";
+import { readShape } from "../../config/runtime/read-shape.ts";
 import { faultsOf, invalidBody, readJson } from "./json-body.ts";
 import { API_LIMITS } from "./limits.ts";
 import { problem, type Result, refusedFor } from "./problems.ts";

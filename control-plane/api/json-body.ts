@@ -2,7 +2,7 @@
 // is invalid (422), and each fault has its location.
 
 import type { z } from "zod";
-import { parseJson } from "../../config/parse-json.ts";
+import { parseJson } from "../../config/runtime/parse-json.ts";
 import { type BodyError, problem, type RefusedCall, type Result, refusedFor } from "./problems.ts";
 
 /** Parses the text of a body. Problem: malformed-body. */

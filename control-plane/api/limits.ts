@@ -1,6 +1,6 @@
 // Limits of the control API.
 
-import { MiB } from "../../config/units.ts";
+import { MiB } from "../../config/runtime/units.ts";
 
 export const API_LIMITS = {
   // --- prefetching

@@ -3,14 +3,14 @@
 // command to the same hub. A purge that a lost hub accepted after all is then purged twice, which is harmless.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { Node } from "../../config/node/ports.worker.ts";
-import { parseJson } from "../../config/parse-json.ts";
+import type { Node } from "../../config/runtime/node/ports.worker.ts";
+import { parseJson } from "../../config/runtime/parse-json.ts";
+import { storageFault, storageRefusal } from "../../config/runtime/storage-fault.ts";
+import { type Millis, millis } from "../../config/runtime/units.ts";
+import { greatCircle } from "../../config/runtime/world/distance.ts";
+import { regionsOf } from "../../config/runtime/world/places.ts";
+import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { storageFault, storageRefusal } from "../../config/storage-fault.ts";
-import { type Millis, millis } from "../../config/units.ts";
-import { greatCircle } from "../../config/world/distance.ts";
-import { regionsOf } from "../../config/world/places.ts";
-import { REGIONS, type RegionId } from "../../config/world/regions.ts";
 import type { Refusal } from "../hub/commands.ts";
 import { API_LIMITS } from "./limits.ts";
 import type { ControlPorts } from "./ports.worker.ts";

@@ -4,9 +4,9 @@
 
 import type { Context, Hono, MiddlewareHandler } from "hono";
 import * as z from "zod";
-import { readShape } from "../../config/read-shape.ts";
+import { readShape } from "../../config/runtime/read-shape.ts";
+import { regionsOf } from "../../config/runtime/world/places.ts";
 import type { AccessScope } from "../../config/schema/control-access.ts";
-import { regionsOf } from "../../config/world/places.ts";
 import type { RefusalSampler } from "../hub/audit/refusal-sampler.ts";
 import { bearerToken, type TokenRecord } from "./access/access.ts";
 import { type Admitting, admit } from "./access/admission.worker.ts";

@@ -4,8 +4,8 @@
 
 import * as z from "zod";
 import { LIMITS } from "../../config/limits.ts";
-import { BREAKER_STATES } from "../../config/metrics/metric-catalogue.ts";
-import { REGION_IDS } from "../../config/world/regions.ts";
+import { BREAKER_STATES } from "../../config/runtime/metrics/metric-catalogue.ts";
+import { REGION_IDS } from "../../config/runtime/world/regions.ts";
 import { EXAMPLES } from "./examples.ts";
 import { ringSchema } from "./observe/ring-schemas.ts";
 import { CODES } from "./problems.ts";

@@ -3,17 +3,17 @@
 
 import { deployedFaults } from "../../config/deployment/origin-reach.ts";
 import { routesIn } from "../../config/deployment/public-routes.ts";
-import { TokenChecker } from "../../config/json-web-token.worker.ts";
-import { log } from "../../config/log.worker.ts";
-import { Tally } from "../../config/metrics/tally.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { nodeFacts } from "../../config/node/node-facts.worker.ts";
-import { configOf, nodesOf, ownRegion, writtenConfigOf } from "../../config/node/nodes.worker.ts";
+import { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
+import { log } from "../../config/runtime/log.worker.ts";
+import { Tally } from "../../config/runtime/metrics/tally.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { nodeFacts } from "../../config/runtime/node/node-facts.worker.ts";
+import { configOf, nodesOf, ownRegion, writtenConfigOf } from "../../config/runtime/node/nodes.worker.ts";
+import { epochMillis } from "../../config/runtime/units.ts";
+import { dataCentre } from "../../config/runtime/world/data-centres.ts";
+import { nearestRegion } from "../../config/runtime/world/expected-trip.ts";
+import { regionsOf } from "../../config/runtime/world/places.ts";
 import { secretsNeeded } from "../../config/schema/secrets.ts";
-import { epochMillis } from "../../config/units.ts";
-import { dataCentre } from "../../config/world/data-centres.ts";
-import { nearestRegion } from "../../config/world/expected-trip.ts";
-import { regionsOf } from "../../config/world/places.ts";
 import { parseTokens, type TokenRecord } from "./access/access.ts";
 import { controlApp } from "./app.worker.ts";
 import { DASHBOARD_PAGE } from "./page/dashboard-page.worker.ts";

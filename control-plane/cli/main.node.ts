@@ -4,7 +4,7 @@
 
 import { enableCompileCache } from "node:module";
 import { CommanderError } from "commander";
-import { printable } from "../../config/printable.ts";
+import { printable } from "../../config/runtime/printable.ts";
 import { endWithReader } from "../tools/cli/closed-output.node.ts";
 import { buildProgram } from "../tools/cli/program.node.ts";
 import { IS_CLONE, packageFile } from "../tools/package/locations.node.ts";

@@ -2,7 +2,7 @@
 // Failures are thrown: a program that ignored a returned failure would continue as if the purge were complete. A call
 // has several attempts. All calls are idempotent, so a repetition is always safe.
 
-import { parseJson } from "../../config/parse-json.ts";
+import { parseJson } from "../../config/runtime/parse-json.ts";
 import type { PrefetchLine } from "../api/prefetch/lines.ts";
 import { PrefetchSum } from "../api/prefetch/result.ts";
 import type { ROUTES } from "../api/routes.ts";

@@ -2,8 +2,8 @@
 // can know: errors, unapplied purges, failing origin requests, hubs that disagree for long. Only current conditions: it
 // has no memory beyond its input.
 
-import type { EpochMillis, Millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { findingsOf, type HealthFinding, regionsBehind } from "../api/observe/findings.ts";
 import { formatAgo, formatClock, formatCount, formatFor, formatPlural, formatRate, formatRatio } from "./format.ts";
 import {

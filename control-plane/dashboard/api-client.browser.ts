@@ -2,9 +2,9 @@
 // the live tail; `app.browser.ts` decides when to repeat other requests. The token is sent in the `Authorization` field
 // only. Without a token, the browser's cookie of Cloudflare Access authenticates the person.
 
-import { NAVIGATION_LINES } from "../../config/browser-fields.ts";
-import { parseJson } from "../../config/parse-json.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import { NAVIGATION_LINES } from "../../config/runtime/browser-fields.ts";
+import { parseJson } from "../../config/runtime/parse-json.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { type ApiEndpoint, callApi, followApi } from "../client/transport.web.ts";
 import { type AnswerName, faultIn, type Shapes } from "./check.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";

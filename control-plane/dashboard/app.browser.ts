@@ -2,8 +2,8 @@
 // the reducer, and renders. Only one refresh runs at a time, so a slow API is not queried faster than it answers.
 
 import { render } from "preact";
-import { epochMillis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import { epochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { type ControlApi, controlApi } from "./api-client.browser.ts";
 import type { PageControls } from "./controls.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";

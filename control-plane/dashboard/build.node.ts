@@ -8,7 +8,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import * as z from "zod";
-import { worldOutline } from "../../config/world/world-outline.node.ts";
+import { worldOutline } from "../../config/runtime/world/world-outline.node.ts";
 import { auditSchema, tokenListSchema } from "../api/access/access-routes.ts";
 import { explanationSchema } from "../api/observe/explanation.ts";
 import { tailLineSchema } from "../api/observe/tail.ts";

@@ -1,7 +1,7 @@
 // Formats numbers and instants: at most three significant digits, a short unit, and a dash for unknown values (never a
 // zero, which is a measurement). Widths stay steady from one refresh to the next, so that nothing jumps.
 
-import type { EpochMillis } from "../../config/units.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 
 /** Stands for what was not measured. */
 export const UNKNOWN = "–";

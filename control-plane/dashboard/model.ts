@@ -3,7 +3,7 @@
 // are here too. Instants in answers are from the answering region's clock, in ISO 8601.
 
 import type { z } from "zod";
-import { type EpochMillis, epochMillis } from "../../config/units.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { auditSchema, tokenListSchema } from "../api/access/access-routes.ts";
 import type { explanationSchema } from "../api/observe/explanation.ts";
 import type { tailLineSchema } from "../api/observe/tail.ts";

@@ -1,7 +1,15 @@
 // The points of the charts: the cluster's finished spans. What was not measured is a gap: a ratio or a time without
 // requests, and a span that is missing.
 
-import { addMillis, between, type EpochMillis, type Millis, millis, seconds, toMillis } from "../../config/units.ts";
+import {
+  addMillis,
+  between,
+  type EpochMillis,
+  type Millis,
+  millis,
+  seconds,
+  toMillis,
+} from "../../config/runtime/units.ts";
 import { instantOf, type Sample, type Span } from "./model.ts";
 
 /** One point. Only `at` is present in a gap. */

@@ -1,7 +1,7 @@
 // The answer to "is it well, and if not, what?": one sentence, since when, what it means and what to do. The most
 // urgent alert decides; the others follow it as a list.
 
-import type { EpochMillis } from "../../config/units.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import { formatPlural } from "./format.ts";
 import { healthOf } from "./model.ts";
 import { type AlertNow, alertsIn, type PageState } from "./state.ts";

@@ -3,9 +3,17 @@
 // There is no master: every hub answers every command. An idle hub does nothing.
 
 import { LIMITS } from "../../config/limits.ts";
-import { addMillis, bytes, type EpochMillis, type Millis, millis, seconds, toMillis } from "../../config/units.ts";
+import {
+  addMillis,
+  bytes,
+  type EpochMillis,
+  type Millis,
+  millis,
+  seconds,
+  toMillis,
+} from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { VersionId } from "../../config/version/version.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { shardsOf } from "../membership/membership-state.ts";
 import type { ControlEvent } from "../purge/event.ts";
 import { purgesIn } from "../purge/purge-set.ts";

@@ -1,6 +1,6 @@
 // Limits of a hub: of its log, of its messages to other hubs and to shards, and of receipts.
 
-import { MiB } from "../../config/units.ts";
+import { MiB } from "../../config/runtime/units.ts";
 
 export const HUB_LIMITS = {
   // --- a shard

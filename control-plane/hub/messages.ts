@@ -4,8 +4,8 @@
 
 import * as z from "zod";
 import { LIMITS } from "../../config/limits.ts";
-import { bytes, epochMillis, millis, seconds } from "../../config/units.ts";
-import { REGION_IDS } from "../../config/world/regions.ts";
+import { bytes, epochMillis, millis, seconds } from "../../config/runtime/units.ts";
+import { REGION_IDS } from "../../config/runtime/world/regions.ts";
 import type { ControlEvent } from "../purge/event.ts";
 import type { AwaitRequest, DryRunRequest, ExchangeRequest, SyncRequest } from "../purge/wire.ts";
 import { AUDIT_LIMITS } from "./audit/limits.ts";

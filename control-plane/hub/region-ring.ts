@@ -13,8 +13,8 @@
 // 3. The earlier owner hears of the change. The second message deletes that response, and by then no shard can pass it
 //    on again.
 
-import { type EpochMillis, type Millis, millis, seconds, toMillis } from "../../config/units.ts";
-import { weightsOf } from "../../config/world/places.ts";
+import { type EpochMillis, type Millis, millis, seconds, toMillis } from "../../config/runtime/units.ts";
+import { weightsOf } from "../../config/runtime/world/places.ts";
 import type { ShardsEvent } from "../purge/event.ts";
 import type { RegionRing } from "../purge/wire.ts";
 import { HUB_LIMITS } from "./limits.ts";

@@ -3,8 +3,8 @@
 // least half of all hubs, and one of them has every revocation that a majority has stored. A hub that is cut off
 // answers for no token.
 
-import { millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import { millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { recordOf } from "../api/access/access.ts";
 import { rightsBeyond } from "../api/access/token-limits.ts";
 import { nameAsRead, type StandingToken } from "../membership/tokens.ts";

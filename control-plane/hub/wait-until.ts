@@ -2,7 +2,7 @@
 // change, and once more at the end: nothing polls, and no wake-up is lost, since evaluating and starting to wait are
 // one synchronous step.
 
-import type { Millis } from "../../config/units.ts";
+import type { Millis } from "../../config/runtime/units.ts";
 import type { Timer } from "./ports.ts";
 
 export class Condition {

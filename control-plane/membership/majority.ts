@@ -3,7 +3,7 @@
 // and therefore has the purge. An example with five regions: if a network is split into three and two regions, the
 // three continue, and the two get no leases.
 
-import type { RegionId } from "../../config/world/regions.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 
 /** The number of regions that is more than half of `regions`. */
 export const majorityOf = (regions: number): number => Math.floor(regions / 2) + 1;

@@ -3,9 +3,9 @@
 // event but no longer has its fact, the fact is void, even if the other hub still has it.
 
 import { LIMITS } from "../../config/limits.ts";
-import { type EpochMillis, epochMillis } from "../../config/units.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { VersionId } from "../../config/version/version.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import type {
   ActivationEvent,
   ControlEvent,

@@ -2,7 +2,7 @@
 // revocation names that event's dot. So a revocation wins over everything that another hub logs at the same moment, in
 // any order, and a new token of the same name is another token.
 
-import { type EpochMillis, epochMillis } from "../../config/units.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { MembershipEvent, RevokeEvent, TokenEvent, TokenGrant } from "../purge/event.ts";
 import { covers, formatDot, type Vector } from "../purge/vector.ts";
 

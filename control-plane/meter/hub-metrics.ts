@@ -1,8 +1,8 @@
 // The metrics that nobody counts: they are computed from a hub's state whenever metrics are read (`atScrape` in the
 // catalogue).
 
-import type { ScrapedName } from "../../config/metrics/metric-catalogue.ts";
-import type { EpochMillis } from "../../config/units.ts";
+import type { ScrapedName } from "../../config/runtime/metrics/metric-catalogue.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { HubState, ReceiptPage } from "../hub/commands.ts";
 import { METER_LIMITS } from "./limits.ts";
 

@@ -5,9 +5,9 @@
 //   source a: push 7 -> counted, the answer is lost; push 7 again -> number already reached: answered, not counted
 
 import { LIMITS } from "../../config/limits.ts";
-import type { MeterPush, MeterSample, MeterTotals, SeriesKey } from "../../config/metrics/tally.ts";
-import { halveTops, mergeTops, type Tops } from "../../config/metrics/tops.ts";
-import { type EpochMillis, epochMillis } from "../../config/units.ts";
+import type { MeterPush, MeterSample, MeterTotals, SeriesKey } from "../../config/runtime/metrics/tally.ts";
+import { halveTops, mergeTops, type Tops } from "../../config/runtime/metrics/tops.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { METER_LIMITS } from "./limits.ts";
 import { addSample, summarise } from "./summary.ts";
 import { addTo, emptyTotals, type Totals } from "./totals.ts";

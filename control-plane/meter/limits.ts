@@ -1,6 +1,6 @@
 // Limits of a region's meter.
 
-import { KiB } from "../../config/units.ts";
+import { KiB } from "../../config/runtime/units.ts";
 
 export const METER_LIMITS = {
   /** Series in one meter: as many as fit into one stored value of 2 MB, with room to spare. */

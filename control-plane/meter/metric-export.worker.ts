@@ -3,18 +3,18 @@
 // misses is in the next message.
 
 import { LIMITS } from "../../config/limits.ts";
-import { log } from "../../config/log.worker.ts";
-import type { MeterTotals } from "../../config/metrics/tally.ts";
-import { askNode } from "../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { configOf, nodesOf } from "../../config/node/nodes.worker.ts";
+import { log } from "../../config/runtime/log.worker.ts";
+import type { MeterTotals } from "../../config/runtime/metrics/tally.ts";
+import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { configOf, nodesOf } from "../../config/runtime/node/nodes.worker.ts";
+import { Backoff } from "../../config/runtime/telemetry/backoff.ts";
+import { OTLP } from "../../config/runtime/telemetry/otlp.ts";
+import { post } from "../../config/runtime/telemetry/post.worker.ts";
+import type { After } from "../../config/runtime/timers.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { MetricsSettings } from "../../config/schema/telemetry-schema.ts";
-import { Backoff } from "../../config/telemetry/backoff.ts";
-import { OTLP } from "../../config/telemetry/otlp.ts";
-import { post } from "../../config/telemetry/post.worker.ts";
-import type { After } from "../../config/timers.ts";
-import { type EpochMillis, epochMillis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import type { HubState, ReceiptPage } from "../hub/commands.ts";
 import { hubMetrics, purgeMetrics, type ScrapedMetrics } from "./hub-metrics.ts";
 import { METER_LIMITS } from "./limits.ts";

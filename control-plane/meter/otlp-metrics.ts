@@ -2,11 +2,11 @@
 // which the meter's ledger began, which a restart keeps. So a message that is lost costs nothing, and a collector sees
 // by a later start that the counts began again.
 
-import { METRICS, type MetricName, metricOf, TIME_BUCKETS } from "../../config/metrics/metric-catalogue.ts";
-import { type MeterTotals, parseSeriesKey } from "../../config/metrics/tally.ts";
-import { attributesOf, inNanoseconds } from "../../config/telemetry/otlp.ts";
-import type { EpochMillis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import { METRICS, type MetricName, metricOf, TIME_BUCKETS } from "../../config/runtime/metrics/metric-catalogue.ts";
+import { type MeterTotals, parseSeriesKey } from "../../config/runtime/metrics/tally.ts";
+import { attributesOf, inNanoseconds } from "../../config/runtime/telemetry/otlp.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { ScrapedMetrics } from "./hub-metrics.ts";
 import { METER_LIMITS } from "./limits.ts";
 

@@ -9,15 +9,15 @@ import {
   metricOf,
   type ScrapedName,
   TIME_BUCKETS,
-} from "../../config/metrics/metric-catalogue.ts";
+} from "../../config/runtime/metrics/metric-catalogue.ts";
 import {
   type Distribution,
   type Measurements,
   parseSeriesKey,
   type SeriesKey,
   seriesKey,
-} from "../../config/metrics/tally.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+} from "../../config/runtime/metrics/tally.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 
 /** Media type of the exposition. */
 export const EXPOSITION_TYPE = "text/plain; version=0.0.4; charset=utf-8";

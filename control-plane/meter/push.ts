@@ -2,11 +2,11 @@
 // would be permanently wrong, since its number cannot be sent again.
 
 import * as z from "zod";
-import type { MeterPush } from "../../config/metrics/tally.ts";
-import { parseJson } from "../../config/parse-json.ts";
-import { readShape } from "../../config/read-shape.ts";
-import { epochMillis, millis } from "../../config/units.ts";
-import { REGION_IDS } from "../../config/world/regions.ts";
+import type { MeterPush } from "../../config/runtime/metrics/tally.ts";
+import { parseJson } from "../../config/runtime/parse-json.ts";
+import { readShape } from "../../config/runtime/read-shape.ts";
+import { epochMillis, millis } from "../../config/runtime/units.ts";
+import { REGION_IDS } from "../../config/runtime/world/regions.ts";
 
 const values = z.record(z.string(), z.number());
 

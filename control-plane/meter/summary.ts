@@ -2,15 +2,15 @@
 // stored (fresh or stale) or shared with another request's fill. Bypassed and refused requests are excluded from the
 // ratio. Quantiles are estimates: exact to the bucket, linear within it.
 
-import { BREAKER_STATES, TIME_BUCKETS } from "../../config/metrics/metric-catalogue.ts";
+import { BREAKER_STATES, TIME_BUCKETS } from "../../config/runtime/metrics/metric-catalogue.ts";
 import {
   type Distribution,
   type Measurements,
   type MeterSample,
   parseSeriesKey,
   seriesKey,
-} from "../../config/metrics/tally.ts";
-import { type Millis, millis } from "../../config/units.ts";
+} from "../../config/runtime/metrics/tally.ts";
+import { type Millis, millis } from "../../config/runtime/units.ts";
 
 /** The main figures of some totals. */
 export interface Summary extends Required<Omit<MeterSample, "at">> {

@@ -10,10 +10,10 @@ import type {
   TailReport,
   TailRequest,
   TailWatch,
-} from "../../config/metrics/tail.ts";
-import { matchesFilter } from "../../config/metrics/tail.ts";
-import { setLatest } from "../../config/set-latest.ts";
-import { type EpochMillis, millis } from "../../config/units.ts";
+} from "../../config/runtime/metrics/tail.ts";
+import { matchesFilter } from "../../config/runtime/metrics/tail.ts";
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import { METER_LIMITS } from "./limits.ts";
 
 export class TailBuffer {

@@ -1,7 +1,7 @@
 // The order of logged events, which all hubs share: by the time at which the hub that accepted an event logged it, then
 // by dot. Lists are read in this order, and of two decisions about the same question the later one is in effect.
 
-import type { EpochMillis } from "../../config/units.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Dot } from "./vector.ts";
 
 /** The position of an event in this order. */

@@ -1,7 +1,7 @@
 // Which of the purges that a node knows match a stored response, for people. Whether the response may be used is
 // decided by `PurgeSet.verdict`, which needs no list.
 
-import type { MatchingPurge } from "../../config/explanation.ts";
+import type { MatchingPurge } from "../../config/runtime/explanation.ts";
 import type { Scope } from "./event.ts";
 import { PURGE_LIMITS } from "./limits.ts";
 import type { PurgeSet } from "./purge-set.ts";

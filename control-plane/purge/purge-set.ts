@@ -4,7 +4,7 @@
 // (fold.ts), and those that no host covers into a purge of everything before. A fold may purge more than was requested,
 // never less.
 
-import { type EpochMillis, epochMillis } from "../../config/units.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { DotIndex } from "./dot-index.ts";
 import type { ControlEvent, Scope, Severity } from "./event.ts";
 import { type FoldedInto, foldedInto } from "./fold.ts";

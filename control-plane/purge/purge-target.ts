@@ -3,8 +3,8 @@
 // in targets and in purges, so a purge may cover more than its scope, never less. For the same reason tags match in any
 // case: origins written for Cloudflare rely on that ("Purge cache by cache-tags" in its documentation).
 
-import { ownCopy } from "../../config/own-copy.ts";
-import { purgeSpelling } from "../../config/spelling/purge-spelling.ts";
+import { ownCopy } from "../../config/runtime/own-copy.ts";
+import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import type { Scope } from "./event.ts";
 import { PURGE_LIMITS } from "./limits.ts";
 import { absoluteUrls } from "./scope.ts";

@@ -5,7 +5,7 @@
 // little. Scopes that no host covers become one short window over everything.
 
 import { LIMITS } from "../../config/limits.ts";
-import { type EpochMillis, epochMillis } from "../../config/units.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { MinVersion, Scope } from "./event.ts";
 import { type FoldedInto, foldedInto, planFolds } from "./fold.ts";
 import { PURGE_LIMITS } from "./limits.ts";

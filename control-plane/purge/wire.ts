@@ -3,9 +3,9 @@
 // A message whose `since` is beyond the receiver's vector contributes its records but not its vector: the receiver
 // would otherwise claim to know purges that it never got.
 
-import type { Bytes, EpochMillis, Millis } from "../../config/units.ts";
+import type { Bytes, EpochMillis, Millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { ActiveVersions } from "../../config/version/version.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import type { RegionSet } from "../membership/majority.ts";
 import type { ControlEvent, MembershipEvent, Scope } from "./event.ts";
 import type { Settles } from "./settle.ts";

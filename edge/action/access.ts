@@ -3,8 +3,8 @@
 // address, and a client without a country only by the code "XX", which means "unknown" as on the platform. This is
 // coarse: addresses are shared, and countries are guesses.
 
+import { holds, type IpNetwork, parseIpNetwork } from "../../config/runtime/world/ip-network.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
-import { holds, type IpNetwork, parseIpNetwork } from "../../config/world/ip-network.ts";
 
 interface Clients {
   readonly countries: ReadonlySet<string>;

@@ -5,9 +5,9 @@
 // **Decided: a preflight without a token or signature never reaches a protected origin.** Any client can send one, and
 // many applications answer OPTIONS like GET.
 
+import { normalHost } from "../../config/runtime/spelling/normal-host.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { normalHost } from "../../config/spelling/normal-host.ts";
-import type { EpochMillis } from "../../config/units.ts";
 import { type FieldLine, Fields } from "../http/fields.ts";
 import type { Admitted, RefusedRequest } from "../request/admit.ts";
 import { withoutRemoved } from "../request/field-rules.ts";

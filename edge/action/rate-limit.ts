@@ -4,11 +4,11 @@
 // client's flood; it is not a quota. Fields: Retry-After (RFC 9110 section 10.2.3), RateLimit and RateLimit-Policy
 // (draft-ietf-httpapi-ratelimit-headers).
 
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import { type Bucket, type Rate, secondsUntil, takeFrom } from "../../config/runtime/token-bucket.ts";
+import type { EpochMillis, Seconds } from "../../config/runtime/units.ts";
+import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
 import type { Actions } from "../../config/schema/action-schema.ts";
-import { setLatest } from "../../config/set-latest.ts";
-import { type Bucket, type Rate, secondsUntil, takeFrom } from "../../config/token-bucket.ts";
-import type { EpochMillis, Seconds } from "../../config/units.ts";
-import { clientNetwork } from "../../config/world/ip-network.ts";
 import type { FieldLine } from "../http/fields.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 

@@ -1,10 +1,10 @@
 // Whether a URL has a valid signature of the site for this path, client and time (format:
-// config/spelling/signed-url.ts). The parameters are removed first, so that neither the key nor the origin sees them; a
+// config/runtime/spelling/signed-url.ts). The parameters are removed first, so that neither the key nor the origin sees them; a
 // cookie with the same content is also removed. This file decides everything except the HMAC: it returns the texts that
 // a valid signature may cover, and the platform's HMAC compares in constant time. Anything not understood is refused.
 
 import { signedFolders } from "../../config/legacy/signed-folder.ts";
-import { normaliseUrl, spellPart, targetOfUrl } from "../../config/spelling/normal-url.ts";
+import { normaliseUrl, spellPart, targetOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import {
   KEY_ID,
   SIGNABLE_PREFIX,
@@ -12,9 +12,9 @@ import {
   SIGNATURE_PARAMETERS,
   signedTarget,
   signedUrlText,
-} from "../../config/spelling/signed-url.ts";
-import type { EpochMillis } from "../../config/units.ts";
-import { clientNetwork } from "../../config/world/ip-network.ts";
+} from "../../config/runtime/spelling/signed-url.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
 import type { Fields } from "../http/fields.ts";
 import { takeCookie } from "../http/take-cookie.ts";
 import { isBelow } from "../route/folded-path.ts";

@@ -1,7 +1,7 @@
 // The turns of a waiting room, given by one shard for all regions, so that the rate is the origin's. It keeps one
 // number for each room: the moment of the next turn.
 
-import { addMillis, type EpochMillis, epochMillis, millis } from "../../config/units.ts";
+import { addMillis, type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 /** What an edge asks for, for one visitor. */

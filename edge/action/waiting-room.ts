@@ -3,8 +3,7 @@
 // else. From then on, the cookie is a pass, which is renewed while the visitor is active. Turns are in the order of
 // arrival; one that is missed is lost.
 
-import { shortHash } from "../../config/hash.ts";
-import type { Actions } from "../../config/schema/action-schema.ts";
+import { shortHash } from "../../config/runtime/hash.ts";
 import {
   addMillis,
   between,
@@ -13,7 +12,8 @@ import {
   millis,
   type Seconds,
   seconds,
-} from "../../config/units.ts";
+} from "../../config/runtime/units.ts";
+import type { Actions } from "../../config/schema/action-schema.ts";
 import type { FieldLine, Fields } from "../http/fields.ts";
 import { takeCookie } from "../http/take-cookie.ts";
 import { EDGE_LIMITS } from "../limits.ts";

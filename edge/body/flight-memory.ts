@@ -3,8 +3,8 @@
 // request in it. Once there are no entries left to evict, no new flight begins.
 
 import { LIMITS } from "../../config/limits.ts";
-import { type MemoryShares, sharesOf } from "../../config/memory-budget.ts";
-import { type Bytes, bytes } from "../../config/units.ts";
+import { type MemoryShares, sharesOf } from "../../config/runtime/memory-budget.ts";
+import { type Bytes, bytes } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 /** Counts memory that a flight has taken, or has returned if negative. */

@@ -2,7 +2,7 @@
 // The platform may end an invocation in the middle of the code, which then never returns its reservation, so each one
 // expires.
 
-import { addMillis, type EpochMillis, type Millis } from "../../config/units.ts";
+import { addMillis, type EpochMillis, type Millis } from "../../config/runtime/units.ts";
 
 /** Memory for the content of one request. */
 export interface Reservation {

@@ -4,8 +4,8 @@
 // origin's connection indefinitely.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { After } from "../../config/timers.ts";
-import { millis } from "../../config/units.ts";
+import type { After } from "../../config/runtime/timers.ts";
+import { millis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { flightMemory } from "./flight-memory.ts";
 import type { ByteSource } from "./source.ts";

@@ -3,10 +3,10 @@
 // wait. The limit here is longer than at the tier that asks the origin, so that that tier can report the error first.
 // Pauses of the reader do not count.
 
+import type { After } from "../../config/runtime/timers.ts";
+import { type Millis, millis } from "../../config/runtime/units.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import type { After } from "../../config/timers.ts";
-import { type Millis, millis } from "../../config/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { flightMemory, type Hold } from "./flight-memory.ts";
 import type { Body, ByteSource } from "./source.ts";

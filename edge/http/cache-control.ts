@@ -3,7 +3,7 @@
 // counts, and a malformed permission is ignored. Field names in `no-cache=` and `private=` are ignored and the
 // directive applies to the whole response, as sections 5.2.2.4 and 5.2.2.7 allow and most caches do.
 
-import { type Seconds, seconds } from "../../config/units.ts";
+import { type Seconds, seconds } from "../../config/runtime/units.ts";
 import { membersOf } from "./list.ts";
 
 /** The directives of a `Cache-Control` or targeted field. Absent directives are false or undefined. */

@@ -12,7 +12,7 @@
 //   key, detail       for people; `detail` is a token if possible
 // `hit` and `fwd` exclude each other (section 2.2).
 
-import { type Millis, toSeconds } from "../../config/units.ts";
+import { type Millis, toSeconds } from "../../config/runtime/units.ts";
 
 /** How a tier obtained its response. */
 export type Outcome =

@@ -4,7 +4,7 @@
 // version of the runtime) with different bytes, so a strong tag would let a client join parts of two versions. For the
 // same reason encoded representations do not support ranges. `no-transform` responses are never encoded (section 7.7).
 
-import { isEventStream } from "../../config/event-stream.ts";
+import { isEventStream } from "../../config/runtime/event-stream.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Coding } from "./accept-encoding.ts";
 import { isWeak, tagsIn } from "./entity-tag.ts";

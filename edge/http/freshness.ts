@@ -2,7 +2,15 @@
 // responses; the origin's s-maxage, max-age or Expires; the route's default; a heuristic from Last-Modified. Lifetimes
 // count from the response's birth, so all tiers compute the same result.
 
-import { between, type EpochMillis, type Millis, millis, type Seconds, seconds, toMillis } from "../../config/units.ts";
+import {
+  between,
+  type EpochMillis,
+  type Millis,
+  millis,
+  type Seconds,
+  seconds,
+  toMillis,
+} from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Fields } from "./fields.ts";
 import { parseHttpDate } from "./http-date.ts";

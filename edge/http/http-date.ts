@@ -2,7 +2,7 @@
 // Everything else is invalid, and callers then choose the safe meaning: an invalid `Expires` is in the past (RFC 9111
 // section 5.3). Case is ignored, as the public cache test suite expects.
 
-import { type EpochMillis, epochMillis } from "../../config/units.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
 const MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 const MONTH = `(?<month>${MONTHS.join("|")})`;

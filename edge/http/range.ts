@@ -3,7 +3,7 @@
 // of parts (section 14.2 names both attacks). Invalid ranges are ignored. If-Range uses the strong comparison, because
 // parts of two versions must never be joined.
 
-import { between, type EpochMillis } from "../../config/units.ts";
+import { between, type EpochMillis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { equalsStrongly } from "./entity-tag.ts";
 import type { Fields } from "./fields.ts";

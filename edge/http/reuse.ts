@@ -3,7 +3,7 @@
 // arguments; both take precedence over freshness. Invariant: a response that must be revalidated, or that a hard purge
 // matches, is never served without revalidation.
 
-import { addMillis, type EpochMillis, type Millis, millis, toMillis } from "../../config/units.ts";
+import { addMillis, type EpochMillis, type Millis, millis, toMillis } from "../../config/runtime/units.ts";
 import { NO_DIRECTIVES, parseCacheControl } from "./cache-control.ts";
 import type { Fields } from "./fields.ts";
 import { membersOf } from "./list.ts";

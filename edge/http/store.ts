@@ -8,7 +8,7 @@
 // client's cookie. A route that knows its origin better sets `storePersonal: "explicit"`. How such visitors still share
 // responses is decided in edge/sharing/decision.ts.
 
-import { isEventStream } from "../../config/event-stream.ts";
+import { isEventStream } from "../../config/runtime/event-stream.ts";
 import {
   addMillis,
   between,
@@ -17,7 +17,7 @@ import {
   millis,
   type Seconds,
   toMillis,
-} from "../../config/units.ts";
+} from "../../config/runtime/units.ts";
 import type { Directives } from "./cache-control.ts";
 import type { Fields } from "./fields.ts";
 import { isHeuristicallyCacheable, type Lifetime, lifetimeOf } from "./freshness.ts";

@@ -4,8 +4,8 @@
 // and `Expires` counts only together with `Cache-Control`. A targeted field that does not parse is ignored; a lifetime
 // in it that is not an integer is zero (section 2.1).
 
-import { dictionaryOf } from "../../config/structured.ts";
-import { type Seconds, seconds } from "../../config/units.ts";
+import { dictionaryOf } from "../../config/runtime/structured.ts";
+import { type Seconds, seconds } from "../../config/runtime/units.ts";
 import { type Directives, MAX_DELTA_SECONDS, NO_DIRECTIVES, parseCacheControl } from "./cache-control.ts";
 import type { Fields } from "./fields.ts";
 import { membersOf } from "./list.ts";

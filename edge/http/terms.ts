@@ -3,7 +3,6 @@
 // so no tier mistakes an old response for a fresh one. Invariant: no window is negative, and if staleness is forbidden,
 // all windows are zero.
 
-import type { Route } from "../../config/schema/schema.ts";
 import {
   addMillis,
   between,
@@ -13,7 +12,8 @@ import {
   type Seconds,
   seconds,
   toMillis,
-} from "../../config/units.ts";
+} from "../../config/runtime/units.ts";
+import type { Route } from "../../config/schema/schema.ts";
 import { deltaSeconds } from "./cache-control.ts";
 import type { Fields } from "./fields.ts";
 import { parseHttpDate } from "./http-date.ts";

@@ -1,7 +1,7 @@
 // Work that a request causes, and that continues after its response: what it needs, and a timer to gather it.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { EXPORT_LIMITS } from "./limits.ts";
 
 export interface Background {

@@ -1,6 +1,6 @@
 // Why a region's store did not answer a request, as one word. Reasons for not storing a response are the words that
 // `Cache-Status` has as `detail`. The control API explains each word and says what to do
-// (config/causes.ts).
+// (config/runtime/causes.ts).
 
 /**
  * Undefined if the store has answered. `members`: of `Cache-Status`, the region's own last. `hasQuery`: whether the URL

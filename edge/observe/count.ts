@@ -1,8 +1,8 @@
 // What requests add to a tally: the metrics, and the lists of `meridian top`. tally.worker.ts sends it.
 
-import type { Tally } from "../../config/metrics/tally.ts";
-import { addTop, type TopList, type Tops } from "../../config/metrics/tops.ts";
-import { toSeconds } from "../../config/units.ts";
+import type { Tally } from "../../config/runtime/metrics/tally.ts";
+import { addTop, type TopList, type Tops } from "../../config/runtime/metrics/tops.ts";
+import { toSeconds } from "../../config/runtime/units.ts";
 import { tagsOf } from "../http/tags.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Answered } from "../tier/wire.ts";

@@ -4,14 +4,14 @@
 // Only a request starts a timer: after the last one, nothing is repeated.
 
 import { LIMITS } from "../../config/limits.ts";
-import { log } from "../../config/log.worker.ts";
-import { boundAs, type Environment } from "../../config/node/environment.worker.ts";
-import { after, within } from "../../config/node/timers.worker.ts";
+import { log } from "../../config/runtime/log.worker.ts";
+import { boundAs, type Environment } from "../../config/runtime/node/environment.worker.ts";
+import { after, within } from "../../config/runtime/node/timers.worker.ts";
+import { Backoff } from "../../config/runtime/telemetry/backoff.ts";
+import { OTLP } from "../../config/runtime/telemetry/otlp.ts";
+import { type Delivery, gzip, post } from "../../config/runtime/telemetry/post.worker.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { RequestLogSettings, TracesSettings } from "../../config/schema/telemetry-schema.ts";
-import { Backoff } from "../../config/telemetry/backoff.ts";
-import { OTLP } from "../../config/telemetry/otlp.ts";
-import { type Delivery, gzip, post } from "../../config/telemetry/post.worker.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { type Background, BatchTimer } from "./background.worker.ts";
 import { BatchBuffer, type LineBatch } from "./batch-buffer.ts";
 import { EXPORT_LIMITS } from "./limits.ts";

@@ -1,10 +1,10 @@
 // One line of the request log (config/schema/telemetry-schema.ts). It describes the response's header: `took` is the
 // time until then, and `bytes` the announced length. Counting the bytes would pass every body through the script.
 
+import { withoutSignature } from "../../config/runtime/spelling/signed-url.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { LogField, RequestLogSettings } from "../../config/schema/telemetry-schema.ts";
-import { withoutSignature } from "../../config/spelling/signed-url.ts";
-import type { EpochMillis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import type { RequestRecord } from "./record.ts";
 
 /** The line, with the fields that the configuration names, in its order; unknown ones are absent. */

@@ -2,7 +2,7 @@
 // may ignore it. It uses only the hub's receipts and what a response says of itself, not the leases and purge sets that
 // are meant to keep the promise.
 
-import type { EpochMillis } from "../../config/units.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Scope, Severity } from "../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";

@@ -5,14 +5,14 @@
 // signatures, and the configuration decides how much of an address is shown.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { TailLine } from "../../config/metrics/tail.ts";
-import { ownCopy } from "../../config/own-copy.ts";
-import { pathStart } from "../../config/spelling/normal-url.ts";
-import { withoutSignature } from "../../config/spelling/signed-url.ts";
-import type { TracedResponse } from "../../config/traced-response.ts";
-import { type EpochMillis, type Millis, millis } from "../../config/units.ts";
-import { networkOf } from "../../config/world/ip-network.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import type { TailLine } from "../../config/runtime/metrics/tail.ts";
+import { ownCopy } from "../../config/runtime/own-copy.ts";
+import { pathStart } from "../../config/runtime/spelling/normal-url.ts";
+import { withoutSignature } from "../../config/runtime/spelling/signed-url.ts";
+import type { TracedResponse } from "../../config/runtime/traced-response.ts";
+import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import { networkOf } from "../../config/runtime/world/ip-network.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { Fields } from "../http/fields.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Admitted, RefusedRequest } from "../request/admit.ts";

@@ -3,13 +3,13 @@
 // of some milliseconds are recorded together. That takes a fraction of the time, because all of this code is then in
 // the processor's caches.
 
-import { log } from "../../config/log.worker.ts";
-import { MEASURING_AGENT } from "../../config/metrics/measuring-agent.ts";
-import { configOf, ownRegion } from "../../config/node/nodes.worker.ts";
-import { now } from "../../config/node/timers.worker.ts";
+import { log } from "../../config/runtime/log.worker.ts";
+import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
+import { configOf, ownRegion } from "../../config/runtime/node/nodes.worker.ts";
+import { now } from "../../config/runtime/node/timers.worker.ts";
+import { regionsOf } from "../../config/runtime/world/places.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { regionsOf } from "../../config/world/places.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { type Background, BatchTimer } from "./background.worker.ts";
 import { countTop, WithheldFields } from "./count.ts";
 import { logExporter, traceExporter } from "./exporter.worker.ts";

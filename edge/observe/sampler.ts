@@ -2,9 +2,9 @@
 // follow from one random number, the draw in the request's id (edge/request/trace.ts). The samples therefore overlap:
 // of the requests that Meridian itself chose to trace, the log has every one, unless its percentage is the smaller.
 
-import type { TailLine } from "../../config/metrics/tail.ts";
-import { type Bucket, takeFrom } from "../../config/token-bucket.ts";
-import type { EpochMillis } from "../../config/units.ts";
+import type { TailLine } from "../../config/runtime/metrics/tail.ts";
+import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { drawOf, type TraceContext, traceOf } from "../request/trace.ts";
 import type { RequestRecord } from "./record.ts";

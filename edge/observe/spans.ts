@@ -2,8 +2,8 @@
 // integers as strings, enums as numbers. Attributes follow the semantic conventions for HTTP servers; those without a
 // convention begin with `meridian.`.
 
-import { attributesOf, inNanoseconds } from "../../config/telemetry/otlp.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import { attributesOf, inNanoseconds } from "../../config/runtime/telemetry/otlp.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { type SpanName, spanId, type TraceContext } from "../request/trace.ts";
 import { timeSpent } from "../tier/wire.ts";
 import type { RecordedResponse, RequestRecord } from "./record.ts";

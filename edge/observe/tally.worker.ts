@@ -7,13 +7,13 @@
 //   edge --(after 20 s without a request: push)--> meter
 
 import { LIMITS } from "../../config/limits.ts";
-import { pushTally } from "../../config/metrics/meter-push.worker.ts";
-import { collectMillis, quietMillis } from "../../config/metrics/pace.worker.ts";
-import { type MeterAcknowledgement, type MeterPush, type PushId, Tally } from "../../config/metrics/tally.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { nodesOf } from "../../config/node/nodes.worker.ts";
-import type { EpochMillis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import { pushTally } from "../../config/runtime/metrics/meter-push.worker.ts";
+import { collectMillis, quietMillis } from "../../config/runtime/metrics/pace.worker.ts";
+import { type MeterAcknowledgement, type MeterPush, type PushId, Tally } from "../../config/runtime/metrics/tally.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { COUNTS_FIELD } from "../tier/wire.ts";
 import type { Background } from "./background.worker.ts";

@@ -4,11 +4,11 @@
 // longer but still arrive.
 
 import { LIMITS } from "../../config/limits.ts";
+import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import { regionsOf } from "../../config/runtime/world/places.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { type EpochMillis, type Millis, millis } from "../../config/units.ts";
 import type { VersionId } from "../../config/version/version.ts";
-import { regionsOf } from "../../config/world/places.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { discard } from "../body/source.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { EDGE_LIMITS } from "../limits.ts";

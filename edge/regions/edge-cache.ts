@@ -4,10 +4,10 @@
 // whether a copy answers a request. Each copy is requested from its shard again after a minute, so that shards know
 // what edges have. Nothing is stored for routes with `residency`, because an edge may be anywhere.
 
-import { hash32 } from "../../config/hash.ts";
+import { hash32 } from "../../config/runtime/hash.ts";
+import { addMillis, bytes, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { addMillis, bytes, type EpochMillis, type Millis, millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import { coversAll, type Vector } from "../../control-plane/purge/vector.ts";
 import { cacheStatusMember } from "../http/cache-status.ts";

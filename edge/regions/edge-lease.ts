@@ -3,7 +3,7 @@
 // request. The response brings the purges and changes that this isolate lacks, and a copy is checked against them at
 // every use. A quiet isolate has no lease and sends every request to a shard, as that costs less than renewing.
 
-import { addMillis, type EpochMillis, epochMillis } from "../../config/units.ts";
+import { addMillis, type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { coversAll, type Vector } from "../../control-plane/purge/vector.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";

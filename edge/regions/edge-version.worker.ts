@@ -5,16 +5,16 @@
 // asks a shard. So a hub knows when no edge uses an earlier version any more.
 
 import { LIMITS } from "../../config/limits.ts";
-import { askNode } from "../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { configOf, nodesOf, ownRegion } from "../../config/node/nodes.worker.ts";
-import { after } from "../../config/node/timers.worker.ts";
+import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { configOf, nodesOf, ownRegion } from "../../config/runtime/node/nodes.worker.ts";
+import { after } from "../../config/runtime/node/timers.worker.ts";
+import { dataCentre } from "../../config/runtime/world/data-centres.ts";
+import { nearestRegion } from "../../config/runtime/world/expected-trip.ts";
+import { regionsOf } from "../../config/runtime/world/places.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { COMPILED, type HandledUnder, type VersionId } from "../../config/version/version.ts";
-import { dataCentre } from "../../config/world/data-centres.ts";
-import { nearestRegion } from "../../config/world/expected-trip.ts";
-import { regionsOf } from "../../config/world/places.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 import type { VersionAsked, VersionTold } from "../tier/wire.ts";
 import { isUnusable, readVersion } from "./fetch-version.worker.ts";

@@ -2,8 +2,9 @@
 // them from its admission to its end, so a change swaps one object. Purged URLs are spelt by the key rules of every
 // version here.
 
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import { regionsOf } from "../../config/runtime/world/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { setLatest } from "../../config/set-latest.ts";
 import {
   type ActiveVersions,
   COMPILED,
@@ -11,7 +12,6 @@ import {
   type VersionId,
   versionIn,
 } from "../../config/version/version.ts";
-import { regionsOf } from "../../config/world/places.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { canonicalUrls } from "../request/cache-key.ts";
 

@@ -1,12 +1,12 @@
 // The ports to regions in workerd: sends requests to shards and decodes their responses. Whom to ask, in which order
 // and with what is decided in ask-regions.ts. The memory of lost and drained regions is shared by the isolate.
 
-import { askNode } from "../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { nodesOf } from "../../config/node/nodes.worker.ts";
-import { after, now } from "../../config/node/timers.worker.ts";
-import { millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
+import { after, now } from "../../config/runtime/node/timers.worker.ts";
+import { millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { learnWatch } from "../observe/tail.worker.ts";

@@ -4,7 +4,7 @@
 // repeat until every shard has applied it. The client gets its response, because the origin has carried out the
 // request.
 
-import type { RegionId } from "../../config/world/regions.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { ChangeExtent } from "../upstream/invalidation.ts";
 

@@ -2,13 +2,13 @@
 // from which place and with which demands. Later code uses only what is admitted here. Pure: the platform's facts about
 // the client are arguments, and a refusal is returned as a problem document.
 
-import { hasControl } from "../../config/field-value.ts";
 import { LIMITS } from "../../config/limits.ts";
+import { hasControl } from "../../config/runtime/field-value.ts";
+import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
+import { normaliseUrl, partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
-import { withoutAlias } from "../../config/spelling/host-aliases.ts";
-import { normaliseUrl, partsOfUrl } from "../../config/spelling/normal-url.ts";
-import type { EpochMillis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { EMPTY_VECTOR, parseDot, type Vector } from "../../control-plane/purge/vector.ts";
 import type { Fields } from "../http/fields.ts";
 import { loopOf } from "../http/forwardable.ts";

@@ -7,11 +7,11 @@
 // the key and in the origin's request, as in other CDNs: origins sign queries as written, and Rack and PHP group
 // `a[][x]` by order. `key.queryOrder: "sort"` sorts both. A purge of a URL matches every order of its parameters.
 
-import { shortHash } from "../../config/hash.ts";
+import { shortHash } from "../../config/runtime/hash.ts";
+import { normaliseUrl, partsOfUrl, targetOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
+import { SIGNATURE_PARAMETERS } from "../../config/runtime/spelling/signed-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { normaliseUrl, partsOfUrl, targetOfUrl } from "../../config/spelling/normal-url.ts";
-import { purgeSpelling } from "../../config/spelling/purge-spelling.ts";
-import { SIGNATURE_PARAMETERS } from "../../config/spelling/signed-url.ts";
 import type { Fields } from "../http/fields.ts";
 import { possibleRoutes } from "../route/protected-route.ts";
 import type { CacheKey } from "../tier/tier.ts";

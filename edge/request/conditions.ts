@@ -1,6 +1,6 @@
 // Whether a request meets a route's conditions beyond its URL (config/schema/conditions.ts).
 
-import { hash32 } from "../../config/hash.ts";
+import { hash32 } from "../../config/runtime/hash.ts";
 import type { Conditions } from "../../config/schema/conditions.ts";
 import type { Fields } from "../http/fields.ts";
 import { deviceOf } from "./device.ts";

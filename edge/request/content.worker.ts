@@ -4,8 +4,8 @@
 // read whole.
 
 import { LIMITS } from "../../config/limits.ts";
-import { after } from "../../config/node/timers.worker.ts";
-import { type Millis, millis } from "../../config/units.ts";
+import { after } from "../../config/runtime/node/timers.worker.ts";
+import { type Millis, millis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 /** The request's content. `unknown`: neither its first byte nor its end arrived within `patience`. */

@@ -5,10 +5,10 @@
 // and accept only some handshakes, so no client gets all the trials. Every trial expires: the platform may end a
 // request before it reports its result.
 
-import { shortHash } from "../../config/hash.ts";
-import { setLatest } from "../../config/set-latest.ts";
-import type { EpochMillis } from "../../config/units.ts";
-import { clientNetwork } from "../../config/world/ip-network.ts";
+import { shortHash } from "../../config/runtime/hash.ts";
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
 import type { Fields } from "../http/fields.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 

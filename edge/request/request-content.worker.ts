@@ -3,9 +3,9 @@
 // it cannot, the request is forwarded like any other upload. An edge that learns of another version of the
 // configuration serves a request once more, so it reads the content once and keeps it.
 
-import { hex } from "../../config/digest.worker.ts";
-import { now } from "../../config/node/timers.worker.ts";
-import { type Millis, millis } from "../../config/units.ts";
+import { hex } from "../../config/runtime/digest.worker.ts";
+import { now } from "../../config/runtime/node/timers.worker.ts";
+import { type Millis, millis } from "../../config/runtime/units.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { HeldContents, type Reservation } from "../body/held-contents.ts";
 import type { Fields } from "../http/fields.ts";

@@ -4,10 +4,10 @@
 // an `Origin` or `Referer` of another site is never changed. The results depend only on the configuration and on the
 // request that the origin gets, so they may be stored.
 
+import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
 import { READS_FORWARDED_HOST } from "../../config/schema/frameworks.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";
-import { withoutAlias } from "../../config/spelling/host-aliases.ts";
 import type { Fields } from "../http/fields.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { hasReferences, partsOfReference, rewriteReferences } from "../http/references.ts";

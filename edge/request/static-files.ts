@@ -1,7 +1,7 @@
 // Tells static files from pages and API responses. A file is the same for every visitor, so logged-in users share it.
 // The URL's extension is only a guess (`/users/vue.js` may be a page), which the response's type has to confirm.
 
-import { isEventStream } from "../../config/event-stream.ts";
+import { isEventStream } from "../../config/runtime/event-stream.ts";
 import type { Fields } from "../http/fields.ts";
 
 const EXTENSIONS: ReadonlySet<string> = new Set(

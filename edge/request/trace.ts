@@ -2,7 +2,7 @@
 // with the request's id. All identifiers and the choice of traced requests depend on the request id only. So each tier
 // and attempt sends the same field to the origin, and it names a span of edge/observe/spans.ts.
 
-import { hash32 } from "../../config/hash.ts";
+import { hash32 } from "../../config/runtime/hash.ts";
 
 /** The spans of a request, outermost first. Only `edge` always exists. */
 export const SPANS = ["edge", "route", "shard", "shield", "origin"] as const;

@@ -5,11 +5,11 @@
 // everything. Callers keep one ring per configuration. Thaler and Ravishankar 1998 (rendezvous); the weighted score is
 // -ln(u)/weight, which is lowest with probability weight/sum.
 
-import { hash32, mix32, shortHash } from "../../config/hash.ts";
+import { hash32, mix32, shortHash } from "../../config/runtime/hash.ts";
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import { weightsOf } from "../../config/runtime/world/places.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { setLatest } from "../../config/set-latest.ts";
-import { weightsOf } from "../../config/world/places.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 /**

@@ -2,10 +2,10 @@
 // so in its answers (shard/request/hot-keys.ts). The others are those that would own the key next, so all isolates
 // choose the same ones.
 
-import { hash32 } from "../../config/hash.ts";
-import { setLatest } from "../../config/set-latest.ts";
-import { addMillis, type EpochMillis, millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import { hash32 } from "../../config/runtime/hash.ts";
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import { addMillis, type EpochMillis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Ring } from "./ring.ts";
 

@@ -13,8 +13,8 @@
 //    them, so the next region can neither report its load nor prefer its own clients.
 
 import { LIMITS } from "../../config/limits.ts";
-import { type EpochMillis, type Millis, millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { isIdempotent } from "../http/invalidate.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { RegionReply } from "../tier/tier.ts";

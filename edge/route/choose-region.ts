@@ -5,12 +5,12 @@
 // and then the shortest round trip: from the client's data centre (round-trips.ts), or in the local run by distance.
 // The same input gives the same list, without duplicates.
 
+import { preferenceOf } from "../../config/runtime/world/continents.ts";
+import { roundTrip } from "../../config/runtime/world/distance.ts";
+import type { Trip } from "../../config/runtime/world/expected-trip.ts";
+import { regionPlace, regionsOf } from "../../config/runtime/world/places.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
-import { preferenceOf } from "../../config/world/continents.ts";
-import { roundTrip } from "../../config/world/distance.ts";
-import type { Trip } from "../../config/world/expected-trip.ts";
-import { regionPlace, regionsOf } from "../../config/world/places.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import type { Place } from "./geo/place.ts";
 
 /** Why a region has its rank. */

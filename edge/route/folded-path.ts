@@ -4,7 +4,7 @@
 // this returns every reading of the known kinds, for rules that must hold for all of them (protected-route.ts,
 // signatures for a folder). It never changes the spelling of a URL, key or request.
 
-import { withoutDotSegments } from "../../config/spelling/purge-spelling.ts";
+import { withoutDotSegments } from "../../config/runtime/spelling/purge-spelling.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 /** Whether every origin reads this path in the same way, apart from case. */

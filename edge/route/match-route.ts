@@ -4,9 +4,9 @@
 // exactly: `/account/*` covers the paths below it, but not `/account` itself. Other ways in which an origin may read a
 // path are handled by protected-route.ts.
 
+import { spellPart } from "../../config/runtime/spelling/normal-url.ts";
 import type { Conditions } from "../../config/schema/conditions.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
-import { spellPart } from "../../config/spelling/normal-url.ts";
 
 /** The parts of a request that select its route. */
 export interface RouteSubject {

@@ -9,8 +9,8 @@
 // A mistake costs distance, never a response: an avoided region is still at the end of the list (choose-region.ts).
 
 import { LIMITS } from "../../config/limits.ts";
-import { addMillis, between, type EpochMillis, type Millis, millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import { addMillis, between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 /** Why a region is avoided: it did not answer, or its responses were many times slower than usual. */

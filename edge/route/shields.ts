@@ -2,10 +2,10 @@
 // first. Every region computes the same list, so that each object has one shield. A route's residency applies to
 // shields as it does to shards, because they see the same responses.
 
+import { roundTrip } from "../../config/runtime/world/distance.ts";
+import { configuredShields, originPlace, regionPlace, regionsOf } from "../../config/runtime/world/places.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, Origin } from "../../config/schema/schema.ts";
-import { roundTrip } from "../../config/world/distance.ts";
-import { configuredShields, originPlace, regionPlace, regionsOf } from "../../config/world/places.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 
 /** The order in which the shield regions are asked: those that failed recently come last. */
 export function shieldsByHealth(

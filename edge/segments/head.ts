@@ -4,7 +4,7 @@
 // limit. An edge's calls all have the same depth. The bytes of a download also stay out of the shard with the head.
 
 import { LIMITS } from "../../config/limits.ts";
-import { millis } from "../../config/units.ts";
+import { millis } from "../../config/runtime/units.ts";
 import { EMPTY_VECTOR, join } from "../../control-plane/purge/vector.ts";
 import { sourceOf } from "../body/body-parts.ts";
 import { type Body, type ByteSource, discard } from "../body/source.ts";

@@ -2,8 +2,8 @@
 // and conditions were decided on the head. Every segment request names the version, so a response never mixes
 // versions. The response begins only once its first bytes have arrived, and until then another one can replace it.
 
-import type { After } from "../../config/timers.ts";
-import { between, type EpochMillis, millis } from "../../config/units.ts";
+import type { After } from "../../config/runtime/timers.ts";
+import { between, type EpochMillis, millis } from "../../config/runtime/units.ts";
 import { EMPTY_VECTOR, join } from "../../control-plane/purge/vector.ts";
 import { sourceOf } from "../body/body-parts.ts";
 import { waitFor } from "../body/in-flight.ts";

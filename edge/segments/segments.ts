@@ -5,7 +5,7 @@
 // RFC 9110 also lets a `Last-Modified` serve for `If-Range` (sections 8.8.2.2, 13.1.5), but it is not used:
 // reproducible builds and restored backups keep one date over all versions, so a download could mix them unnoticed.
 
-import type { Bytes } from "../../config/units.ts";
+import type { Bytes } from "../../config/runtime/units.ts";
 import type { Fields } from "../http/fields.ts";
 import { membersOf } from "../http/list.ts";
 import { type ByteRange, rangeSpecs, readContentRange } from "../http/range.ts";

@@ -5,10 +5,10 @@
 // (request/handshakes.ts). Open connections are not counted: the platform carries them without this code, and the
 // origin, which accepts each one, has its own limit.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { after, now } from "../../config/node/timers.worker.ts";
-import { type Bucket, takeFrom } from "../../config/token-bucket.ts";
-import { millis } from "../../config/units.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { after, now } from "../../config/runtime/node/timers.worker.ts";
+import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
+import { millis } from "../../config/runtime/units.ts";
 import { discard } from "../body/source.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { type AdmittedRequest, type RefusedRequest, refused } from "../request/admit.ts";

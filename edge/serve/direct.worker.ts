@@ -5,13 +5,13 @@
 // the gate has no queue: it only bounds the isolate. The origin's `maxConcurrent` limits what shields send.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { Tally } from "../../config/metrics/tally.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { nodesOf } from "../../config/node/nodes.worker.ts";
-import { after, now, objectTimers } from "../../config/node/timers.worker.ts";
+import type { Tally } from "../../config/runtime/metrics/tally.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
+import { after, now, objectTimers } from "../../config/runtime/node/timers.worker.ts";
+import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Origin } from "../../config/schema/schema.ts";
-import { type EpochMillis, type Millis, millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { originSender, type WorkerOriginClient } from "../../origin/fetch.worker.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 import { OriginClient } from "../../origin/origin.ts";
@@ -125,7 +125,7 @@ function clientFor(env: Environment, name: string, origin: Origin | undefined, t
     // Without a queue, an upload may begin at once: no other request waits for its client.
     gather: (body) => ({ body: Promise.resolve(body), cancel: () => void body.cancel().catch(() => undefined) }),
     count: (metric) => noteTransition(tally, name, metric),
-    // A body needs a timer for each piece, so each exchange has timers that share ticks (config/timers.ts).
+    // A body needs a timer for each piece, so each exchange has timers that share ticks (config/runtime/timers.ts).
     send: (request) => originSender(env, name, origin, objectTimers(millis(ORIGIN_LIMITS.directTickMillis)))(request),
   });
   clients.set(name, { origin, client, madeAt: now() });

@@ -1,7 +1,7 @@
 // Puts a team's own Worker in front of the cache. It gets the sites' requests only. The control API has its own port in
 // the local run, so a route or a login that hid it would otherwise go unnoticed until the deployment.
 
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { isForControlHost } from "./control-host.worker.ts";
 import { isOwnRequest } from "./own-requests.worker.ts";
 

@@ -1,13 +1,13 @@
 // Probes the platform for `meridian doctor`: how deep calls may go, how many connections an object has, and what an
-// object receives from an origin (config/node/probe-facts.ts). It observes, and judges nothing.
+// object receives from an origin (config/runtime/node/probe-facts.ts). It observes, and judges nothing.
 // **Decided: each run has Durable Objects of its own.** An object's calls are charged to its newest request, so a shard
 // that took part would fail its clients' requests. They store nothing, and so cease to exist once they are idle. They
 // belong to the meters' class, because another class would need a migration in every wrangler.toml.
 
 import { LIMITS } from "../../config/limits.ts";
-import { askNode } from "../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { parseObjectName, probeObject } from "../../config/node/nodes.worker.ts";
+import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { parseObjectName, probeObject } from "../../config/runtime/node/nodes.worker.ts";
 import {
   PROBE_REQUESTS,
   PROBED_FIELDS,
@@ -17,13 +17,13 @@ import {
   type ProbeFacts,
   type ProbeFault,
   type UrlProbe,
-} from "../../config/node/probe-facts.ts";
-import { after, now, objectTimers } from "../../config/node/timers.worker.ts";
+} from "../../config/runtime/node/probe-facts.ts";
+import { after, now, objectTimers } from "../../config/runtime/node/timers.worker.ts";
+import type { After } from "../../config/runtime/timers.ts";
+import { millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { originBinding } from "../../config/schema/origin-binding.ts";
 import type { Origin } from "../../config/schema/schema.ts";
-import type { After } from "../../config/timers.ts";
-import { millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { originSender } from "../../origin/fetch.worker.ts";
 import { withKnownHost } from "../../origin/own-host.worker.ts";
 import { resolveOrigin } from "../../origin/resolve-origin.ts";

@@ -4,16 +4,16 @@
 // it is wrong, responses take longer but still arrive.
 
 import { LIMITS } from "../../config/limits.ts";
-import { log } from "../../config/log.worker.ts";
-import type { LogDetails } from "../../config/log-line.ts";
-import { CLIENT_FIELD, parseClientAssertion, signedText } from "../../config/node/client-assertion.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { ownRegion } from "../../config/node/nodes.worker.ts";
-import { Nonces, verifyMac } from "../../config/node/peer-signature.worker.ts";
-import { now } from "../../config/node/timers.worker.ts";
+import { log } from "../../config/runtime/log.worker.ts";
+import type { LogDetails } from "../../config/runtime/log-line.ts";
+import { CLIENT_FIELD, parseClientAssertion, signedText } from "../../config/runtime/node/client-assertion.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { ownRegion } from "../../config/runtime/node/nodes.worker.ts";
+import { Nonces, verifyMac } from "../../config/runtime/node/peer-signature.worker.ts";
+import { now } from "../../config/runtime/node/timers.worker.ts";
+import { between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { HOP_BY_HOP } from "../../config/schema/reserved-fields.ts";
-import { between, type EpochMillis, type Millis, millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { actAfterwards, type Leaving } from "../action/afterwards.ts";
 import { actBefore, type BeforePorts } from "../action/before.ts";
 import { countedOnce } from "../action/counted-once.ts";
@@ -395,7 +395,7 @@ function restoreAcceptEncoding(request: Request, fields: Fields): void {
   else fields.set("accept-encoding", value);
 }
 
-// Verifies the client address that the local front door asserts (config/node/client-assertion.ts): signed with the
+// Verifies the client address that the local front door asserts (config/runtime/node/client-assertion.ts): signed with the
 // cluster key, recent and not replayed. Only in local mode; in production the platform identifies clients.
 
 const nonces = new Nonces();

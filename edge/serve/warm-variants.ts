@@ -2,9 +2,9 @@
 // type and `Vary`, and the route's key, show whether browsers would get other variants. Values of Accept and classes of
 // devices are few, so those of common browsers are all requested. Languages are many: one is requested, and reported.
 
-import { BROWSER_ACCEPT, BROWSER_LANGUAGE, destinationOf } from "../../config/browser-fields.ts";
+import { BROWSER_ACCEPT, BROWSER_LANGUAGE, destinationOf } from "../../config/runtime/browser-fields.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import type { EpochMillis } from "../../config/units.ts";
 import { Fields } from "../http/fields.ts";
 import { policyOf, type StoredResponse } from "../http/terms.ts";
 import { ownNames, varyOf } from "../http/vary.ts";

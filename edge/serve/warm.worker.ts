@@ -4,12 +4,12 @@
 // because no client is served.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { ownRegion } from "../../config/node/nodes.worker.ts";
-import { after, now } from "../../config/node/timers.worker.ts";
-import { listOf } from "../../config/structured.ts";
-import { bytes, millis } from "../../config/units.ts";
-import type { Warmed, WarmQuery } from "../../config/warming.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { ownRegion } from "../../config/runtime/node/nodes.worker.ts";
+import { after, now } from "../../config/runtime/node/timers.worker.ts";
+import { listOf } from "../../config/runtime/structured.ts";
+import { bytes, millis } from "../../config/runtime/units.ts";
+import type { Warmed, WarmQuery } from "../../config/runtime/warming.ts";
 import { joined } from "../../origin/chunks.ts";
 import type { Body } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";

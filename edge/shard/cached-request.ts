@@ -8,8 +8,8 @@
 // afterwards. Where that matters, the interleaving is written at the check. A request that never gets a response it may
 // release repeats the lookup `SHARD_LIMITS.fillAttempts` times and then fails.
 
-import type { After } from "../../config/timers.ts";
-import { millis } from "../../config/units.ts";
+import type { After } from "../../config/runtime/timers.ts";
+import { millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { lengthOf } from "../body/body-parts.ts";
 import { waitFor } from "../body/in-flight.ts";

@@ -2,9 +2,9 @@
 // looking is not a use: it changes neither the order of eviction nor what is written to disk. The result describes
 // responses without their content.
 
-import type { StoredVariant } from "../../config/explanation.ts";
-import { toSeconds } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import type { StoredVariant } from "../../config/runtime/explanation.ts";
+import { toSeconds } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { matchingPurges } from "../../control-plane/purge/matching-purges.ts";
 import { tagsOf } from "../http/tags.ts";
 import { ageAt, ttlOf } from "../http/terms.ts";

@@ -2,7 +2,7 @@
 // code, so it returns nothing, while its isolate may live on. Its counts end when its successor starts here. If the
 // shard has moved to another isolate instead, they end once the instance has been silent for some minutes.
 
-import type { EpochMillis } from "../../config/units.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import { type Hold, ObjectMemory } from "../body/flight-memory.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 

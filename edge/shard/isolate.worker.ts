@@ -1,13 +1,13 @@
 // What outlives the instance of a shard: the memory of its isolate, which several shards may share. A shard that is
 // evicted finds its entries here again. But it may also live in another isolate for a while, and return.
 
-import { sharesOf } from "../../config/memory-budget.ts";
-import { LABEL_VALUES } from "../../config/metrics/metric-catalogue.ts";
-import { isolateName } from "../../config/node/node-facts.worker.ts";
-import { now } from "../../config/node/timers.worker.ts";
+import { sharesOf } from "../../config/runtime/memory-budget.ts";
+import { LABEL_VALUES } from "../../config/runtime/metrics/metric-catalogue.ts";
+import { isolateName } from "../../config/runtime/node/node-facts.worker.ts";
+import { now } from "../../config/runtime/node/timers.worker.ts";
+import { bytes } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { bytes } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { shardTally } from "../observe/tally.worker.ts";

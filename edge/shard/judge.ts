@@ -3,7 +3,7 @@
 // It changes nothing itself; a lookup in the store deletes the invalidated entry that it finds.
 
 import { LIMITS } from "../../config/limits.ts";
-import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../config/units.ts";
+import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { Verdict } from "../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";

@@ -2,10 +2,10 @@
 // responses, which can be looked up by their request ids. No bodies and nothing about clients is kept.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { TailWatch } from "../../config/metrics/tail.ts";
-import { ownCopy } from "../../config/own-copy.ts";
-import { RecentResponses, type TracedResponse } from "../../config/traced-response.ts";
-import { addMillis, type EpochMillis, millis, toSeconds } from "../../config/units.ts";
+import type { TailWatch } from "../../config/runtime/metrics/tail.ts";
+import { ownCopy } from "../../config/runtime/own-copy.ts";
+import { RecentResponses, type TracedResponse } from "../../config/runtime/traced-response.ts";
+import { addMillis, type EpochMillis, millis, toSeconds } from "../../config/runtime/units.ts";
 import { ageAt } from "../http/terms.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { causeOf } from "../observe/cause.ts";

@@ -1,8 +1,8 @@
 // Which responses a region may not store, by the routes of a configuration. A request may still name an earlier version
 // of the configuration, so a shard checks residency itself (edge/shard/shard-versions.ts).
 
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { readingRoutes } from "../request/cache-key.ts";
 
 /** Whether a region may see the responses of a normalised URL, whichever routes' conditions the request meets. */

@@ -6,9 +6,10 @@
 // every version in use caches the URL: a change by an unsafe method is not reported by an edge whose version bypasses
 // the cache. For that, the version before counts as in use until no edge can use it any more.
 
-import { shortHash } from "../../config/hash.ts";
+import { shortHash } from "../../config/runtime/hash.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { type EpochMillis, epochMillis } from "../../config/units.ts";
 import {
   type ActiveVersions,
   COMPILED,
@@ -16,7 +17,6 @@ import {
   type VersionId,
   versionIn,
 } from "../../config/version/version.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { type KnownVersions, versionsInUse, type WholeVersion } from "../regions/known-versions.ts";
 import { mayBeStored } from "../request/cache-key.ts";

@@ -4,8 +4,8 @@
 // Clock, timers, hub and next tier are ports.
 
 import { LIMITS } from "../../config/limits.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import type { EpochMillis } from "../../config/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { bodyFrom } from "../body/spool.ts";

@@ -7,22 +7,22 @@
 // /connections is for the shard's calls to itself (origin/connections.worker.ts). Clients cannot reach any of them.
 
 import { LIMITS } from "../../config/limits.ts";
-import { log } from "../../config/log.worker.ts";
-import type { TailWatch } from "../../config/metrics/tail.ts";
-import type { MeterPush } from "../../config/metrics/tally.ts";
-import { NODE_URL } from "../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../config/node/environment.worker.ts";
-import { answerFacts, isolateName } from "../../config/node/node-facts.worker.ts";
-import { NodeObject } from "../../config/node/node-object.worker.ts";
-import { configOf, nodesOf, ownRegion, parseObjectName } from "../../config/node/nodes.worker.ts";
-import { now, objectTimers } from "../../config/node/timers.worker.ts";
+import { log } from "../../config/runtime/log.worker.ts";
+import type { TailWatch } from "../../config/runtime/metrics/tail.ts";
+import type { MeterPush } from "../../config/runtime/metrics/tally.ts";
+import { NODE_URL } from "../../config/runtime/node/ask-node.worker.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { answerFacts, isolateName } from "../../config/runtime/node/node-facts.worker.ts";
+import { NodeObject } from "../../config/runtime/node/node-object.worker.ts";
+import { configOf, nodesOf, ownRegion, parseObjectName } from "../../config/runtime/node/nodes.worker.ts";
+import { now, objectTimers } from "../../config/runtime/node/timers.worker.ts";
+import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { SHARD_DATABASE } from "../../config/runtime/stored/databases.ts";
+import { migrateDatabase } from "../../config/runtime/stored/migrate-database.ts";
+import type { After } from "../../config/runtime/timers.ts";
+import { millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { partsOfUrl } from "../../config/spelling/normal-url.ts";
-import { SHARD_DATABASE } from "../../config/stored/databases.ts";
-import { migrateDatabase } from "../../config/stored/migrate-database.ts";
-import type { After } from "../../config/timers.ts";
-import { millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import type { ApplyRequest, ApplyResponse } from "../../control-plane/purge/wire.ts";
 import { Connections } from "../../origin/connections.ts";

@@ -4,7 +4,7 @@
 // shows which of the two a URL has. So the first request for an unknown URL goes whole, as a *scout*, and its response
 // decides how the others travel. A wrong prediction costs a request. It never lets a response reach the wrong client.
 
-import type { EpochMillis } from "../../config/units.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import { equalsWeakly } from "../http/entity-tag.ts";
 import { decideStore, isOriginError, permitsOthers, type StoreRefusal, type StoreResponse } from "../http/store.ts";
 import { selectDirectives } from "../http/targeted.ts";

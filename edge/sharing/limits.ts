@@ -1,6 +1,6 @@
 // Limits of what is remembered and tried to find out who may share a URL's responses.
 
-import { MiB } from "../../config/units.ts";
+import { MiB } from "../../config/runtime/units.ts";
 
 export const SHARING_LIMITS = {
   /** What an isolate remembers of shareable and private URLs: several thousand. It counts as memory for entries. */

@@ -2,7 +2,7 @@
 // cache takes part. The shard never sees that response, so the edge reports a cacheable one: otherwise a URL that was
 // private once would stay so.
 
-import type { EpochMillis } from "../../config/units.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import { policyOf, type StoredResponse } from "../http/terms.ts";
 import { type AdmittedRequest, passageWithoutCache } from "../request/admit.ts";
 import { lessonOf, outlineOf } from "./decision.ts";

@@ -1,7 +1,7 @@
 // The facts about a request that decide how it travels (decision.ts): what it asks for, and what a shared fill would
 // withhold from the origin. Every tier derives the same facts from the same request.
 
-import { MEASURING_AGENT } from "../../config/metrics/measuring-agent.ts";
+import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
 import { whyReserved } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";

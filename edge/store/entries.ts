@@ -6,8 +6,8 @@
 // joined names.
 
 import { LRUCache } from "lru-cache";
-import { ownCopy } from "../../config/own-copy.ts";
-import { type Bytes, bytes } from "../../config/units.ts";
+import { ownCopy } from "../../config/runtime/own-copy.ts";
+import { type Bytes, bytes } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 import type { Entry } from "./entry.ts";
 import { bytesHeld } from "./held-bytes.ts";

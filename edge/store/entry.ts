@@ -1,6 +1,6 @@
 // What a store holds for a key: a response with its stamp.
 
-import type { EpochMillis } from "../../config/units.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { PurgeTarget } from "../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import type { StoredResponse } from "../http/terms.ts";

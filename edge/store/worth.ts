@@ -4,7 +4,7 @@
 // GreedyDual-Size with frequency (Cao and Irani 1997, Cherkasova 1998), with a random sample in place of a sorted
 // queue. What was evicted keeps its frequency for a while. `npm run bench -- traces` measures the result.
 
-import { hash32 } from "../../config/hash.ts";
+import { hash32 } from "../../config/runtime/hash.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 
 /** What an item must remember for this. */

@@ -2,8 +2,8 @@
 // or `Response`. The internal field of each message is read and written only here. Bodies that no code inspects are
 // passed on as native streams, and bodies are never decoded or encoded on the way.
 
-import type { After } from "../../config/timers.ts";
-import type { EpochMillis } from "../../config/units.ts";
+import type { After } from "../../config/runtime/timers.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import { withoutSlack } from "../../origin/chunks.ts";
 import { type BytesReader, isShort, readEarly } from "../../origin/early-body.worker.ts";
 import { flightMemory } from "../body/flight-memory.ts";

@@ -1,7 +1,7 @@
 // A tier's requests and responses, independent of any platform. The shard core sees only these; shells (workerd, a
 // test, a simulator) convert them. A body is opened at most once, by the code that passes it on.
 
-import { type EpochMillis, type Millis, millis } from "../../config/units.ts";
+import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { Body } from "../body/source.ts";

@@ -3,10 +3,10 @@
 // are absolute (when a response was born, which purges were known when its origin fetch began), because a relative age
 // that is read late looks younger than it is.
 
-import type { TailWatch } from "../../config/metrics/tail.ts";
-import { type EpochMillis, type Millis, millis } from "../../config/units.ts";
+import type { TailWatch } from "../../config/runtime/metrics/tail.ts";
+import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { HandledUnder, VersionContent, VersionId } from "../../config/version/version.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import type { PurgeNews } from "../../control-plane/purge/wire.ts";
 import type { Terms } from "../http/terms.ts";
@@ -188,7 +188,7 @@ export interface ResponseFacts {
   readonly personal?: true;
   /** This is no response: the request is private for this reason, and the edge should send it to the origin. */
   readonly referred?: string;
-  /** Somebody listens to the region's requests (config/metrics/tail.ts). */
+  /** Somebody listens to the region's requests (config/runtime/metrics/tail.ts). */
   readonly watch?: TailWatch;
 }
 

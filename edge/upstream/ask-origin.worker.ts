@@ -3,12 +3,12 @@
 // breaker and retries belong to the clients (origin/origin.ts) that the caller passes, and failover is decided in
 // origin/failover.ts.
 
-import { log } from "../../config/log.worker.ts";
-import type { Tally } from "../../config/metrics/tally.ts";
+import { log } from "../../config/runtime/log.worker.ts";
+import type { Tally } from "../../config/runtime/metrics/tally.ts";
+import { targetOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { epochMillis, millis } from "../../config/runtime/units.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";
-import { targetOfUrl } from "../../config/spelling/normal-url.ts";
-import { epochMillis, millis } from "../../config/units.ts";
 import { countFailure, countReply, countTransition } from "../../origin/count.ts";
 import { askInTurn, type Tried } from "../../origin/failover.ts";
 import { FAILURES } from "../../origin/failure.ts";

@@ -3,7 +3,7 @@
 // used the stored response that is being replaced. A background refresh, for which no client waits, comes after every
 // fill for which one does.
 
-import { clientNetwork } from "../../config/world/ip-network.ts";
+import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { Demand, RequestContext } from "../tier/wire.ts";
 

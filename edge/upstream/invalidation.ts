@@ -2,10 +2,10 @@
 // the key rules of the routes that GET them. On routes that opt in, the tier that talked to the origin also sends the
 // change everywhere as a purge. A rate limits that, so that a client's requests cannot fill every hub's log.
 
+import { groupsIn } from "../../config/runtime/tag-fields.ts";
+import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { groupsIn } from "../../config/tag-fields.ts";
-import { type Bucket, takeFrom } from "../../config/token-bucket.ts";
-import type { EpochMillis } from "../../config/units.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import type { Fields } from "../http/fields.ts";
 import { invalidatedGroups, invalidatedUrls } from "../http/invalidate.ts";

@@ -6,7 +6,7 @@
 // them for the whole object, or for nothing (RFC 9110 sections 15.3.7, 15.4.5). Other caches forward both, and the CDN
 // is blamed. A 206 that covers the whole object becomes the 200 that it should have been.
 
-import { type EpochMillis, epochMillis } from "../../config/units.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { withoutHopByHop } from "../http/forwardable.ts";
 import { parseHttpDate } from "../http/http-date.ts";
 import { readContentRange } from "../http/range.ts";

@@ -7,12 +7,12 @@
 // nor asked again.
 
 import { LIMITS } from "../../config/limits.ts";
-import { NODE_URL } from "../../config/node/ask-node.worker.ts";
-import type { Node } from "../../config/node/ports.worker.ts";
-import { within } from "../../config/node/timers.worker.ts";
-import { isOverloaded, sendAgain } from "../../config/object-fault.ts";
-import type { After } from "../../config/timers.ts";
-import { type Millis, millis } from "../../config/units.ts";
+import { NODE_URL } from "../../config/runtime/node/ask-node.worker.ts";
+import type { Node } from "../../config/runtime/node/ports.worker.ts";
+import { within } from "../../config/runtime/node/timers.worker.ts";
+import { isOverloaded, sendAgain } from "../../config/runtime/object-fault.ts";
+import type { After } from "../../config/runtime/timers.ts";
+import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { mustArriveOnce } from "../route/ask-in-order.ts";
 

@@ -1,7 +1,7 @@
 // Shadow traffic: which requests are also sent to an origin that is being tried out, and how its answer compares.
 // Nobody waits for it.
 
-import { hash32 } from "../../config/hash.ts";
+import { hash32 } from "../../config/runtime/hash.ts";
 import type { Origin } from "../../config/schema/schema.ts";
 import type { OriginState } from "../../origin/origin.ts";
 import { SHARD_LIMITS } from "../limits.ts";

@@ -6,7 +6,7 @@
 // clients had better wait for them.
 
 import { LIMITS } from "../../config/limits.ts";
-import { between, type EpochMillis, type Millis } from "../../config/units.ts";
+import { between, type EpochMillis, type Millis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 /** The requests of one isolate to one node. */

@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { MiB } from "../../config/units.ts";
+import { MiB } from "../../config/runtime/units.ts";
 import { fillBytes } from "./large-file.ts";
 import { plainPage } from "./pages.ts";
 import { readRange } from "./reply.ts";

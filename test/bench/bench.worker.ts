@@ -5,7 +5,7 @@
 // request to a shard, and `/hub/weur/purges` is a hub's own path. Everything else is the deployed script.
 
 import { DurableObject } from "cloudflare:workers";
-import type { Environment } from "../../config/node/environment.worker.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { CONTEXT_FIELD, FACTS_FIELD, type RequestContext } from "../../edge/tier/wire.ts";
 import edge from "../../edge/worker.ts";
 

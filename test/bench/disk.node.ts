@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import Table from "cli-table3";
 import { Pool } from "undici";
-import { KiB } from "../../config/units.ts";
+import { KiB } from "../../config/runtime/units.ts";
 import { subresourceFields } from "../fixtures/browser-fields.ts";
 import { startCdn } from "../fixtures/cluster.node.ts";
 import { cpuMicrosOf } from "./processor.node.ts";

@@ -1,7 +1,7 @@
 // A front door in its own process, in front of one edge: `node door-alone.node.ts EDGE-PORT`. Prints its port and
 // serves until its process is stopped. So its processor time is that of the door alone.
 
-import { REGIONS } from "../../config/world/regions.ts";
+import { REGIONS } from "../../config/runtime/world/regions.ts";
 import { openOn } from "../../control-plane/tools/local/door/door.node.ts";
 import { createFrontDoor } from "../../control-plane/tools/local/door/doors.node.ts";
 

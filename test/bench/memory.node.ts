@@ -9,7 +9,7 @@ import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Agent, request } from "undici";
-import type { RegionId } from "../../config/world/regions.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { subresourceFields } from "../fixtures/browser-fields.ts";
 import { startCdn } from "../fixtures/cluster.node.ts";
 import { Chance } from "../sim/chance.ts";

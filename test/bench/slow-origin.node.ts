@@ -6,8 +6,8 @@
 
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
+import { seconds, toMillis } from "../../config/runtime/units.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
-import { seconds, toMillis } from "../../config/units.ts";
 import { OriginClient } from "../../origin/origin.ts";
 import { Turns } from "../../origin/turns.ts";
 import { answer, type Received, World } from "../origin/world.ts";

@@ -3,7 +3,7 @@
 
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
-import { bytes, MiB } from "../../config/units.ts";
+import { bytes, MiB } from "../../config/runtime/units.ts";
 import { replayTiers } from "../fixtures/replay-tiers.node.ts";
 import { readTrace } from "../fixtures/trace-file.node.ts";
 

@@ -3,7 +3,7 @@
 
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
-import { type Bytes, bytes } from "../../config/units.ts";
+import { type Bytes, bytes } from "../../config/runtime/units.ts";
 import { type HitRatios, withForesight, withLru, withProduction } from "../fixtures/replay.ts";
 import { readTrace } from "../fixtures/trace-file.node.ts";
 

@@ -2,8 +2,8 @@
 // stays billed for it.
 
 import { beforeAll, expect, test } from "vitest";
-import type { MeterTotals } from "../../config/metrics/tally.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import type { MeterTotals } from "../../config/runtime/metrics/tally.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { type StartIsolate, scriptOf } from "./isolate.node.ts";
 import { newWorld, Run } from "./run.node.ts";
 

@@ -1,14 +1,14 @@
 // Measures what client requests cause, at several loads, and writes the table from which `npx meridian cost` predicts a
 // bill. `npm run cost` takes minutes.
 // Assumed: an event takes 1 ms, a durable write 10, an origin 80 and a response to a client 18. Messages travel as
-// config/world/distance.ts says. Half of the hits are for a few popular objects; the others are for objects that the
+// config/runtime/world/distance.ts says. Half of the hits are for a few popular objects; the others are for objects that the
 // region fetched a moment before, which it then writes to disk. Half of the misses are for new pages, which cost a
 // scout and a fill. Disks are full, so each written row also deletes one, and both are billed. Purges, large objects
 // and slow clients are left out.
 
 import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import type { RegionId } from "../../config/world/regions.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Load, Measured, Ratios } from "../../control-plane/tools/cli/cost/ratios.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { newWorld, Run, type Load as RunLoad, type World } from "./run.node.ts";

@@ -1,9 +1,9 @@
 // A deployment with its clients on virtual time: 200 isolates all over the world ask at random, and everything billed
 // is counted.
 
-import { dataCentre } from "../../config/world/data-centres.ts";
-import { roundTrip } from "../../config/world/distance.ts";
-import { REGIONS, type RegionId } from "../../config/world/regions.ts";
+import { dataCentre } from "../../config/runtime/world/data-centres.ts";
+import { roundTrip } from "../../config/runtime/world/distance.ts";
+import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
 import { Chances } from "../sim/chance.ts";
 import { VirtualTime } from "../sim/scheduler.ts";
 import type { StartIsolate } from "./isolate.node.ts";

@@ -2,16 +2,16 @@
 
 import fc from "fast-check";
 import { LIMITS } from "../../config/limits.ts";
+import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
+import { hostNameOf, normalHost } from "../../config/runtime/spelling/normal-host.ts";
+import { normaliseUrl, targetOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
+import { SIGNATURE_PARAMETERS } from "../../config/runtime/spelling/signed-url.ts";
+import { epochMillis } from "../../config/runtime/units.ts";
+import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
+import { clientNetwork, parseIpNetwork } from "../../config/runtime/world/ip-network.ts";
+import { parseMeridianFrom } from "../../config/runtime/world/meridian-from.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
-import { withoutAlias } from "../../config/spelling/host-aliases.ts";
-import { hostNameOf, normalHost } from "../../config/spelling/normal-host.ts";
-import { normaliseUrl, targetOfUrl } from "../../config/spelling/normal-url.ts";
-import { purgeSpelling } from "../../config/spelling/purge-spelling.ts";
-import { SIGNATURE_PARAMETERS } from "../../config/spelling/signed-url.ts";
-import { epochMillis } from "../../config/units.ts";
-import { parseIpAddress } from "../../config/world/ip-address.ts";
-import { clientNetwork, parseIpNetwork } from "../../config/world/ip-network.ts";
-import { parseMeridianFrom } from "../../config/world/meridian-from.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { probesOf, purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import {

@@ -2,10 +2,10 @@
 
 import fc from "fast-check";
 import { LIMITS } from "../../config/limits.ts";
-import { formatClientAssertion, parseClientAssertion } from "../../config/node/client-assertion.ts";
-import { dictionaryOf, listOf } from "../../config/structured.ts";
-import { groupsIn } from "../../config/tag-fields.ts";
-import { epochMillis } from "../../config/units.ts";
+import { formatClientAssertion, parseClientAssertion } from "../../config/runtime/node/client-assertion.ts";
+import { dictionaryOf, listOf } from "../../config/runtime/structured.ts";
+import { groupsIn } from "../../config/runtime/tag-fields.ts";
+import { epochMillis } from "../../config/runtime/units.ts";
 import { ACCEPTED_FORMS, acceptedForm } from "../../edge/http/accept-encoding.ts";
 import { deltaSeconds, MAX_DELTA_SECONDS, parseCacheControl } from "../../edge/http/cache-control.ts";
 import { Fields } from "../../edge/http/fields.ts";

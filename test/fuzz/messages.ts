@@ -3,10 +3,10 @@
 import fc from "fast-check";
 import bundled from "../../config/example.config.ts";
 import { LIMITS } from "../../config/limits.ts";
-import { parseSeriesKey } from "../../config/metrics/tally.ts";
-import { readShape } from "../../config/read-shape.ts";
+import { parseSeriesKey } from "../../config/runtime/metrics/tally.ts";
+import { readShape } from "../../config/runtime/read-shape.ts";
+import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { validate } from "../../config/schema/validate.ts";
-import { normaliseUrl } from "../../config/spelling/normal-url.ts";
 import { bearerToken, parseTokens } from "../../control-plane/api/access/access.ts";
 import { mayPurge } from "../../control-plane/api/access/token-limits.ts";
 import { readCloudflarePurge } from "../../control-plane/api/compat/cloudflare.ts";

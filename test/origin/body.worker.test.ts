@@ -1,8 +1,8 @@
 // Supervision of an origin's body while it is read: which side pauses, for how long, and the consequence.
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { after } from "../../config/node/timers.worker.ts";
-import { millis } from "../../config/units.ts";
+import { after } from "../../config/runtime/node/timers.worker.ts";
+import { millis } from "../../config/runtime/units.ts";
 import { watchBody } from "../../origin/body.worker.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 

@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { epochMillis, millis } from "../../config/units.ts";
+import { epochMillis, millis } from "../../config/runtime/units.ts";
 import { Breaker, isFailureStatus, type Permit, placeOf } from "../../origin/breaker.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 

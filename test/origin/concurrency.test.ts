@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { epochMillis } from "../../config/units.ts";
+import { epochMillis } from "../../config/runtime/units.ts";
 import { ConcurrencyLimit } from "../../origin/concurrency.ts";
 import { LoadedSite, pool, refusing, thrashing, UNLIMITED } from "./loaded-site.ts";
 

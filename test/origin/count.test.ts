@@ -2,7 +2,7 @@
 // from another cache are counted.
 
 import { expect, test } from "vitest";
-import { Tally } from "../../config/metrics/tally.ts";
+import { Tally } from "../../config/runtime/metrics/tally.ts";
 import { countReply, countTransition, showOrigin } from "../../origin/count.ts";
 
 test("a breaker's transitions are counted by the new state, and no other event with them", () => {

@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { epochMillis } from "../../config/units.ts";
+import { epochMillis } from "../../config/runtime/units.ts";
 import { FAILURES, failureOfStatus, type OriginError, originFailure } from "../../origin/failure.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 import { isRepeatable, RetryBudget } from "../../origin/origin.ts";

@@ -1,7 +1,7 @@
 // A simulated environment for the origin client: a clock and timers that only the test advances, and an origin that the
 // test controls. Bodies are plain objects, which the test ends.
 
-import { epochMillis, type Millis } from "../../config/units.ts";
+import { epochMillis, type Millis } from "../../config/runtime/units.ts";
 import type { OriginMetric, OriginPorts, OriginReply, OriginRequest, UploadState } from "../../origin/ports.ts";
 
 export interface FakeBody {

@@ -2,7 +2,7 @@
 // call depth, and downloads would end early with the status 200.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { MiB } from "../../config/units.ts";
+import { MiB } from "../../config/runtime/units.ts";
 import { filmAt, startFilmOrigin } from "../fixtures/film-origin.node.ts";
 import { PATIENT, type Platform, startPlatform } from "./fixture/platform.node.ts";
 

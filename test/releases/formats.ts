@@ -2,10 +2,10 @@
 // difference to a message's type, change the format here. Then `releases.test.ts` tells whether nodes of the previous
 // release can still read it.
 
-import type { TailAnswer, TailPace, TailReport, TailRequest, TailWatch } from "../../config/metrics/tail.ts";
-import type { MeterAcknowledgement, MeterPush, MeterTotals, PushId } from "../../config/metrics/tally.ts";
-import type { Tops } from "../../config/metrics/tops.ts";
-import type { TracedResponse } from "../../config/traced-response.ts";
+import type { TailAnswer, TailPace, TailReport, TailRequest, TailWatch } from "../../config/runtime/metrics/tail.ts";
+import type { MeterAcknowledgement, MeterPush, MeterTotals, PushId } from "../../config/runtime/metrics/tally.ts";
+import type { Tops } from "../../config/runtime/metrics/tops.ts";
+import type { TracedResponse } from "../../config/runtime/traced-response.ts";
 import type {
   DrainCommand,
   HubState,

@@ -3,7 +3,7 @@
 // they send.
 
 import { describe, expect, test } from "vitest";
-import { millis } from "../../config/units.ts";
+import { millis } from "../../config/runtime/units.ts";
 import { answers, messages } from "../../control-plane/hub/messages.ts";
 import { decodePush } from "../../control-plane/meter/push.ts";
 import { Fields } from "../../edge/http/fields.ts";

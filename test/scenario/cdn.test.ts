@@ -3,9 +3,9 @@
 
 import { connect } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { NAVIGATION_LINES } from "../../config/browser-fields.ts";
-import type { LiveRegion } from "../../config/explanation.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import { NAVIGATION_LINES } from "../../config/runtime/browser-fields.ts";
+import type { LiveRegion } from "../../config/runtime/explanation.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { TailEvent } from "../../control-plane/api/observe/tail.ts";
 import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
 import { cacheStatusOf, HIT, opaqueTagOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";

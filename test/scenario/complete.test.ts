@@ -6,7 +6,7 @@
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LIMITS } from "../../config/limits.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { Tally } from "../../config/metrics/tally.ts";
+import { Tally } from "../../config/runtime/metrics/tally.ts";
 import { compiledText } from "../../config/version/compiled.ts";
 import { API_LIMITS } from "../../control-plane/api/limits.ts";
 import { receiptSigner } from "../../control-plane/api/purges/receipt-signer.worker.ts";

@@ -4,7 +4,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { explainCause } from "../../config/causes.ts";
+import { explainCause } from "../../config/runtime/causes.ts";
 import { explanationSchema } from "../../control-plane/api/observe/explanation.ts";
 import { register } from "../../control-plane/tools/cli/commands/explain.node.ts";
 import { runCommand } from "../control-plane/tools/cli/run-command.ts";

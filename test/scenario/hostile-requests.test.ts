@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { Readable } from "node:stream";
 import { request } from "undici";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { MiB } from "../../config/units.ts";
+import { MiB } from "../../config/runtime/units.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 
 let cdn: Running;

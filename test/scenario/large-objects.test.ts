@@ -4,7 +4,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { MiB } from "../../config/units.ts";
+import { MiB } from "../../config/runtime/units.ts";
 import { fillBytes } from "../../origin/example/large-file.ts";
 import { cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { answerFilm } from "../fixtures/film-origin.node.ts";

@@ -4,8 +4,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import { LIMITS } from "../../config/limits.ts";
-import { sharesOf } from "../../config/memory-budget.ts";
-import { MiB } from "../../config/units.ts";
+import { sharesOf } from "../../config/runtime/memory-budget.ts";
+import { MiB } from "../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../edge/limits.ts";
 import { type Isolate, startIsolate } from "./memory/isolate.node.ts";
 

@@ -4,7 +4,7 @@
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { BROWSER_ACCEPT, BROWSER_LANGUAGE } from "../../config/browser-fields.ts";
+import { BROWSER_ACCEPT, BROWSER_LANGUAGE } from "../../config/runtime/browser-fields.ts";
 import { API_LIMITS } from "../../control-plane/api/limits.ts";
 import { type PrefetchLine, prefetchLineSchema } from "../../control-plane/api/prefetch/lines.ts";
 import { cacheStatusOf, opaqueTagOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";

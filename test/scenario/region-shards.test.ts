@@ -5,7 +5,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { MiB } from "../../config/units.ts";
+import { MiB } from "../../config/runtime/units.ts";
 import { buildRing } from "../../edge/ring/ring.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 

@@ -8,7 +8,7 @@ import { createServer, type IncomingHttpHeaders } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { LiveRegion } from "../../config/explanation.ts";
+import type { LiveRegion } from "../../config/runtime/explanation.ts";
 import {
   type Answer,
   type Asking,

@@ -2,10 +2,10 @@
 // production module, and sends the body to a client that may disconnect. It follows a referral to the origin, and
 // counts the outcomes.
 
-import { hash32 } from "../../config/hash.ts";
+import { hash32 } from "../../config/runtime/hash.ts";
+import type { Millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import type { Millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
 import { RegionAsker, type RegionPorts } from "../../edge/regions/ask-regions.ts";

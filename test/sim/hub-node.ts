@@ -2,8 +2,8 @@
 // instance and keeps the disk; a lost disk begins a new incarnation. The log reports every event to the checks when it
 // becomes durable.
 
-import { bytes, type EpochMillis, epochMillis, type Millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import { bytes, type EpochMillis, epochMillis, type Millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { HubCore } from "../../control-plane/hub/hub.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import type { LogBase } from "../../control-plane/hub/log/log.ts";

@@ -3,8 +3,8 @@
 // test/scenario/idle.test.ts.
 
 import { expect, test } from "vitest";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { validate } from "../../config/schema/validate.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { GOSSIP_LIMITS } from "../../control-plane/hub/gossip/limits.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { messages } from "../../control-plane/hub/messages.ts";

@@ -4,9 +4,9 @@
 // shard and its lease, the edge. The link from the hub to its shard only carries answers, since there would be no race
 // otherwise.
 
+import { bytes, epochMillis, MiB, type Millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { validate } from "../../config/schema/validate.ts";
-import { bytes, epochMillis, MiB, type Millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { HubCore } from "../../control-plane/hub/hub.ts";
 import type { HubPorts, Timer } from "../../control-plane/hub/ports.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";

@@ -2,7 +2,7 @@
 // direction. A call is a request and its answer. The caller gets an error for a refused or reset connection; otherwise
 // its own timeout applies. When a node instance has ended, it neither sends nor receives.
 
-import type { RegionId } from "../../config/world/regions.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Body, ByteSource } from "../../edge/body/source.ts";
 import type { Chances } from "./chance.ts";
 import type { Plan } from "./plan.ts";

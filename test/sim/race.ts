@@ -3,9 +3,9 @@
 // are reduced to the purges that have reached each region. Events: a request arrives, a message is delivered, a body
 // ends, a purge is issued, a region gets it. Everything in between is production code.
 
+import { bytes, epochMillis, MiB, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { validate } from "../../config/schema/validate.ts";
-import { bytes, epochMillis, MiB, millis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import type { Scope, Severity } from "../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { covers, type Dot, join, type Vector } from "../../control-plane/purge/vector.ts";

@@ -2,10 +2,10 @@
 // Durable Object. It shares its region's isolate: entries and purge sets outlive an instance, but not the isolate. All
 // its releases and origin fetches pass the checks.
 
+import { bytes, type Millis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
-import { bytes, type Millis, millis } from "../../config/units.ts";
 import type { VersionId } from "../../config/version/version.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import type { KnownVersion } from "../../control-plane/hub/rollout/messages.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";

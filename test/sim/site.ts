@@ -3,8 +3,8 @@
 // timeouts of its fetches in production.
 
 import { LIMITS } from "../../config/limits.ts";
-import { type EpochMillis, epochMillis } from "../../config/units.ts";
-import type { RegionId } from "../../config/world/regions.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Chances } from "./chance.ts";
 import type { Findings } from "./findings.ts";
 import type { Life, Links, Target } from "./links.ts";

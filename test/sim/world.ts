@@ -5,11 +5,11 @@
 // a call is cancelled, the shard's Durable Object, and the way from an edge straight to the origin.
 
 import { LIMITS } from "../../config/limits.ts";
+import { millis, seconds } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
-import { millis, seconds } from "../../config/units.ts";
 import type { VersionId } from "../../config/version/version.ts";
-import type { RegionId } from "../../config/world/regions.ts";
 import { GOSSIP_LIMITS } from "../../control-plane/hub/gossip/limits.ts";
 import type { HubCore, PurgeOutcome } from "../../control-plane/hub/hub.ts";
 import { messages } from "../../control-plane/hub/messages.ts";

@@ -121,7 +121,7 @@ export const wholeZod: Rule = (files) =>
 /**
  * The only file that writes to the deployed script's log. So every line has the same form, and their rate is limited.
  */
-const LOG = "config/log.worker.ts";
+const LOG = "config/runtime/log.worker.ts";
 
 export const consoleCalls: Rule = (files) =>
   files
@@ -136,12 +136,12 @@ const FETCHES = "origin/fetch.worker.ts";
  * telemetry.
  */
 const OTHER_FETCHES = [
-  "config/node/node-facts.worker.ts",
-  "config/json-web-token.worker.ts",
-  "config/telemetry/post.worker.ts",
+  "config/runtime/node/node-facts.worker.ts",
+  "config/runtime/json-web-token.worker.ts",
+  "config/runtime/telemetry/post.worker.ts",
 ];
 
-const TIMERS = "config/node/timers.worker.ts";
+const TIMERS = "config/runtime/node/timers.worker.ts";
 
 /** Timers that are cleared elsewhere than in the file that knows the cost of a timer for a Durable Object. */
 export const clearedTimers: Rule = (files) =>
@@ -151,7 +151,7 @@ export const clearedTimers: Rule = (files) =>
     .map(({ path }) => `${path} clears a timer: use ${TIMERS}, for an object keeps the memory of each cleared timer`);
 
 /** Facts of a node are read for one command, which waits for them; the control API runs in no object. */
-const NOT_IN_OBJECTS = ["config/node/node-facts.worker.ts", "control-plane/api/serve.worker.ts"];
+const NOT_IN_OBJECTS = ["config/runtime/node/node-facts.worker.ts", "control-plane/api/serve.worker.ts"];
 
 /** `AbortSignal.timeout` in code that Durable Objects run: its timer keeps an object billed for all of its time. */
 export const timeoutSignals: Rule = (files) =>

@@ -34,7 +34,7 @@ describe("imports between the top-level folders", () => {
     ["control-plane/api/purge.ts", "../../origin/origin.ts"],
     ["edge/serve/serve.worker.ts", "../../control-plane/hub/hub.worker.ts"],
     ["edge/serve/serve.worker.ts", "../../control-plane/worker.ts"],
-    ["config/units.ts", "../edge/http/fields.ts"],
+    ["config/runtime/units.ts", "../../edge/http/fields.ts"],
     ["edge/serve/serve.worker.ts", "../../test/origin/world.ts"],
   ])("are found when %s imports %s", (path, specifier) => {
     expect(importArrows(file(path, `import { x } from "${specifier}";`))).toHaveLength(1);
@@ -134,7 +134,7 @@ describe("fetches of external addresses", () => {
 
   test("bypass that cache also if they are for keys or facts", () => {
     expect(cachedFetches(tree)).toEqual([]);
-    const keys = (init: string) => file("config/json-web-token.worker.ts", `await fetch(url, { ${init} });`);
+    const keys = (init: string) => file("config/runtime/json-web-token.worker.ts", `await fetch(url, { ${init} });`);
     expect(cachedFetches(keys("cf: { cacheTtl: -1 }"))).toHaveLength(1);
     expect(cachedFetches(keys('cache: "no-store"'))).toEqual([]);
   });

@@ -1,9 +1,9 @@
 // The page of limits, docs/limits.md: those that a visitor, an origin or an operator can meet, by topic. Every value
 // is imported from the code. Limits of internal queues, tables and timers have their reasons beside their values only.
 
-import { TOKEN_LIMITS } from "../../config/json-web-token.worker.ts";
 import { LIMITS } from "../../config/limits.ts";
-import { KiB, MiB } from "../../config/units.ts";
+import { TOKEN_LIMITS } from "../../config/runtime/json-web-token.worker.ts";
+import { KiB, MiB } from "../../config/runtime/units.ts";
 import { API_LIMITS } from "../../control-plane/api/limits.ts";
 import { PREFETCH_LIMITS } from "../../control-plane/api/prefetch/limits.ts";
 import { AUDIT_LIMITS } from "../../control-plane/hub/audit/limits.ts";

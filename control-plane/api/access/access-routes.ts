@@ -2,8 +2,8 @@
 // `../routes.ts` includes them. A test validates each example against its schema.
 
 import * as z from "zod";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { ACCESS_SCOPES } from "../../../config/schema/control-access.ts";
-import { REGION_IDS } from "../../../config/world/regions.ts";
 import { AUDIT_LIMITS } from "../../hub/audit/limits.ts";
 import { parseCursor } from "../../hub/receipts/purge-list.ts";
 import { API_LIMITS } from "../limits.ts";

@@ -2,9 +2,9 @@
 // lists the deployment's own ones, finds the presented one and names missing scopes. It never sees a token itself: the
 // shell hashes it first. token-limits.ts decides what a token may purge and see.
 
-import { parseJson } from "../../../config/parse-json.ts";
+import { parseJson } from "../../../config/runtime/parse-json.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { ACCESS_SCOPES, type AccessScope } from "../../../config/schema/control-access.ts";
-import type { EpochMillis } from "../../../config/units.ts";
 import type { TokenRights } from "../../purge/event.ts";
 import { parseHostScope } from "../../purge/scope.ts";
 import { API_LIMITS } from "../limits.ts";

@@ -3,9 +3,9 @@
 // an unknown one reveals nothing else.
 
 import type { Context } from "hono";
-import { sha256 } from "../../../config/digest.worker.ts";
+import { sha256 } from "../../../config/runtime/digest.worker.ts";
+import { type Bucket, secondsUntil, takeFrom } from "../../../config/runtime/token-bucket.ts";
 import type { AccessScope } from "../../../config/schema/control-access.ts";
-import { type Bucket, secondsUntil, takeFrom } from "../../../config/token-bucket.ts";
 import { API_LIMITS } from "../limits.ts";
 import { reasonOf } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";

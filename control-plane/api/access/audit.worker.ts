@@ -2,8 +2,8 @@
 // log no event of their own. docs/api.md says what is logged, and for how long.
 
 import type { Context } from "hono";
-import { epochMillis } from "../../../config/units.ts";
-import { regionsOf } from "../../../config/world/places.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import { regionsOf } from "../../../config/runtime/world/places.ts";
 import { AUDIT_LIMITS } from "../../hub/audit/limits.ts";
 import type { AuditPage, AuditQuery, RequestCommand } from "../../hub/commands.ts";
 import { askHubs, problemOf } from "../nodes.worker.ts";

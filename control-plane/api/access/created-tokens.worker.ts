@@ -3,7 +3,7 @@
 // guesses tokens costs a hub one request a second. Without an answer from a hub that may know every revocation, no such
 // token is accepted; the deployment's own are.
 
-import type { EpochMillis } from "../../../config/units.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { TokenList } from "../../hub/commands.ts";
 import type { StandingToken } from "../../membership/tokens.ts";
 import { API_LIMITS } from "../limits.ts";

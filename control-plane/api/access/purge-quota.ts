@@ -5,9 +5,9 @@
 // is folded (../../purge/fold.ts).
 
 import { LIMITS } from "../../../config/limits.ts";
-import { setLatest } from "../../../config/set-latest.ts";
-import { type Bucket, secondsUntil, takeFrom } from "../../../config/token-bucket.ts";
-import type { EpochMillis, Seconds } from "../../../config/units.ts";
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import { type Bucket, secondsUntil, takeFrom } from "../../../config/runtime/token-bucket.ts";
+import type { EpochMillis, Seconds } from "../../../config/runtime/units.ts";
 import { API_LIMITS } from "../limits.ts";
 import { type ApiProblem, problem } from "../problems.ts";
 import type { AppliedLimit } from "./rate-limit-fields.ts";

@@ -3,9 +3,9 @@
 // in the answer.
 
 import type { z } from "zod";
-import { base64url, sha256 } from "../../../config/digest.worker.ts";
 import { LIMITS } from "../../../config/limits.ts";
-import { addMillis, type EpochMillis, epochMillis, millis, seconds, toMillis } from "../../../config/units.ts";
+import { base64url, sha256 } from "../../../config/runtime/digest.worker.ts";
+import { addMillis, type EpochMillis, epochMillis, millis, seconds, toMillis } from "../../../config/runtime/units.ts";
 import type { RevokeCommand, TokenChange, TokenCommand } from "../../hub/commands.ts";
 import { HUB_LIMITS } from "../../hub/limits.ts";
 import { nameAsRead, type StandingToken } from "../../membership/tokens.ts";

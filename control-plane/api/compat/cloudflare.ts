@@ -4,7 +4,7 @@
 // variant of a file are ignored, since a purge here covers all variants.
 
 import * as z from "zod";
-import { readShape } from "../../../config/read-shape.ts";
+import { readShape } from "../../../config/runtime/read-shape.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { Receipt } from "../../hub/commands.ts";
 import { faultsOf, invalidBody, readJson } from "../json-body.ts";

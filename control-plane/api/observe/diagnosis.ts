@@ -1,9 +1,9 @@
 // The answer of `GET /v1/diagnosis`: each node's report about itself and its platform; and the request and the answer
-// of `POST /v1/diagnosis/probes` (config/node/probe-facts.ts). `meridian doctor` judges these facts.
+// of `POST /v1/diagnosis/probes` (config/runtime/node/probe-facts.ts). `meridian doctor` judges these facts.
 
 import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
-import { REGION_IDS } from "../../../config/world/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { EXAMPLES } from "../examples.ts";
 
 const nodeFactsSchema = z.strictObject({

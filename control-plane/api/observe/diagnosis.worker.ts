@@ -2,11 +2,11 @@
 // region one after another, because nodes in the same isolate would delay each other's computation.
 // POST /v1/diagnosis/probes: has the edge probe the platform in the API's own region.
 
-import type { NodeFacts, NodeTime } from "../../../config/node/node-facts.ts";
-import type { Node } from "../../../config/node/ports.worker.ts";
-import { millis } from "../../../config/units.ts";
-import { regionsOf } from "../../../config/world/places.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import type { NodeFacts, NodeTime } from "../../../config/runtime/node/node-facts.ts";
+import type { Node } from "../../../config/runtime/node/ports.worker.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import { regionsOf } from "../../../config/runtime/world/places.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { readAs } from "../body.worker.ts";
 import { API_LIMITS } from "../limits.ts";
 import { ask, type NodeFailure, type RegionNode } from "../nodes.worker.ts";

@@ -1,7 +1,7 @@
 // The answer of `GET /v1/explain`: where and how a request would be served, and what each region has stored for it.
 
 import * as z from "zod";
-import { REGION_IDS } from "../../../config/world/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { EXAMPLES } from "../examples.ts";
 import { explainedShardSchema } from "./ring-schemas.ts";
 

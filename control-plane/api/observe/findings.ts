@@ -3,7 +3,7 @@
 // are imported from the schemas, so the dashboard's page contains no schema library.
 
 import type { z } from "zod";
-import type { RegionId } from "../../../config/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { join, type Vector } from "../../purge/vector.ts";
 import type { regionListSchema, statsSchema } from "../schemas.ts";
 

@@ -3,11 +3,11 @@
 
 import type { z } from "zod";
 import { LIMITS } from "../../../config/limits.ts";
-import type { Measurements, MeterTotals } from "../../../config/metrics/tally.ts";
-import type { Tops } from "../../../config/metrics/tops.ts";
-import { type EpochMillis, millis } from "../../../config/units.ts";
-import { regionsOf } from "../../../config/world/places.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import type { Measurements, MeterTotals } from "../../../config/runtime/metrics/tally.ts";
+import type { Tops } from "../../../config/runtime/metrics/tops.ts";
+import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
+import { regionsOf } from "../../../config/runtime/world/places.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { HubState, ReceiptPage } from "../../hub/commands.ts";
 import { hubMetrics, purgeMetrics, type ScrapedMetrics } from "../../meter/hub-metrics.ts";
 import { EXPOSITION_TYPE, expose, type RegionMetrics, zeroSeries } from "../../meter/prometheus.ts";

@@ -2,9 +2,9 @@
 // whose hub is silent is unreachable, regardless of what other hubs heard last.
 
 import type { z } from "zod";
+import { weightsOf } from "../../../config/runtime/world/places.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config } from "../../../config/schema/schema.ts";
-import { weightsOf } from "../../../config/world/places.ts";
-import { REGIONS, type RegionId } from "../../../config/world/regions.ts";
 import type { HubState } from "../../hub/commands.ts";
 import type { RingState } from "../../hub/region-ring.ts";
 import { instant } from "../purges/receipts.ts";

@@ -2,10 +2,10 @@
 // Drains come from one hub, the own region's if it answers; others learn of them by gossip within moments.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { type Millis, millis } from "../../../config/units.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
+import { regionsOf, shardCount, weightsOf } from "../../../config/runtime/world/places.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { configOfVersion } from "../../../config/version/settings.ts";
-import { regionsOf, shardCount, weightsOf } from "../../../config/world/places.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
 import type { DrainCommand, HubState, ShardsCommand } from "../../hub/commands.ts";
 import type { Requested } from "../../purge/event.ts";
 import { requesterOf } from "../access/request-facts.worker.ts";

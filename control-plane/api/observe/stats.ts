@@ -9,9 +9,9 @@ import {
   type MeterSample,
   type MeterTotals,
   parseSeriesKey,
-} from "../../../config/metrics/tally.ts";
-import type { EpochMillis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+} from "../../../config/runtime/metrics/tally.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { addSample, breakersOf, quantileOf, ratio, summarise } from "../../meter/summary.ts";
 import { emptyTotals, mergeTotals } from "../../meter/totals.ts";
 import { instant } from "../purges/receipts.ts";

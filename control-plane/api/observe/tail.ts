@@ -3,14 +3,14 @@
 // meter is asked, and what it misses is counted.
 
 import * as z from "zod";
-import { explainCause } from "../../../config/causes.ts";
 import { LIMITS } from "../../../config/limits.ts";
-import { LABEL_VALUES } from "../../../config/metrics/metric-catalogue.ts";
-import type { TailAnswer, TailFilter, TailPosition, TailRequest } from "../../../config/metrics/tail.ts";
-import { parseJson } from "../../../config/parse-json.ts";
-import { readShape } from "../../../config/read-shape.ts";
-import { type EpochMillis, type Millis, millis } from "../../../config/units.ts";
-import { isRegionId, REGION_IDS, type RegionId } from "../../../config/world/regions.ts";
+import { explainCause } from "../../../config/runtime/causes.ts";
+import { LABEL_VALUES } from "../../../config/runtime/metrics/metric-catalogue.ts";
+import type { TailAnswer, TailFilter, TailPosition, TailRequest } from "../../../config/runtime/metrics/tail.ts";
+import { parseJson } from "../../../config/runtime/parse-json.ts";
+import { readShape } from "../../../config/runtime/read-shape.ts";
+import { type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { TokenRecord } from "../access/access.ts";
 import { hostAllowed, isLimited } from "../access/token-limits.ts";
 import { API_LIMITS } from "../limits.ts";

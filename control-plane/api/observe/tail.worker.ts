@@ -1,9 +1,9 @@
 // GET /v1/tail: requests as they happen, one JSON object per line. The stream ends after some minutes, because the
 // platform bounds what one request may do, and a client continues with another one.
 
-import type { TailAnswer } from "../../../config/metrics/tail.ts";
-import { millis } from "../../../config/units.ts";
-import { regionsOf } from "../../../config/world/places.ts";
+import type { TailAnswer } from "../../../config/runtime/metrics/tail.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import { regionsOf } from "../../../config/runtime/world/places.ts";
 import { limitsOf } from "../access/token-limits.ts";
 import { answerLines } from "../json-lines.worker.ts";
 import { API_LIMITS } from "../limits.ts";

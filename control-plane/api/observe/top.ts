@@ -3,9 +3,15 @@
 // halved every ten minutes.
 
 import * as z from "zod";
-import { explainCause } from "../../../config/causes.ts";
-import { mergeTops, mostFrequent, type TopCounts, type TopList, type Tops } from "../../../config/metrics/tops.ts";
-import { REGION_IDS, type RegionId } from "../../../config/world/regions.ts";
+import { explainCause } from "../../../config/runtime/causes.ts";
+import {
+  mergeTops,
+  mostFrequent,
+  type TopCounts,
+  type TopList,
+  type Tops,
+} from "../../../config/runtime/metrics/tops.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { TokenRecord } from "../access/access.ts";
 import { isLimited, mayRead } from "../access/token-limits.ts";
 import { EXAMPLES } from "../examples.ts";

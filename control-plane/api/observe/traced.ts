@@ -1,9 +1,9 @@
 // The answer of `GET /v1/requests/{id}`: how each tier that took part answered a recent request, and why.
 
 import * as z from "zod";
-import { explainCause } from "../../../config/causes.ts";
-import type { TracedResponse } from "../../../config/traced-response.ts";
-import { REGION_IDS, type RegionId } from "../../../config/world/regions.ts";
+import { explainCause } from "../../../config/runtime/causes.ts";
+import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { EXAMPLES } from "../examples.ts";
 import { instant } from "../purges/receipts.ts";
 

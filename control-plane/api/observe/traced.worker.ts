@@ -1,9 +1,9 @@
 // GET /v1/requests/{id}: asks every shard and meter for a recent response. They remember the last ones only, in memory.
 
 import { LIMITS } from "../../../config/limits.ts";
-import type { TracedResponse } from "../../../config/traced-response.ts";
-import { millis } from "../../../config/units.ts";
-import { regionsOf } from "../../../config/world/places.ts";
+import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import { regionsOf } from "../../../config/runtime/world/places.ts";
 import { mayRead } from "../access/token-limits.ts";
 import { ask } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";

@@ -3,12 +3,12 @@
 
 import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
-import { readShape } from "../../../config/read-shape.ts";
+import { readShape } from "../../../config/runtime/read-shape.ts";
+import { withoutAlias } from "../../../config/runtime/spelling/host-aliases.ts";
+import { normaliseUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { regionsOf } from "../../../config/runtime/world/places.ts";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import type { Config } from "../../../config/schema/schema.ts";
-import { withoutAlias } from "../../../config/spelling/host-aliases.ts";
-import { normaliseUrl } from "../../../config/spelling/normal-url.ts";
-import { regionsOf } from "../../../config/world/places.ts";
-import { REGION_IDS } from "../../../config/world/regions.ts";
 import { parseDot } from "../../purge/vector.ts";
 import { faultsOf, invalidBody, readJson } from "../json-body.ts";
 import type { BodyError, RefusedCall } from "../problems.ts";

@@ -1,6 +1,6 @@
 // Limits of a prefetch.
 
-import { MiB } from "../../../config/units.ts";
+import { MiB } from "../../../config/runtime/units.ts";
 
 export const PREFETCH_LIMITS = {
   /** Visits (a URL in a region) of one request. Each may take several of the 10,000 requests that an invocation has. */

@@ -3,10 +3,10 @@
 // once, so that clients find the gate open. It lasts as long as its HTTP request: URLs that it does not reach are
 // returned.
 
-import { explainCause } from "../../../config/causes.ts";
 import { LIMITS } from "../../../config/limits.ts";
-import type { Warmed } from "../../../config/warming.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { explainCause } from "../../../config/runtime/causes.ts";
+import type { Warmed } from "../../../config/runtime/warming.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { PREFETCH_LIMITS } from "./limits.ts";
 import type { PrefetchLine } from "./lines.ts";
 import type { Prefetch, PrefetchPorts } from "./ports.ts";

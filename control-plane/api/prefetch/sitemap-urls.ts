@@ -3,7 +3,7 @@
 // is left out is reported or counted.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { bytes } from "../../../config/units.ts";
+import { bytes } from "../../../config/runtime/units.ts";
 import { PREFETCH_LIMITS } from "./limits.ts";
 import type { PrefetchLine } from "./lines.ts";
 import type { Prefetch, PrefetchPorts } from "./ports.ts";

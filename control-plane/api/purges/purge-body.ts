@@ -4,11 +4,11 @@
 
 import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
-import { isPlain } from "../../../config/printable.ts";
-import { readShape } from "../../../config/read-shape.ts";
+import { isPlain } from "../../../config/runtime/printable.ts";
+import { readShape } from "../../../config/runtime/read-shape.ts";
+import { sitesOfHost, sitesOfUrl } from "../../../config/runtime/spelling/host-aliases.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import type { Config } from "../../../config/schema/schema.ts";
-import { sitesOfHost, sitesOfUrl } from "../../../config/spelling/host-aliases.ts";
-import { epochMillis } from "../../../config/units.ts";
 import type { PurgeCommand } from "../../hub/commands.ts";
 import type { MinVersion, Scope } from "../../purge/event.ts";
 import {

@@ -2,9 +2,9 @@
 // receipts, and a purge that no hub accepted is a 503, never a receipt. A dry run queries every region and purges
 // nothing.
 
-import { millis } from "../../../config/units.ts";
-import { regionsOf } from "../../../config/world/places.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import { regionsOf } from "../../../config/runtime/world/places.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Receipt, ReceiptPage, Refusal } from "../../hub/commands.ts";
 import { parseDot } from "../../purge/vector.ts";
 import type { DryRunRequest, DryRunResponse } from "../../purge/wire.ts";

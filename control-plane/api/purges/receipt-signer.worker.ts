@@ -4,7 +4,7 @@
 // without its signature. The derivation's label is for receipts only, so this key signs nothing else.
 
 import type { z } from "zod";
-import { base64url } from "../../../config/digest.worker.ts";
+import { base64url } from "../../../config/runtime/digest.worker.ts";
 import type { keySetSchema, receiptSchema } from "../schemas.ts";
 import { canonicalJson } from "./canonical-json.ts";
 import type { UnsignedReceipt } from "./receipts.ts";

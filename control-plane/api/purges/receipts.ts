@@ -2,7 +2,7 @@
 // requested state. It never claims a later state than the hub reported.
 
 import type { z } from "zod";
-import type { EpochMillis } from "../../../config/units.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeCommand, Receipt, ReceiptState } from "../../hub/commands.ts";
 import type { Scope } from "../../purge/event.ts";
 import type { receiptSchema } from "../schemas.ts";

@@ -2,9 +2,9 @@
 // guarantees cannot differ between them. It reads no body and formats no answer.
 
 import type { Context } from "hono";
-import { pushPaced } from "../../../config/metrics/meter-push.worker.ts";
-import { millis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { pushPaced } from "../../../config/runtime/metrics/meter-push.worker.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { PurgeCommand, Receipt } from "../../hub/commands.ts";
 import type { TokenRecord } from "../access/access.ts";
 import { addLimit, requesterOf } from "../access/request-facts.worker.ts";

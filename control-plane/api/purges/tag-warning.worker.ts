@@ -3,9 +3,9 @@
 // none (control-plane/meter/ledger.ts). A meter that is silent, late or unsure prevents the warning, never the purge.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { millis } from "../../../config/units.ts";
-import { regionsOf } from "../../../config/world/places.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import { regionsOf } from "../../../config/runtime/world/places.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { TagsAnswer } from "../../meter/ledger.ts";
 import type { Scope } from "../../purge/event.ts";
 import { API_LIMITS } from "../limits.ts";

@@ -1,8 +1,8 @@
 // The answer of `GET /v1/config`, put together from the hubs' answers. The hub of the region that tries a version knows
 // the trial's counts; everything else is the same at all of them.
 
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { type VersionId, versionIn } from "../../../config/version/version.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
 import type { RolloutState } from "../../hub/rollout/messages.ts";
 import type { RequestCounts } from "../../hub/rollout/trial.ts";
 import { instant } from "../purges/receipts.ts";

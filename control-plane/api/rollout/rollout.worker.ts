@@ -1,13 +1,15 @@
 // The routes under /v1/config. The API validates a version, decides which routes keep what they have stored, and
 // selects the region that tries it first. The hubs do the rest, so a client may disconnect.
 
-import type { MeterTotals } from "../../../config/metrics/tally.ts";
-import type { Tops } from "../../../config/metrics/tops.ts";
+import type { MeterTotals } from "../../../config/runtime/metrics/tally.ts";
+import type { Tops } from "../../../config/runtime/metrics/tops.ts";
+import { migrateSettings } from "../../../config/runtime/stored/applied-settings.ts";
+import { seconds } from "../../../config/runtime/units.ts";
+import { regionsOf } from "../../../config/runtime/world/places.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import type { ConfigError } from "../../../config/schema/schema-errors.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
-import { migrateSettings } from "../../../config/stored/applied-settings.ts";
-import { seconds } from "../../../config/units.ts";
 import {
   configOfVersion,
   keptRoutes,
@@ -16,8 +18,6 @@ import {
   withSettings,
 } from "../../../config/version/settings.ts";
 import { COMPILED, type VersionId } from "../../../config/version/version.ts";
-import { regionsOf } from "../../../config/world/places.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 import type { EndTrialCommand, RolloutState, VersionCommand } from "../../hub/rollout/messages.ts";
 import type { TokenRecord } from "../access/access.ts";

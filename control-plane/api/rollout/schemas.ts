@@ -2,8 +2,8 @@
 // by the configuration's own schema (docs/settings.md), and checked by it.
 
 import * as z from "zod";
-import { isPlain } from "../../../config/printable.ts";
-import { REGION_IDS } from "../../../config/world/regions.ts";
+import { isPlain } from "../../../config/runtime/printable.ts";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 import { EXAMPLES } from "../examples.ts";
 

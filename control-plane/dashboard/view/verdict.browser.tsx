@@ -3,7 +3,7 @@
 // texts, so that an alert moves nothing; further alerts open on demand.
 
 import type { JSX } from "preact";
-import type { EpochMillis } from "../../../config/units.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { PageControls } from "../controls.ts";
 import { formatAgo, formatClock, formatFor, formatPlural } from "../format.ts";
 import { instantOf, scopesOf } from "../model.ts";

@@ -2,7 +2,7 @@
 // requester's name and address, and this event is the entry. So nothing can take effect without one. A request that
 // logs no event of its own is logged before it begins, and does not begin if that fails.
 
-import type { EpochMillis } from "../../../config/units.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { ControlEvent, PurgeEvent, Requested, Scope } from "../../purge/event.ts";
 import { type LogPlace, newestFirst } from "../../purge/log-order.ts";
 import { formatDot } from "../../purge/vector.ts";

@@ -3,9 +3,9 @@
 // left out since the one before. Requests without a valid token share one name, so they cannot hide what a stolen token
 // tries.
 
-import { setLatest } from "../../../config/set-latest.ts";
-import { type Bucket, type Rate, takeFrom } from "../../../config/token-bucket.ts";
-import type { EpochMillis } from "../../../config/units.ts";
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import { type Bucket, type Rate, takeFrom } from "../../../config/runtime/token-bucket.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { AUDIT_LIMITS } from "./limits.ts";
 
 interface Sampled {

@@ -4,7 +4,7 @@
 // Such hubs also forward the list of hubs known to have the events: otherwise each would have to hear from every other
 // before it could be idle. No deployment has enough regions for this.
 
-import { type Millis, millis } from "../../../config/units.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { GOSSIP_LIMITS } from "./limits.ts";
 
 /** Whether all hubs are notified directly; otherwise they forward new events. `others` counts hubs besides this one. */

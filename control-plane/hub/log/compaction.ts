@@ -4,7 +4,7 @@
 // is safe at any time, since the base keeps the purges; it loses receipts and keys of old purges, and a hub that was
 // away for longer than the log covers invalidates its whole region.
 
-import type { EpochMillis } from "../../../config/units.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { covers, type HubId, type Vector } from "../../purge/vector.ts";
 import type { Base, PurgeRecord } from "../../purge/wire.ts";
 import { HUB_LIMITS } from "../limits.ts";

@@ -1,6 +1,6 @@
 // Tells the operator which purges made the purge set fold scopes into coarser ones. Shards fold the same ones.
 
-import type { RegionId } from "../../../config/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { ControlEvent, PurgeEvent } from "../../purge/event.ts";
 import type { PurgeSet } from "../../purge/purge-set.ts";
 import { formatDot } from "../../purge/vector.ts";

@@ -4,9 +4,9 @@
 // again, replacing them. One dot never identifies two events: a log restored from an old copy is abandoned, and its
 // events are copied from the other hubs.
 
-import { storageFault } from "../../../config/storage-fault.ts";
-import { type EpochMillis, type Millis, millis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { storageFault } from "../../../config/runtime/storage-fault.ts";
+import { type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { members, replacedHubs, unreplaced } from "../../membership/membership.ts";
 import {
   decidedAt,

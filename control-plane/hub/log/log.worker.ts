@@ -4,9 +4,9 @@
 // values (vector, identity, size) are cached in memory, and updated only after the tables. What is too long for a row
 // is stored in parts (parts.worker.ts).
 
-import { HUB_DATABASE } from "../../../config/stored/databases.ts";
-import { migrateDatabase } from "../../../config/stored/migrate-database.ts";
-import { type EpochMillis, epochMillis, KiB } from "../../../config/units.ts";
+import { HUB_DATABASE } from "../../../config/runtime/stored/databases.ts";
+import { migrateDatabase } from "../../../config/runtime/stored/migrate-database.ts";
+import { type EpochMillis, epochMillis, KiB } from "../../../config/runtime/units.ts";
 import type { ControlEvent, PurgeEvent } from "../../purge/event.ts";
 import { type LogPlace, newestFirst } from "../../purge/log-order.ts";
 import { EVERYTHING } from "../../purge/scope.ts";

@@ -4,8 +4,8 @@
 // background after half their time, by traffic: without lease requests and monitoring there are no queries.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { between, type EpochMillis, type Millis, millis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { between, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { majorityOf, quorumOf, type RegionSet, regionSet } from "../../membership/majority.ts";
 import type { ExchangeResponse } from "../../purge/wire.ts";
 import { HUB_LIMITS } from "../limits.ts";

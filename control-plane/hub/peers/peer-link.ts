@@ -3,7 +3,7 @@
 // at its end, so that hundreds of purges a second are few messages and none waits for an answer.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { type EpochMillis, type Millis, millis } from "../../../config/units.ts";
+import { type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Vector } from "../../purge/vector.ts";
 import { HUB_LIMITS } from "../limits.ts";
 

@@ -2,8 +2,8 @@
 // dropped events. It also notices by a message that this hub's log is an old copy, which may lack complete purges, and
 // whose next dots may be in use. It only reads the log and derived state.
 
-import { type EpochMillis, epochMillis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { RegionSet } from "../../membership/majority.ts";
 import { covers, coversAll, EMPTY_VECTOR, join, type Vector } from "../../purge/vector.ts";
 import type { Base, ExchangeRequest } from "../../purge/wire.ts";

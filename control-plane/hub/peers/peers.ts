@@ -2,8 +2,8 @@
 // comparing vectors. Work is pending while a hub may lack events of this one; only then is an alarm set, with growing
 // pauses. An idle hub sends nothing. The ledger stores events; `gossip/` chooses targets and content.
 
-import { addMillis, type EpochMillis, type Millis, millis } from "../../../config/units.ts";
-import { isRegionId, type RegionId } from "../../../config/world/regions.ts";
+import { addMillis, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { type RegionSet, regionSet } from "../../membership/majority.ts";
 import type { ControlEvent } from "../../purge/event.ts";
 import {

@@ -4,9 +4,9 @@
 // another hub stored the purge after it had met the new log, its report names that log, and the report of the earlier
 // one does not count.
 
-import { setLatest } from "../../../config/set-latest.ts";
-import { type EpochMillis, epochMillis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { majorityOf, type RegionSet, regionSet } from "../../membership/majority.ts";
 import { covers, type Dot, formatDot, type HubId, regionOf } from "../../purge/vector.ts";
 import type { PeerVectors } from "../gossip/peer-vectors.ts";

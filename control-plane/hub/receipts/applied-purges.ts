@@ -1,8 +1,8 @@
 // When purges were applied in this hub's region: once no isolate can release responses that ignore them
 // (lease-holders.ts). Then they are complete here. The log keeps the instants.
 
-import { setLatest } from "../../../config/set-latest.ts";
-import type { EpochMillis } from "../../../config/units.ts";
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { type Dot, formatDot } from "../../purge/vector.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { EventLog } from "../log/log.ts";

@@ -1,8 +1,8 @@
 // Records purges that are complete in every region. Completion is permanent, regardless of later losses, so every hub
 // stores it. Otherwise a purge would be `partial` again once a region is lost that had reported its part.
 
-import { setLatest } from "../../../config/set-latest.ts";
-import type { EpochMillis } from "../../../config/units.ts";
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { type Dot, formatDot } from "../../purge/vector.ts";
 import type { Completion } from "../../purge/wire.ts";
 import { HUB_LIMITS } from "../limits.ts";

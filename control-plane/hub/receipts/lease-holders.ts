@@ -5,7 +5,7 @@
 // another one, while the old isolate still releases responses under its lease. It counts once the responses are over
 // that the isolate sent to edges before it knew the purge.
 
-import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/units.ts";
+import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../purge/purge-set.ts";
 import { covers, coversAll, type Dot, join, type Vector } from "../../purge/vector.ts";
 import type { ApplyRequest, ApplyResponse, SyncRequest } from "../../purge/wire.ts";

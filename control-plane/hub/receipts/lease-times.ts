@@ -2,7 +2,7 @@
 // region.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { type Millis, millis } from "../../../config/units.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { HubPlace } from "../ports.ts";
 

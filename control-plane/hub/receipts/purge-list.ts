@@ -2,7 +2,7 @@
 // hub shares, so paging can continue at any hub. With a filter by state each page scans a bounded number of purges, so
 // it may be short or empty and still have a cursor.
 
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeEvent } from "../../purge/event.ts";
 import type { LogPlace } from "../../purge/log-order.ts";
 import { formatDot, parseDot } from "../../purge/vector.ts";

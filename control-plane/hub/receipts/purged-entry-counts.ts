@@ -2,8 +2,8 @@
 // or not, was notified of this purge alone and counted. Counting makes a shard scan all its entries, and wakes an idle
 // one, so at most one purge a second is counted. The count is information for people, not part of any guarantee.
 
-import { setLatest } from "../../../config/set-latest.ts";
-import type { EpochMillis } from "../../../config/units.ts";
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { type Dot, formatDot, type Vector } from "../../purge/vector.ts";
 import { HUB_LIMITS } from "../limits.ts";
 

@@ -4,9 +4,9 @@
 // expired: a lease after its hub is known to have the purge, or else a hearing and a lease after a majority has it.
 // Without a majority no purge is complete. A failure is never reported as success.
 
-import { setLatest } from "../../../config/set-latest.ts";
-import { type EpochMillis, epochMillis, type Millis, millis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import { type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionSet } from "../../membership/majority.ts";
 import type { PurgeEvent } from "../../purge/event.ts";
 import { type Dot, formatDot, type HubId, regionOf } from "../../purge/vector.ts";

@@ -6,9 +6,9 @@
 //   POST /versions        VersionCommand   -> RolloutState with the new version, or RolloutRefusal
 //   POST /rollout/end     EndTrialCommand  -> RolloutState
 
-import type { EpochMillis, Seconds } from "../../../config/units.ts";
+import type { EpochMillis, Seconds } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { ActiveVersions, VersionContent, VersionId } from "../../../config/version/version.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
 import type { Requested } from "../../purge/event.ts";
 import type { RequestCounts } from "./trial.ts";
 

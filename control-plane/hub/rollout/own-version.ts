@@ -4,9 +4,9 @@
 // after a shard confirmed it. Then the version is in force.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { addMillis, type EpochMillis, epochMillis, millis } from "../../../config/units.ts";
+import { addMillis, type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { type ActiveVersions, COMPILED, type VersionId, versionIn } from "../../../config/version/version.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
 import {
   activationForAll,
   activationsOf,

@@ -10,7 +10,8 @@ import {
   millis,
   type Seconds,
   toMillis,
-} from "../../../config/units.ts";
+} from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import {
   type ActiveVersions,
   COMPILED,
@@ -18,7 +19,6 @@ import {
   versionContent,
   versionIn,
 } from "../../../config/version/version.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
 import { activationsOf, type MembershipState, versionsOf } from "../../membership/membership-state.ts";
 import type { ActivationEvent, ControlEvent, VersionEvent } from "../../purge/event.ts";
 import { formatDot } from "../../purge/vector.ts";

@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Pool } from "undici";
-import { type Millis, millis } from "../../../config/units.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { observe } from "../latency/observation.ts";
 import type { ProbePlace } from "../latency/places.ts";
 import { coldPath } from "../latency/plan.ts";

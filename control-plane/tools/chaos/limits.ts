@@ -1,6 +1,6 @@
 // Limits of `meridian chaos`.
 
-import { MiB } from "../../../config/units.ts";
+import { MiB } from "../../../config/runtime/units.ts";
 
 export const CHAOS_LIMITS = {
   /** How long a client waits for a response before it gives up. */

@@ -1,7 +1,7 @@
 // Causes faults one after another while clients send requests. Whatever happens, each fault that was begun is ended.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Seconds } from "../../../config/units.ts";
+import type { Seconds } from "../../../config/runtime/units.ts";
 import type { SteadyClients } from "./clients.node.ts";
 import type { LocalFault } from "./faults.ts";
 import type { Phase } from "./timeline.ts";

@@ -1,6 +1,6 @@
 // What clients noticed, second by second and for each fault.
 
-import { type Millis, millis } from "../../../config/units.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
 import type { CacheOutcome } from "../latency/observation.ts";
 
 /**

@@ -4,11 +4,11 @@
 
 import { type Entrances, serverFaults } from "../../../config/deployment/origin-reach.ts";
 import { hostPattern, siteRoutes } from "../../../config/deployment/public-routes.ts";
+import { regionsOf } from "../../../config/runtime/world/places.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { noMajorityWarning } from "../../../config/schema/majority.ts";
 import type { Config, Origin } from "../../../config/schema/schema.ts";
 import { REQUIRED_SECRETS } from "../../../config/schema/secrets.ts";
-import { regionsOf } from "../../../config/world/places.ts";
-import { REGIONS, type RegionId } from "../../../config/world/regions.ts";
 import { isExampleOrigin } from "../local/prepare/effective-config.ts";
 import { entrancesOf, originKind, type PlatformSettings } from "./platform-settings.ts";
 

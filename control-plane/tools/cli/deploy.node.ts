@@ -4,7 +4,7 @@
 // prints what is left to do, and checks that the Worker builds.
 
 import { join } from "node:path";
-import { printable } from "../../../config/printable.ts";
+import { printable } from "../../../config/runtime/printable.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { CONFIG_NAME, PROJECT, shown } from "../package/locations.node.ts";
 import { wranglerFile } from "../package/wrangler-file.node.ts";

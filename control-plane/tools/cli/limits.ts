@@ -1,6 +1,6 @@
 // Limits of the command line.
 
-import { MiB } from "../../../config/units.ts";
+import { MiB } from "../../../config/runtime/units.ts";
 
 export const CLI_LIMITS = {
   /** Concurrent probes: more would measure this machine's load. */

@@ -3,7 +3,7 @@
 
 import type { Command } from "commander";
 import { upgradeSettings } from "../../../config/legacy/settings.ts";
-import { printable } from "../../../config/printable.ts";
+import { printable } from "../../../config/runtime/printable.ts";
 import { type LoadedConfig, loadConfiguration, ownOrExample } from "../local/prepare/configuration.node.ts";
 import { EXIT } from "./exit-codes.ts";
 

@@ -3,8 +3,8 @@
 
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { type Validation, validate } from "../../../config/schema/validate.ts";
-import { REGION_IDS } from "../../../config/world/regions.ts";
 import { effectiveSettings, type StartedFrom } from "../local/prepare/effective-config.ts";
 import { importConfiguration } from "../package/import-configuration.node.ts";
 

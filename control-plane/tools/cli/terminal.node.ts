@@ -4,7 +4,7 @@
 
 import { text } from "node:stream/consumers";
 import pc from "picocolors";
-import { printable } from "../../../config/printable.ts";
+import { printable } from "../../../config/runtime/printable.ts";
 
 export interface Terminal {
   /** Writes one line of the result. */

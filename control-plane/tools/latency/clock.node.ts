@@ -1,7 +1,7 @@
 // The clock of a process, for requests and runs at fixed times.
 
 import { setTimeout } from "node:timers/promises";
-import { millis } from "../../../config/units.ts";
+import { millis } from "../../../config/runtime/units.ts";
 import type { LoadClock } from "./load.ts";
 
 /** The process's monotonic clock. Once `signal` aborts, `until` resolves at once. */

@@ -1,6 +1,6 @@
 // Limits of latency measurements.
 
-import { MiB } from "../../../config/units.ts";
+import { MiB } from "../../../config/runtime/units.ts";
 
 export const LATENCY_LIMITS = {
   /** Places per measurement: a longer table is unreadable, and each place takes minutes. */

@@ -4,7 +4,7 @@
 // ten seconds becomes a single slow time: coordinated omission. Here each request has a time at which it is due, which
 // no answer moves, and its latency counts from then, including any wait for a free connection.
 
-import { type Millis, millis } from "../../../config/units.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
 
 export interface LoadClock {
   readonly now: () => Millis;

@@ -3,8 +3,8 @@
 
 import { randomBytes } from "node:crypto";
 import { cpus } from "node:os";
-import { MEASURING_AGENT } from "../../../config/metrics/measuring-agent.ts";
-import { epochMillis, type Millis, millis } from "../../../config/units.ts";
+import { MEASURING_AGENT } from "../../../config/runtime/metrics/measuring-agent.ts";
+import { epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import { processClock } from "./clock.node.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import { ConnectionPool, sendAtRate } from "./load.ts";

@@ -4,8 +4,8 @@
 
 import http from "node:http";
 import https from "node:https";
-import { MEASURING_AGENT } from "../../../config/metrics/measuring-agent.ts";
-import { type Millis, millis } from "../../../config/units.ts";
+import { MEASURING_AGENT } from "../../../config/runtime/metrics/measuring-agent.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { quantile } from "./compare/quantiles.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import type { ConnectionPhases } from "./report.ts";

@@ -1,7 +1,7 @@
 // The report as one self-contained HTML page: its content security policy forbids every request and script, and all
 // foreign text (names, errors, URLs) is escaped. Numbers are the report's own.
 
-import { millis } from "../../../config/units.ts";
+import { millis } from "../../../config/runtime/units.ts";
 import { drawMap, type Outline, SPEED_BOUNDS } from "./map.ts";
 import { completeness } from "./notes.ts";
 import { PROBE_KINDS, type ProbeKind } from "./plan.ts";

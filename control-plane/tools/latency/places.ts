@@ -1,9 +1,9 @@
 // The places to measure from, sent as `Meridian-From` (local mode only). It parses the user's list and has a default
 // place per region; it never guesses coordinates: they come from the user, from the list below, or are absent.
 
-import { countryPlace } from "../../../config/world/country-places.ts";
-import { parseMeridianFrom } from "../../../config/world/meridian-from.ts";
-import type { Coordinates, RegionId } from "../../../config/world/regions.ts";
+import { countryPlace } from "../../../config/runtime/world/country-places.ts";
+import { parseMeridianFrom } from "../../../config/runtime/world/meridian-from.ts";
+import type { Coordinates, RegionId } from "../../../config/runtime/world/regions.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 
 /** A place to measure from: its `Meridian-From` value, name, and coordinates if known. */

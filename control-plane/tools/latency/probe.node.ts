@@ -4,7 +4,7 @@
 // read and discarded, so that the connection can be reused.
 
 import { Client, type Dispatcher } from "undici";
-import { type Millis, millis } from "../../../config/units.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { connectionFault } from "../connection-faults.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import { observe } from "./observation.ts";

@@ -2,8 +2,8 @@
 // three decimals, from writing the request to an open connection until the response's head has been read, without
 // connecting.
 
-import type { EpochMillis, Millis } from "../../../config/units.ts";
-import type { Coordinates } from "../../../config/world/regions.ts";
+import type { EpochMillis, Millis } from "../../../config/runtime/units.ts";
+import type { Coordinates } from "../../../config/runtime/world/regions.ts";
 import type { ProbeKind } from "./plan.ts";
 
 /** Percentiles and extremes of one series. */

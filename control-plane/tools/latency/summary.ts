@@ -1,7 +1,7 @@
 // Aggregates observations into a report. It keeps every time, since a comparison with another run needs them.
 // `notes.ts` interprets the numbers.
 
-import { type Millis, millis } from "../../../config/units.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
 import type { ConnectionFault } from "../connection-faults.ts";
 import { quantile } from "./compare/quantiles.ts";
 import type { CacheOutcome, Observation } from "./observation.ts";

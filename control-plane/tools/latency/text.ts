@@ -1,6 +1,6 @@
 // Formats numbers and names for the table and the page, and escapes them for HTML.
 
-import type { Millis } from "../../../config/units.ts";
+import type { Millis } from "../../../config/runtime/units.ts";
 import { hitShare } from "./notes.ts";
 import type { ProbeKind } from "./plan.ts";
 import type { Series } from "./report.ts";

@@ -9,8 +9,8 @@
 
 import { createHash, timingSafeEqual } from "node:crypto";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import { type Millis, millis } from "../../../config/units.ts";
-import { isRegionId, type RegionId } from "../../../config/world/regions.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
+import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { LOCAL_LIMITS } from "./limits.ts";
 import type { Cables } from "./link/links.node.ts";
 

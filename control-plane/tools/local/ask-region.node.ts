@@ -3,8 +3,8 @@
 
 import { createHmac } from "node:crypto";
 import { TOKEN_IMPORT_PATH } from "../../../config/legacy/tokens.ts";
-import type { Millis } from "../../../config/units.ts";
-import { isRegionId, type RegionId } from "../../../config/world/regions.ts";
+import type { Millis } from "../../../config/runtime/units.ts";
+import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Refusal, TokenCommand } from "../../hub/commands.ts";
 
 /**

@@ -5,8 +5,8 @@
 import type { IncomingMessage, Server } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LIMITS } from "../../../config/limits.ts";
-import type { Millis } from "../../../config/units.ts";
-import type { Coordinates, RegionId } from "../../../config/world/regions.ts";
+import type { Millis } from "../../../config/runtime/units.ts";
+import type { Coordinates, RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Controls, RegionStatus } from "./admin.node.ts";
 import { askDrained, askHealth, sendClock } from "./ask-region.node.ts";
 import { closeDoor } from "./door/door.node.ts";

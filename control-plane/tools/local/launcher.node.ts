@@ -5,12 +5,12 @@
 import type { Server } from "node:http";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { millis } from "../../../config/runtime/units.ts";
+import { countryPlace } from "../../../config/runtime/world/country-places.ts";
+import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
-import { millis } from "../../../config/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
-import { countryPlace } from "../../../config/world/country-places.ts";
-import { isRegionId, type RegionId } from "../../../config/world/regions.ts";
 import { makeStateFolder } from "../package/locations.node.ts";
 import { createAdmin } from "./admin.node.ts";
 import { sendToken } from "./ask-region.node.ts";

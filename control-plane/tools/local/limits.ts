@@ -1,6 +1,6 @@
 // Limits of the local run: of its links, doors and processes.
 
-import { KiB, MiB } from "../../../config/units.ts";
+import { KiB, MiB } from "../../../config/runtime/units.ts";
 
 export const LOCAL_LIMITS = {
   /** Bytes in flight in each direction of an emulated connection: 150 ms at 28 MB/s, more than a shop needs. */

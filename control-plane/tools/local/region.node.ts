@@ -6,7 +6,7 @@
 import { statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { convertV4MiniflareOptions, LogLevel, Miniflare, Log as RuntimeLog } from "miniflare";
-import type { RegionId } from "../../../config/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { packageFile } from "../package/locations.node.ts";
 import { LOCAL_LIMITS } from "./limits.ts";
 import { COMPATIBILITY } from "./prepare/bundle.node.ts";

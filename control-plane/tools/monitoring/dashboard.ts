@@ -2,7 +2,7 @@
 // `write-dashboard.node.ts` writes it to grafana-dashboard.json. So queries share their parts here, and users import
 // the file without building anything. A test runs every query in a real Prometheus.
 
-import { BREAKER_STATES, METRICS } from "../../../config/metrics/metric-catalogue.ts";
+import { BREAKER_STATES, METRICS } from "../../../config/runtime/metrics/metric-catalogue.ts";
 import { bands, chart, DATA_SOURCE, figure, heading, type PlacelessPanel } from "./panels.ts";
 import { chosen, countOf, ERROR_RATIO, hitRatio, rate, requests, timeToFirstByte } from "./queries.ts";
 

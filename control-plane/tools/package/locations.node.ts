@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
-import { parseJson } from "../../../config/parse-json.ts";
+import { parseJson } from "../../../config/runtime/parse-json.ts";
 
 /** Whether this code is the package's JavaScript. */
 export const IS_COMPILED: boolean = import.meta.url.endsWith(".js");

@@ -4,7 +4,7 @@
 // wrong results without an error.
 
 import { Reader, type Response } from "maxmind";
-import { parseIpAddress } from "../../../config/world/ip-address.ts";
+import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
 import { type AddressRecord, readAddressRecord } from "./address-record.ts";
 import type { Database } from "./locate.ts";
 

@@ -2,18 +2,18 @@
 // same functions as real requests, asks no origin and stores nothing. It asks hubs for drains and rings. On request,
 // every region reports what it has stored.
 
-import type { Explained, ExplainedRegion, ExplainQuery, Explanation } from "../../../config/explanation.ts";
 import { LIMITS } from "../../../config/limits.ts";
-import { askNode } from "../../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { nodesOf, ownRegion } from "../../../config/node/nodes.worker.ts";
-import { after, now } from "../../../config/node/timers.worker.ts";
+import type { Explained, ExplainedRegion, ExplainQuery, Explanation } from "../../../config/runtime/explanation.ts";
+import { askNode } from "../../../config/runtime/node/ask-node.worker.ts";
+import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
+import { nodesOf, ownRegion } from "../../../config/runtime/node/nodes.worker.ts";
+import { after, now } from "../../../config/runtime/node/timers.worker.ts";
+import { pathStart } from "../../../config/runtime/spelling/normal-url.ts";
+import { greatCircle } from "../../../config/runtime/world/distance.ts";
+import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
+import { regionPlace, regionsOf } from "../../../config/runtime/world/places.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { originGroup } from "../../../config/schema/origin-group.ts";
-import { pathStart } from "../../../config/spelling/normal-url.ts";
-import { greatCircle } from "../../../config/world/distance.ts";
-import { parseIpAddress } from "../../../config/world/ip-address.ts";
-import { regionPlace, regionsOf } from "../../../config/world/places.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
 import type { RegionRing } from "../../../control-plane/purge/wire.ts";
 import { actBefore } from "../../action/before.ts";
 import { actionPorts } from "../../action/ports.worker.ts";

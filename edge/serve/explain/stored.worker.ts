@@ -2,14 +2,14 @@
 // responses leave a region, never content. A region that a route's residency excludes is not asked, because it cannot
 // have anything.
 
-import type { LiveRegion } from "../../../config/explanation.ts";
 import { LIMITS } from "../../../config/limits.ts";
-import { NODE_URL } from "../../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { nodesOf } from "../../../config/node/nodes.worker.ts";
-import { after, within } from "../../../config/node/timers.worker.ts";
-import { millis } from "../../../config/units.ts";
-import { regionsOf } from "../../../config/world/places.ts";
+import type { LiveRegion } from "../../../config/runtime/explanation.ts";
+import { NODE_URL } from "../../../config/runtime/node/ask-node.worker.ts";
+import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
+import { nodesOf } from "../../../config/runtime/node/nodes.worker.ts";
+import { after, within } from "../../../config/runtime/node/timers.worker.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import { regionsOf } from "../../../config/runtime/world/places.ts";
 import { contextOf } from "../../regions/ask-regions.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
 import type { ShardPlace } from "../../ring/known-rings.ts";

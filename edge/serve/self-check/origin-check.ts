@@ -1,7 +1,7 @@
 // Compares what a store has answered with what the origin sends now. They differ if the origin has published something
 // without a purge, which nobody would notice otherwise until the response expires.
 
-import { addMillis, type EpochMillis, millis } from "../../../config/units.ts";
+import { addMillis, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Fields } from "../../http/fields.ts";
 import { isOriginError } from "../../http/store.ts";
 import { EDGE_LIMITS } from "../../limits.ts";

@@ -1,10 +1,10 @@
 // Requests a response again that a store has just answered, and counts whether the origin now sends another version
 // (origin-check.ts). The client does not wait for that. The region then stores the present version.
 
-import { addTop } from "../../../config/metrics/tops.ts";
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { now } from "../../../config/node/timers.worker.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { addTop } from "../../../config/runtime/metrics/tops.ts";
+import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
+import { now } from "../../../config/runtime/node/timers.worker.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { discard } from "../../body/source.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { keyedUrl } from "../../observe/record.ts";

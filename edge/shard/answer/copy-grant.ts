@@ -2,7 +2,7 @@
 // checks its copies against the purges that it learns of after this one (regions/edge-lease.ts), so the copy carries
 // all that are known here.
 
-import type { EpochMillis } from "../../../config/units.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { join } from "../../../control-plane/purge/vector.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import type { Entry } from "../../store/entry.ts";

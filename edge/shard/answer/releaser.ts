@@ -1,7 +1,7 @@
 // Builds a shard's responses: from an entry, from a fill that is being stored, from a response that is only relayed, or
 // from an error. It decides nothing about freshness or purges: its caller has just checked both.
 
-import { between, type EpochMillis, type Millis, millis } from "../../../config/units.ts";
+import { between, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import { sourceOf } from "../../body/body-parts.ts";
 import { type Body, NO_BODY } from "../../body/source.ts";
 import { bodyFrom } from "../../body/spool.ts";

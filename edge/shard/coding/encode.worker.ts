@@ -17,8 +17,8 @@ import {
   gzipSync,
   zstdCompressSync,
 } from "node:zlib";
-import type { After } from "../../../config/timers.ts";
-import { type Bytes, millis } from "../../../config/units.ts";
+import type { After } from "../../../config/runtime/timers.ts";
+import { type Bytes, millis } from "../../../config/runtime/units.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import type { ByteSource } from "../../body/source.ts";
 import type { Coding } from "../../http/accept-encoding.ts";

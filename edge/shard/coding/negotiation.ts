@@ -6,9 +6,9 @@
 // it; if the body fails, it fails in every coding. RFC 9110 sections 8.4 and 12.5.3.
 
 import { LIMITS } from "../../../config/limits.ts";
+import type { After } from "../../../config/runtime/timers.ts";
+import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
-import type { After } from "../../../config/timers.ts";
-import { type EpochMillis, millis } from "../../../config/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import { lengthOf } from "../../body/body-parts.ts";

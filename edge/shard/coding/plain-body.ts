@@ -2,8 +2,8 @@
 // and when its last reader has finished. The bytes read to find out are not lost, and the way a body ends is never
 // changed.
 
-import type { After } from "../../../config/timers.ts";
-import { millis } from "../../../config/units.ts";
+import type { After } from "../../../config/runtime/timers.ts";
+import { millis } from "../../../config/runtime/units.ts";
 import { joined } from "../../../origin/chunks.ts";
 import type { ByteSource } from "../../body/source.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";

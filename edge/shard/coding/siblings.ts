@@ -4,8 +4,8 @@
 // carries the sibling's stamp and age, and must be released within that lease. Nothing is encoded that is already
 // stored in the same coding.
 
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
-import type { EpochMillis } from "../../../config/units.ts";
 import { lengthOf, once, sourceOf } from "../../body/body-parts.ts";
 import type { Body, ByteSource } from "../../body/source.ts";
 import { ACCEPTED_FORMS, type AcceptedForm, type Coding } from "../../http/accept-encoding.ts";

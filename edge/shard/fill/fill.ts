@@ -2,7 +2,7 @@
 // because a body that a purge has invalidated must not become valid again. If an answer varies by a field that was not
 // sent, the fill asks once more.
 
-import { targetOfUrl } from "../../../config/spelling/normal-url.ts";
+import { targetOfUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
 import { discard } from "../../body/source.ts";
 import { decideStore } from "../../http/store.ts";

@@ -8,8 +8,8 @@
 // client that joins may have more. It ends early when the last of them has left.
 
 import { LIMITS } from "../../../config/limits.ts";
-import type { After } from "../../../config/timers.ts";
-import { type Millis, millis } from "../../../config/units.ts";
+import type { After } from "../../../config/runtime/timers.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { CancelSignal } from "../../../origin/ports.ts";

@@ -2,7 +2,7 @@
 // freshens the stored response, with others it makes it stale. Without validators it changes nothing, although the RFC
 // would freshen: the body may have changed, and the old one would be served as fresh.
 
-import { millis } from "../../../config/units.ts";
+import { millis } from "../../../config/runtime/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
 import { decideStore } from "../../http/store.ts";

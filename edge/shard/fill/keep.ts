@@ -2,9 +2,9 @@
 // without being stored. A stored response is stamped with the purges that were known when its origin fetch began
 // (docs/consistency.md). The shard pumps the body into a spool, so it is stored even if every reader leaves.
 
+import type { After } from "../../../config/runtime/timers.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
-import type { After } from "../../../config/timers.ts";
-import type { EpochMillis } from "../../../config/units.ts";
 import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Hold } from "../../body/flight-memory.ts";

@@ -3,7 +3,7 @@
 // only under one strong entity tag (RFC 9111 section 3.4, RFC 9110 section 15.3.7.3). A 206 without a valid
 // `Content-Range` is relayed and never stored.
 
-import { type EpochMillis, epochMillis } from "../../../config/units.ts";
+import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
 import { pump } from "../../body/pump.ts";
 import { discard } from "../../body/source.ts";

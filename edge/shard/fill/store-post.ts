@@ -3,9 +3,9 @@
 // anything its one sender put in, and only the origin vouches that it is for everyone. The POST itself is always
 // forwarded.
 
+import { normaliseUrl, partsOfUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import type { Conditions } from "../../../config/schema/conditions.ts";
 import type { Route } from "../../../config/schema/schema.ts";
-import { normaliseUrl, partsOfUrl } from "../../../config/spelling/normal-url.ts";
 import { hasExplicitLifetime } from "../../http/freshness.ts";
 import { decideStore } from "../../http/store.ts";
 import { bornAt, type Terms } from "../../http/terms.ts";

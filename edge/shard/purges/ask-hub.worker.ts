@@ -1,13 +1,13 @@
 // Asks the region's hub for the purges that a shard lacks, and for a lease.
 
-import { askNode } from "../../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { isolateName } from "../../../config/node/node-facts.worker.ts";
-import { nodesOf } from "../../../config/node/nodes.worker.ts";
-import { isOverloaded } from "../../../config/object-fault.ts";
-import type { After } from "../../../config/timers.ts";
-import type { Millis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { askNode } from "../../../config/runtime/node/ask-node.worker.ts";
+import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
+import { isolateName } from "../../../config/runtime/node/node-facts.worker.ts";
+import { nodesOf } from "../../../config/runtime/node/nodes.worker.ts";
+import { isOverloaded } from "../../../config/runtime/object-fault.ts";
+import type { After } from "../../../config/runtime/timers.ts";
+import type { Millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { SyncRequest, SyncResponse } from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";

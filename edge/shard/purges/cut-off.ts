@@ -3,8 +3,8 @@
 // never answers from its store without a lease, because a tier below would release that answer again.
 
 import { LIMITS } from "../../../config/limits.ts";
+import { between, type EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
-import { between, type EpochMillis } from "../../../config/units.ts";
 import { isWeak } from "../../http/entity-tag.ts";
 import type { Fields } from "../../http/fields.ts";
 import type { Tier } from "../../tier/wire.ts";

@@ -6,8 +6,8 @@
 // of a region in one isolate share this state. It is lost in a crash: a change in the second after that does not wait
 // for the leases from before, so for the rest of that second, edges may still answer with the older response.
 
-import { hash32 } from "../../../config/hash.ts";
-import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/units.ts";
+import { hash32 } from "../../../config/runtime/hash.ts";
+import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, EdgesBefore } from "../../tier/wire.ts";
 import type { Knowledge } from "./purge-knowledge.ts";

@@ -4,9 +4,9 @@
 // waiting.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/units.ts";
+import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { ActiveVersions } from "../../../config/version/version.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { coversAll, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews, RegionRing, SyncResponse } from "../../../control-plane/purge/wire.ts";

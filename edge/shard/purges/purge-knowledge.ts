@@ -5,10 +5,10 @@
 // (cut-off.ts). Shards of a region that share an isolate share purges and lease (isolate-knowledge.ts).
 
 import { LIMITS } from "../../../config/limits.ts";
-import { isOverloaded } from "../../../config/object-fault.ts";
-import { addMillis, between, type EpochMillis, type Millis, millis } from "../../../config/units.ts";
+import { isOverloaded } from "../../../config/runtime/object-fault.ts";
+import { addMillis, between, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { ActiveVersions } from "../../../config/version/version.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { coversAll, EMPTY_VECTOR, join, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { ApplyRequest, PurgeNews, RegionRing, SyncResponse } from "../../../control-plane/purge/wire.ts";

@@ -3,7 +3,7 @@
 // none that arrive later. The tiers below are notified that they must not store it either: by their own clocks the
 // settle time may be over, or may not have begun.
 
-import { signOfCache } from "../../../config/sign-of-cache.ts";
+import { signOfCache } from "../../../config/runtime/sign-of-cache.ts";
 import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";

@@ -4,7 +4,7 @@
 // failure, and the change is sent as a purge.
 
 import { LIMITS } from "../../../config/limits.ts";
-import type { After } from "../../../config/timers.ts";
+import type { After } from "../../../config/runtime/timers.ts";
 import type { OwnRing } from "../../ring/own-ring.ts";
 import type { Change, EdgesBefore } from "../../tier/wire.ts";
 import { waitForEdges } from "../purges/edge-leases.ts";

@@ -2,8 +2,8 @@
 // be spread. One request in a few is counted. A shard does not know how busy the others are, so it compares a key with
 // the rest of its own requests, which are about as many in every shard.
 
-import { hash32 } from "../../../config/hash.ts";
-import { addMillis, between, type EpochMillis, millis } from "../../../config/units.ts";
+import { hash32 } from "../../../config/runtime/hash.ts";
+import { addMillis, between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 
 export class HotKeys {

@@ -1,6 +1,6 @@
 // The result of one lookup in the store, and how it and the result of a fill appear in `Cache-Status` (RFC 9211).
 
-import { type Millis, millis } from "../../../config/units.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Outcome } from "../../http/cache-status.ts";
 import type { Reuse } from "../../http/reuse.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";

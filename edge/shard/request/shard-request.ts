@@ -1,7 +1,7 @@
 // One request on a cached route, with everything derived from the request and its route.
 
+import { type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
-import { type EpochMillis, type Millis, millis } from "../../../config/units.ts";
 import { Fields } from "../../http/fields.ts";
 import { insistenceOf } from "../../http/reuse.ts";
 import { type Policy, policyOf } from "../../http/terms.ts";

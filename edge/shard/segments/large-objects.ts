@@ -1,8 +1,8 @@
 // A shard's part in large objects (edge/segments/head.ts has the design). It releases heads without their bodies,
 // answers for the segments that it owns, and holds the whole bodies that arrive for its heads.
 
-import { sharesOf } from "../../../config/memory-budget.ts";
-import type { Millis } from "../../../config/units.ts";
+import { sharesOf } from "../../../config/runtime/memory-budget.ts";
+import type { Millis } from "../../../config/runtime/units.ts";
 import { lengthOf } from "../../body/body-parts.ts";
 import { received } from "../../body/received.ts";
 import { type Body, discard } from "../../body/source.ts";

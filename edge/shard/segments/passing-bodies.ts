@@ -3,10 +3,10 @@
 // ignores ranges, as RFC 9110 section 14.2 allows: a missing segment is then available only together with everything
 // before it. The origin is first asked for the rest of the object from that segment on, then for all of it.
 
-import { hash32 } from "../../../config/hash.ts";
-import { setLatest } from "../../../config/set-latest.ts";
-import type { After } from "../../../config/timers.ts";
-import { addMillis, type EpochMillis, type Millis, millis } from "../../../config/units.ts";
+import { hash32 } from "../../../config/runtime/hash.ts";
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import type { After } from "../../../config/runtime/timers.ts";
+import { addMillis, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import { roomIn } from "../../body/pump.ts";
 import { received } from "../../body/received.ts";

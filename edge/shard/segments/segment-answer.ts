@@ -1,7 +1,7 @@
 // A shard's answers to a request for a segment: the segment's bytes, or one of two statuses with a meaning of their own
 // between nodes. Like every response, a segment carries the purges that were known when it was fetched.
 
-import { type EpochMillis, millis } from "../../../config/units.ts";
+import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Body } from "../../body/source.ts";

@@ -1,7 +1,7 @@
 // The segments in a shard's store. A segment takes its age and its known purges from its own fetch,
 // and its tags from its head. It has no freshness: the head alone decides that.
 
-import { between, millis, seconds, toMillis } from "../../../config/units.ts";
+import { between, millis, seconds, toMillis } from "../../../config/runtime/units.ts";
 import { policyOf } from "../../http/terms.ts";
 import type { Entry } from "../../store/entry.ts";
 import { bodyOf } from "../fill/part-wanted.ts";

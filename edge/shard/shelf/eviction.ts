@@ -2,7 +2,7 @@
 // requested and falls with its size, and the one that is worth least among a random sample goes. Ids are hashes, so
 // neighbours are such a sample.
 
-import type { Bytes } from "../../../config/units.ts";
+import type { Bytes } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import type { Frequencies } from "./frequencies.ts";
 import { keyHashOf, type ShelfRows } from "./row.ts";

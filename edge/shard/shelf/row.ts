@@ -4,8 +4,8 @@
 // request fields that select it. A row of its own for those would double the billed writes of nearly every page, and
 // if only that row was evicted, outdated variants would not be deleted.
 
-import { hash32, shortHash } from "../../../config/hash.ts";
-import type { Bytes, EpochMillis } from "../../../config/units.ts";
+import { hash32, shortHash } from "../../../config/runtime/hash.ts";
+import type { Bytes, EpochMillis } from "../../../config/runtime/units.ts";
 import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import { Fields } from "../../http/fields.ts";

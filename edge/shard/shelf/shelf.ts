@@ -4,9 +4,9 @@
 // shelf.worker.ts chooses the moment for each. Invariant: an unsafe request is answered only after the rows of what it
 // changed are deleted. Otherwise a response from before the change could come back after a restart.
 
-import { setLatest } from "../../../config/set-latest.ts";
-import { type Bucket, takeFrom } from "../../../config/token-bucket.ts";
-import { type Bytes, between, type EpochMillis } from "../../../config/units.ts";
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import { type Bucket, takeFrom } from "../../../config/runtime/token-bucket.ts";
+import { type Bytes, between, type EpochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { join } from "../../../control-plane/purge/vector.ts";
 import type { Hold } from "../../body/flight-memory.ts";

@@ -4,10 +4,10 @@
 // a while after a failure. A shard without pauses writes once a second, and a full batch is written at once. No timer
 // outlasts the batch, so an idle shard has everything on disk and is not billed.
 
-import { log } from "../../../config/log.worker.ts";
-import type { Tally } from "../../../config/metrics/tally.ts";
-import type { After } from "../../../config/timers.ts";
-import { addMillis, type Bytes, bytes, type EpochMillis, MiB, millis } from "../../../config/units.ts";
+import { log } from "../../../config/runtime/log.worker.ts";
+import type { Tally } from "../../../config/runtime/metrics/tally.ts";
+import type { After } from "../../../config/runtime/timers.ts";
+import { addMillis, type Bytes, bytes, type EpochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import type { ShelfRow, ShelfRows } from "./row.ts";
 import { Shelf, type ShelfPorts } from "./shelf.ts";

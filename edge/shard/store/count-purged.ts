@@ -1,7 +1,7 @@
 // How many of a shard's entries new purges invalidate or make stale, for receipts and dry runs. It looks at every
 // entry.
 
-import { type Bytes, bytes, epochMillis } from "../../../config/units.ts";
+import { type Bytes, bytes, epochMillis } from "../../../config/runtime/units.ts";
 import type { Scope } from "../../../control-plane/purge/event.ts";
 import { PurgeSet, type Verdict } from "../../../control-plane/purge/purge-set.ts";
 import { EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts";

@@ -7,9 +7,9 @@
 // holds for all, because a shared fill is an anonymous request.
 
 import { LRUCache } from "lru-cache";
-import { hash32 } from "../../../config/hash.ts";
-import { ownCopy } from "../../../config/own-copy.ts";
-import type { EpochMillis } from "../../../config/units.ts";
+import { hash32 } from "../../../config/runtime/hash.ts";
+import { ownCopy } from "../../../config/runtime/own-copy.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";

@@ -3,7 +3,7 @@
 // that the disk never brings back an older response. A purge deletes no rows, because the shelf checks each row that it
 // reads. What is "at hand" is in memory: asking for it never reads the disk. Freshness is decided elsewhere.
 
-import type { StoredVariant } from "../../../config/explanation.ts";
+import type { StoredVariant } from "../../../config/runtime/explanation.ts";
 import type { Verdict } from "../../../control-plane/purge/purge-set.ts";
 import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Policy } from "../../http/terms.ts";

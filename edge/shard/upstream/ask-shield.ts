@@ -3,9 +3,9 @@
 // the request is sent the missing ones and asked once more. So a purge needs to be sent only once, because every
 // request carries the vector that its response must cover. How messages travel is decided in upstream.worker.ts.
 
+import { addMillis, between, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
-import { addMillis, between, type EpochMillis, type Millis, millis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";

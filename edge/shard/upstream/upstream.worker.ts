@@ -1,19 +1,19 @@
 // The next tier of a shard in workerd: sends requests to shields and origins, and decodes their responses. Whom to ask,
 // in which order and with what is decided in ask-shield.ts.
 
-import { log } from "../../../config/log.worker.ts";
-import { lostFields } from "../../../config/lost-fields.ts";
-import { sharesOf } from "../../../config/memory-budget.ts";
-import type { Tally } from "../../../config/metrics/tally.ts";
-import { askNode } from "../../../config/node/ask-node.worker.ts";
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { nodesOf, ownRegion } from "../../../config/node/nodes.worker.ts";
-import { now } from "../../../config/node/timers.worker.ts";
+import { log } from "../../../config/runtime/log.worker.ts";
+import { lostFields } from "../../../config/runtime/lost-fields.ts";
+import { sharesOf } from "../../../config/runtime/memory-budget.ts";
+import type { Tally } from "../../../config/runtime/metrics/tally.ts";
+import { askNode } from "../../../config/runtime/node/ask-node.worker.ts";
+import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
+import { nodesOf, ownRegion } from "../../../config/runtime/node/nodes.worker.ts";
+import { now } from "../../../config/runtime/node/timers.worker.ts";
+import type { After } from "../../../config/runtime/timers.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { originGroup } from "../../../config/schema/origin-group.ts";
 import type { Config, Origin, Route } from "../../../config/schema/schema.ts";
-import type { After } from "../../../config/timers.ts";
-import { type Millis, millis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
 import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
 import type { Connections } from "../../../origin/connections.ts";
 import { showOrigin } from "../../../origin/count.ts";

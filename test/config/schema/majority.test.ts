@@ -1,8 +1,8 @@
 // The numbers of regions that cause a warning: those where the remaining regions are no majority after a loss.
 
 import { expect, test } from "vitest";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { noMajorityWarning } from "../../../config/schema/majority.ts";
-import { REGION_IDS } from "../../../config/world/regions.ts";
 import { majorityOf } from "../../../control-plane/membership/majority.ts";
 
 test("the warning appears exactly when the remaining regions are not more than half of all", () => {

@@ -1,9 +1,9 @@
 // Tokens limited to hosts: the purges that they may see, and their quotas.
 
 import { expect, test } from "vitest";
-import { sha256 } from "../../../config/digest.worker.ts";
 import { LIMITS } from "../../../config/limits.ts";
-import { epochMillis } from "../../../config/units.ts";
+import { sha256 } from "../../../config/runtime/digest.worker.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import type { TokenRecord } from "../../../control-plane/api/access/access.ts";
 import { PurgeQuota } from "../../../control-plane/api/access/purge-quota.ts";
 import { maySee } from "../../../control-plane/api/access/token-limits.ts";

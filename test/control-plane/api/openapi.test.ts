@@ -4,8 +4,8 @@
 
 import { beforeAll, describe, expect, test } from "vitest";
 import * as z from "zod";
-import type { TracedResponse } from "../../../config/traced-response.ts";
-import { epochMillis, millis } from "../../../config/units.ts";
+import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { CODES } from "../../../control-plane/api/problems.ts";
 import { Deployment, type TOKENS } from "./deployment.ts";
 

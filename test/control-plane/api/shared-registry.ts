@@ -1,7 +1,7 @@
 // The tokens and the audit log of a deployment in tests: a real hub's registry over a log in memory, which all regions'
 // hubs share, as if they replicated at once. `mood` sets what the hubs know of each other.
 
-import type { EpochMillis } from "../../../config/units.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { Ledger } from "../../../control-plane/hub/log/ledger.ts";
 import { messages } from "../../../control-plane/hub/messages.ts";
 import { TokenRegistry } from "../../../control-plane/hub/token-registry.ts";

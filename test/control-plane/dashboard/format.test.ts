@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { epochMillis, millis } from "../../../config/units.ts";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import {
   formatAgo,
   formatBytes,

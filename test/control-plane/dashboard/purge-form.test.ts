@@ -1,7 +1,7 @@
 // The purge form as a value: its request, and the fields of the API's errors.
 
 import { describe, expect, it } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { formatClock } from "../../../control-plane/dashboard/format.ts";
 import {
   bodyOf,

@@ -1,7 +1,7 @@
 // The points of the charts, from finished spans. What was not measured is a gap.
 
 import { describe, expect, it } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import type { Span } from "../../../control-plane/dashboard/model.ts";
 import { aloneIn, latestWith, pointsOf, recentHitRatio } from "../../../control-plane/dashboard/series.ts";
 import { sampleOf, spanOf } from "./samples.ts";

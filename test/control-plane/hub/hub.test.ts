@@ -3,8 +3,8 @@
 // the message.
 
 import { describe, expect, test } from "vitest";
-import type { RegionId } from "../../../config/world/regions.ts";
-import { REGION_IDS } from "../../../config/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { GOSSIP_LIMITS } from "../../../control-plane/hub/gossip/limits.ts";
 import type { PurgeOutcome } from "../../../control-plane/hub/hub.ts";
 import { messages } from "../../../control-plane/hub/messages.ts";

@@ -1,7 +1,7 @@
 // The contract of a hub's log, as checks that throw: a unit test runs them on the log in memory, a scenario on the one
 // in SQLite inside workerd. `fresh` returns an empty log, `reopen` the same log as a restarted hub reads it.
 
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import type { EventLog, LogBase } from "../../../control-plane/hub/log/log.ts";
 import type { ControlEvent, JoinEvent, PurgeEvent } from "../../../control-plane/purge/event.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";

@@ -2,7 +2,7 @@
 // one in SQLite; tests and the simulator run hubs on it. Like a disk, it outlives the hub that uses it; `snapshot`
 // makes a backup, and `restore` restores it.
 
-import type { EpochMillis } from "../../../config/units.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { type AuditedEvent, ENTRY_KINDS, entryKind, isAudited } from "../../../control-plane/hub/audit/entry.ts";
 import { AUDIT_LIMITS } from "../../../control-plane/hub/audit/limits.ts";
 import type { HeldBy } from "../../../control-plane/hub/gossip/peer-vectors.ts";

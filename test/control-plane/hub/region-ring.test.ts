@@ -2,8 +2,8 @@
 // earlier leases are over.
 
 import { describe, expect, test } from "vitest";
-import { epochMillis, millis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { LEASES_EXPIRE_AFTER } from "../../../control-plane/hub/receipts/lease-times.ts";
 import { aimOf, describe as described, nextStep, type RingState } from "../../../control-plane/hub/region-ring.ts";

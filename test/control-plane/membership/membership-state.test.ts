@@ -3,8 +3,8 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { epochMillis, seconds } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { epochMillis, seconds } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { decidedVersions } from "../../../control-plane/hub/rollout/own-version.ts";
 import { members, replacedHubs } from "../../../control-plane/membership/membership.ts";
 import {

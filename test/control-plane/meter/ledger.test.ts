@@ -10,9 +10,9 @@ import {
   type MetricName,
   metricOf,
   TIME_BUCKETS,
-} from "../../../config/metrics/metric-catalogue.ts";
-import { type Measurements, type MeterPush, Tally } from "../../../config/metrics/tally.ts";
-import { type EpochMillis, epochMillis } from "../../../config/units.ts";
+} from "../../../config/runtime/metrics/metric-catalogue.ts";
+import { type Measurements, type MeterPush, Tally } from "../../../config/runtime/metrics/tally.ts";
+import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { MeterLedger, type StoredLedger } from "../../../control-plane/meter/ledger.ts";
 import { METER_LIMITS } from "../../../control-plane/meter/limits.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";

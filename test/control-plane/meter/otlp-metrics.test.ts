@@ -1,9 +1,9 @@
 // What a collector of OpenTelemetry learns from a meter, also over restarts.
 
 import { expect, test } from "vitest";
-import { METRICS, type MetricName, TIME_BUCKETS } from "../../../config/metrics/metric-catalogue.ts";
-import { Tally } from "../../../config/metrics/tally.ts";
-import { epochMillis } from "../../../config/units.ts";
+import { METRICS, type MetricName, TIME_BUCKETS } from "../../../config/runtime/metrics/metric-catalogue.ts";
+import { Tally } from "../../../config/runtime/metrics/tally.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { MeterLedger, type StoredLedger } from "../../../control-plane/meter/ledger.ts";
 import { metricRequests, otlpName } from "../../../control-plane/meter/otlp-metrics.ts";
 import { MetricStreams } from "../../fixtures/otlp-metrics.ts";

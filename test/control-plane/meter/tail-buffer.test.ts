@@ -1,8 +1,8 @@
 // The meter's buffer for listeners: each gets every line once, and what is missing is counted.
 
 import { expect, test } from "vitest";
-import type { TailFilter, TailLine, TailPosition } from "../../../config/metrics/tail.ts";
-import { type EpochMillis, epochMillis, millis } from "../../../config/units.ts";
+import type { TailFilter, TailLine, TailPosition } from "../../../config/runtime/metrics/tail.ts";
+import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { METER_LIMITS } from "../../../control-plane/meter/limits.ts";
 import { TailBuffer } from "../../../control-plane/meter/tail-buffer.ts";
 

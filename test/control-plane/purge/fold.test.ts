@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { epochMillis, seconds } from "../../../config/units.ts";
+import { epochMillis, seconds } from "../../../config/runtime/units.ts";
 import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
 import { coveringHosts, planFolds } from "../../../control-plane/purge/fold.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";

@@ -3,7 +3,7 @@
 // shield with a vector that omits the purge for which it rejects the answers (found by the simulator).
 
 import { expect, test } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 

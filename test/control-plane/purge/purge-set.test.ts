@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import type { ControlEvent, PurgeEvent, Scope, Severity } from "../../../control-plane/purge/event.ts";
 import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";

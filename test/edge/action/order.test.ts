@@ -2,10 +2,10 @@
 
 import { createHmac } from "node:crypto";
 import { describe, expect, test } from "vitest";
+import { normaliseUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { signatureParameters, signedUrlText } from "../../../config/runtime/spelling/signed-url.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { configSchema, type Route, routeSchema } from "../../../config/schema/schema.ts";
-import { normaliseUrl } from "../../../config/spelling/normal-url.ts";
-import { signatureParameters, signedUrlText } from "../../../config/spelling/signed-url.ts";
-import { epochMillis } from "../../../config/units.ts";
 import { actAfterwards } from "../../../edge/action/afterwards.ts";
 import { actBefore } from "../../../edge/action/before.ts";
 import { RateTable } from "../../../edge/action/rate-limit.ts";

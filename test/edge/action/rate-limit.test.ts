@@ -1,7 +1,7 @@
 // Rate limits permit a burst, refill evenly, distinguish clients, and use bounded memory.
 
 import { describe, expect, test } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { RateTable, rateFields } from "../../../edge/action/rate-limit.ts";
 
 const RATE = { requests: 3, perSeconds: 6 };

@@ -2,7 +2,7 @@
 // every signed part counts.
 
 import { describe, expect, test } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { checkSignature, mayBeSigned, takeSignature } from "../../../edge/action/signed-url.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 

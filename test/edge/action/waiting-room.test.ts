@@ -2,7 +2,7 @@
 
 import { createHmac } from "node:crypto";
 import { describe, expect, test } from "vitest";
-import { type EpochMillis, epochMillis, seconds } from "../../../config/units.ts";
+import { type EpochMillis, epochMillis, seconds } from "../../../config/runtime/units.ts";
 import { giveTurn } from "../../../edge/action/turns.ts";
 import { type Entrance, enterRoom, waitingPage } from "../../../edge/action/waiting-room.ts";
 import { Fields } from "../../../edge/http/fields.ts";

@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { sharesOf } from "../../../config/memory-budget.ts";
-import { bytes, KiB, MiB } from "../../../config/units.ts";
+import { sharesOf } from "../../../config/runtime/memory-budget.ts";
+import { bytes, KiB, MiB } from "../../../config/runtime/units.ts";
 import { FlightMemory, flightMemory, ObjectMemory } from "../../../edge/body/flight-memory.ts";
 import { Spool } from "../../../edge/body/spool.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";

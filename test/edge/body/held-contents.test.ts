@@ -1,7 +1,7 @@
 // The memory of contents at an edge: it is bounded, and comes back even from requests that the platform has ended.
 
 import { expect, test } from "vitest";
-import { epochMillis, millis } from "../../../config/units.ts";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { HeldContents } from "../../../edge/body/held-contents.ts";
 
 const START = epochMillis(1_000_000);

@@ -1,7 +1,7 @@
 // The coalescer alone: which requests join which fetch, what is removed at its end, and how long a request waits.
 
 import { describe, expect, test } from "vitest";
-import { millis } from "../../../config/units.ts";
+import { millis } from "../../../config/runtime/units.ts";
 import { InFlight, waitFor } from "../../../edge/body/in-flight.ts";
 
 interface Work {

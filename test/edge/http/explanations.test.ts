@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { parseItem, parseList } from "structured-headers";
 import { describe, expect, it, test } from "vitest";
-import { millis } from "../../../config/units.ts";
+import { millis } from "../../../config/runtime/units.ts";
 import { cacheStatusMember, type Outcome } from "../../../edge/http/cache-status.ts";
 import { problem } from "../../../edge/http/problem.ts";
 import { serverTiming } from "../../../edge/serve/answer.ts";

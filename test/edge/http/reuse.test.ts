@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
-import { epochMillis, millis } from "../../../config/units.ts";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { type Circumstances, decideReuse, onlyIfCached } from "../../../edge/http/reuse.ts";
 import type { Terms } from "../../../edge/http/terms.ts";
 import { fieldsOf, NOW, POLICY, policyWith, storedWith } from "./exchange.ts";

@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { dateIn, decide, NOW, policyWith, refusalOf, termsOf } from "./exchange.ts";
 
 const DAY = 86_400;

@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { ageAt, bornAt } from "../../../edge/http/terms.ts";
 import { dateIn, fieldsOf, NOW, policyWith } from "./exchange.ts";
 

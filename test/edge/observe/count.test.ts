@@ -2,8 +2,8 @@
 // the way.
 
 import { expect, test } from "vitest";
-import { Tally } from "../../../config/metrics/tally.ts";
-import type { Tops } from "../../../config/metrics/tops.ts";
+import { Tally } from "../../../config/runtime/metrics/tally.ts";
+import type { Tops } from "../../../config/runtime/metrics/tops.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { countTop, RequestSums, WithheldFields } from "../../../edge/observe/count.ts";
 import type { RecordedResponse } from "../../../edge/observe/record.ts";

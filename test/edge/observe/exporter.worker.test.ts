@@ -2,7 +2,7 @@
 
 import { afterEach, expect, test, vi } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 import { Exporter } from "../../../edge/observe/exporter.worker.ts";
 import { EXPORT_LIMITS } from "../../../edge/observe/limits.ts";
 import { edgeTally } from "../../../edge/observe/tally.worker.ts";

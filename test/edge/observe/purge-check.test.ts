@@ -1,7 +1,7 @@
 // A response that ignores a complete purge is found, and nothing else is reported.
 
 import { expect, test } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { PurgeCheck, type ReportedPurge } from "../../../edge/observe/purge-check.ts";
 
 const purge = (id: string, severity: "soft" | "hard", scope: ReportedPurge["scopes"][number], state = "complete") =>

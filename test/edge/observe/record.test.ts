@@ -3,8 +3,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { type MeterPush, Tally } from "../../../config/metrics/tally.ts";
-import type { TracedResponse } from "../../../config/traced-response.ts";
+import { type MeterPush, Tally } from "../../../config/runtime/metrics/tally.ts";
+import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { type RecordedResponse, RequestRecord } from "../../../edge/observe/record.ts";

@@ -1,12 +1,12 @@
 // Which requests an edge counts as clients' requests.
 
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { MEASURING_AGENT } from "../../../config/metrics/measuring-agent.ts";
-import type { MeterPush } from "../../../config/metrics/tally.ts";
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { epochMillis } from "../../../config/units.ts";
+import { MEASURING_AGENT } from "../../../config/runtime/metrics/measuring-agent.ts";
+import type { MeterPush } from "../../../config/runtime/metrics/tally.ts";
+import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EXPORT_LIMITS } from "../../../edge/observe/limits.ts";
 import { record } from "../../../edge/observe/record.worker.ts";

@@ -1,8 +1,8 @@
 // Records of requests as an edge leaves them, for the tests of their readers.
 
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { epochMillis, millis } from "../../../config/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { type RecordedResponse, RequestRecord } from "../../../edge/observe/record.ts";
 import { admit } from "../../../edge/request/admit.ts";

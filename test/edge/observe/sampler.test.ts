@@ -1,8 +1,8 @@
 // Which requests are counted for `meridian top`, logged, traced and shown to listeners.
 
 import { describe, expect, test } from "vitest";
-import type { TailLine } from "../../../config/metrics/tail.ts";
-import { epochMillis } from "../../../config/units.ts";
+import type { TailLine } from "../../../config/runtime/metrics/tail.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { RequestRecord } from "../../../edge/observe/record.ts";
 import { LineSample, Sampler } from "../../../edge/observe/sampler.ts";

@@ -1,7 +1,7 @@
 // The spans that a collector receives, in the encoding that OTLP demands.
 
 import { expect, test } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import type { RecordedResponse } from "../../../edge/observe/record.ts";
 import { exportRequest, spansOf } from "../../../edge/observe/spans.ts";
 import { spanId, type TraceContext } from "../../../edge/request/trace.ts";

@@ -2,8 +2,8 @@
 // but they never fail for that reason.
 
 import { describe, expect, test } from "vitest";
-import { epochMillis, millis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { RegionAsker } from "../../../edge/regions/ask-regions.ts";

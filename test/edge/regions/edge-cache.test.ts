@@ -4,8 +4,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
+import { epochMillis, KiB, millis } from "../../../config/runtime/units.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
-import { epochMillis, KiB, millis } from "../../../config/units.ts";
 import { formatDot } from "../../../control-plane/purge/vector.ts";
 import { sourceOf } from "../../../edge/body/body-parts.ts";
 import type { Body } from "../../../edge/body/source.ts";

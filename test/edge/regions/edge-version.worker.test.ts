@@ -2,7 +2,7 @@
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { settingsText } from "../../../config/version/settings.ts";
 import { COMPILED } from "../../../config/version/version.ts";

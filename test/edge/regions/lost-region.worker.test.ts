@@ -2,9 +2,9 @@
 // long.
 
 import { expect, test } from "vitest";
-import type { After } from "../../../config/timers.ts";
-import { type EpochMillis, epochMillis, millis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import type { After } from "../../../config/runtime/timers.ts";
+import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { RegionAsker, type RegionPorts } from "../../../edge/regions/ask-regions.ts";
 import { admit } from "../../../edge/request/admit.ts";

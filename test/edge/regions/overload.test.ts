@@ -3,8 +3,8 @@
 // this test first.
 
 import { expect, test } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { RegionAsker, type RegionPorts } from "../../../edge/regions/ask-regions.ts";
 import { admit } from "../../../edge/request/admit.ts";

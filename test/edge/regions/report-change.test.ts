@@ -1,7 +1,7 @@
 // Where a change is reported, in which order, and what happens if a region does not answer.
 
 import { describe, expect, test } from "vitest";
-import type { RegionId } from "../../../config/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { reportChange } from "../../../edge/regions/report-change.ts";
 
 /**

@@ -4,11 +4,11 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
+import { CONTINENTS } from "../../../config/runtime/world/continents.ts";
+import { countryCodes } from "../../../config/runtime/world/country-places.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { type EpochMillis, epochMillis, millis } from "../../../config/units.ts";
-import { CONTINENTS } from "../../../config/world/continents.ts";
-import { countryCodes } from "../../../config/world/country-places.ts";
-import { REGION_IDS, type RegionId } from "../../../config/world/regions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { contextOf, RegionAsker, type RegionPorts } from "../../../edge/regions/ask-regions.ts";
 import { admit } from "../../../edge/request/admit.ts";

@@ -1,7 +1,7 @@
 // Which requests have content, and that all of it is forwarded.
 
 import { expect, test } from "vitest";
-import { type Millis, millis } from "../../../config/units.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { contentOf, type ReadContent, wholeContentOf } from "../../../edge/request/content.worker.ts";
 
 const LONG: Millis = millis(60_000);

@@ -1,7 +1,7 @@
 // Which WebSocket handshakes reach the origin when their URL may be a stored page.
 
 import { expect, test } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { type Handshake, Handshakes, handshakeOf } from "../../../edge/request/handshakes.ts";

@@ -2,9 +2,9 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { weightsOf } from "../../../config/runtime/world/places.ts";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { regionSchema } from "../../../config/schema/schema.ts";
-import { weightsOf } from "../../../config/world/places.ts";
-import { REGION_IDS } from "../../../config/world/regions.ts";
 import { buildRing, type Ring } from "../../../edge/ring/ring.ts";
 
 const KEYS = Array.from({ length: 20_000 }, (_, index) => `https://shop.example/p/${index}`);

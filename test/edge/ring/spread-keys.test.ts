@@ -1,7 +1,7 @@
 // Hot keys: their owners notice them, and edges spread their requests over several shards.
 
 import { describe, expect, test } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { buildRing } from "../../../edge/ring/ring.ts";
 import { SpreadKeys } from "../../../edge/ring/spread-keys.ts";

@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { type EpochMillis, epochMillis } from "../../../config/units.ts";
-import type { RegionId } from "../../../config/world/regions.ts";
+import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { askInOrder, mustArriveOnce } from "../../../edge/route/ask-in-order.ts";
 import { RegionHealth } from "../../../edge/route/region-health.ts";

@@ -3,12 +3,12 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { millis } from "../../../config/runtime/units.ts";
+import { CONTINENTS } from "../../../config/runtime/world/continents.ts";
+import { countryCodes, countryPlace } from "../../../config/runtime/world/country-places.ts";
+import type { Trip } from "../../../config/runtime/world/expected-trip.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionSchema } from "../../../config/schema/schema.ts";
-import { millis } from "../../../config/units.ts";
-import { CONTINENTS } from "../../../config/world/continents.ts";
-import { countryCodes, countryPlace } from "../../../config/world/country-places.ts";
-import type { Trip } from "../../../config/world/expected-trip.ts";
-import { REGION_IDS, type RegionId } from "../../../config/world/regions.ts";
 import { type ChoiceInput, chooseRegion } from "../../../edge/route/choose-region.ts";
 import type { Place } from "../../../edge/route/geo/place.ts";
 

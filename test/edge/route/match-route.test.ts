@@ -1,8 +1,8 @@
 // The route of a request: the first match, with exact patterns that no other spelling can bypass.
 
 import { describe, expect, test } from "vitest";
+import { normaliseUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
-import { normaliseUrl } from "../../../config/spelling/normal-url.ts";
 import { matchRoute } from "../../../edge/route/match-route.ts";
 
 const route = (match: object, name = "r"): Route => routeSchema.parse({ name, origin: "shop", match });

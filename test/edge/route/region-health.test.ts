@@ -3,7 +3,7 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { addMillis, epochMillis, millis } from "../../../config/units.ts";
+import { addMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { RegionHealth } from "../../../edge/route/region-health.ts";
 

@@ -2,10 +2,10 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { epochMillis, type Millis, millis } from "../../../config/units.ts";
-import { dataCentre } from "../../../config/world/data-centres.ts";
-import type { Trip } from "../../../config/world/expected-trip.ts";
-import { REGION_IDS, type RegionId } from "../../../config/world/regions.ts";
+import { epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import { dataCentre } from "../../../config/runtime/world/data-centres.ts";
+import type { Trip } from "../../../config/runtime/world/expected-trip.ts";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { inOrder, RoundTrips } from "../../../edge/route/round-trips.ts";
 

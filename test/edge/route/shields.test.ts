@@ -2,9 +2,9 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { regionSchema } from "../../../config/schema/schema.ts";
-import { REGION_IDS, type RegionId } from "../../../config/world/regions.ts";
 import { shieldRegions, shieldsToTry } from "../../../edge/route/shields.ts";
 
 const configOf = (...regions: RegionId[]) => ({

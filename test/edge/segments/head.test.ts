@@ -1,7 +1,7 @@
 // Heads between tiers: who may get one without its body, and what a shard does that needs the body after all.
 
 import { expect, test } from "vitest";
-import { MiB } from "../../../config/units.ts";
+import { MiB } from "../../../config/runtime/units.ts";
 import { takesHead } from "../../../edge/segments/head.ts";
 import { bodyOf, bytesOf, LargeOrigin, untilDoneBehind } from "../../fixtures/large-origin.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";

@@ -1,7 +1,7 @@
 // Clients that disconnect before they get a response: their fetch is cancelled, unless another request needs it.
 
 import { describe, expect, test } from "vitest";
-import { millis } from "../../../config/units.ts";
+import { millis } from "../../../config/runtime/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { Cancellation } from "../../../edge/shard/fill/flights.ts";

@@ -2,7 +2,7 @@
 // once succeeded.
 
 import { describe, expect, test } from "vitest";
-import { KiB } from "../../../config/units.ts";
+import { KiB } from "../../../config/runtime/units.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";
 

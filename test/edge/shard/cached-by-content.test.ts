@@ -2,7 +2,7 @@
 // counted.
 
 import { expect, test } from "vitest";
-import { MiB, millis } from "../../../config/units.ts";
+import { MiB, millis } from "../../../config/runtime/units.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { OwnRing } from "../../../edge/ring/own-ring.ts";

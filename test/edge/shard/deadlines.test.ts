@@ -3,8 +3,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { epochMillis, millis } from "../../../config/units.ts";
 import { ShieldAsker } from "../../../edge/shard/upstream/ask-shield.ts";
 import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 

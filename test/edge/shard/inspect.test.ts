@@ -1,7 +1,7 @@
 // What a shard reports as stored, and that looking changes nothing.
 
 import { describe, expect, test } from "vitest";
-import { millis } from "../../../config/units.ts";
+import { millis } from "../../../config/runtime/units.ts";
 import type { Scope } from "../../../control-plane/purge/event.ts";
 import { identityFields } from "../../../edge/http/compression.ts";
 import { Fields } from "../../../edge/http/fields.ts";

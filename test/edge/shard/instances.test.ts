@@ -1,7 +1,7 @@
 // What an isolate counts for instances of shards that have ended without returning it.
 
 import { expect, test } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { Instances } from "../../../edge/shard/instances.ts";
 

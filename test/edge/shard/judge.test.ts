@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { millis } from "../../../config/units.ts";
+import { millis } from "../../../config/runtime/units.ts";
 import type { Scope, Severity } from "../../../control-plane/purge/event.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";

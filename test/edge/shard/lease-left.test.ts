@@ -3,7 +3,7 @@
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { type EpochMillis, epochMillis, millis } from "../../../config/units.ts";
+import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { Observed } from "../../../edge/shard/observed.ts";

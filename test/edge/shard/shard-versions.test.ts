@@ -1,9 +1,9 @@
 // By which version a shard handles a request, and what happens to stored responses when a region's version changes.
 
 import { describe, expect, test } from "vitest";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { epochMillis, millis } from "../../../config/units.ts";
 import { configOfVersion, settingsText } from "../../../config/version/settings.ts";
 import { type ActiveVersions, COMPILED, type VersionId } from "../../../config/version/version.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";

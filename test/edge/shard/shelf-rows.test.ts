@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { addMillis, bytes, epochMillis, MiB, millis } from "../../../config/units.ts";
+import { addMillis, bytes, epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { policyOf } from "../../../edge/http/terms.ts";

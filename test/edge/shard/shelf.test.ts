@@ -2,8 +2,8 @@
 // was invalidated meanwhile. `test/sim` tries this with faults of the disk at random moments.
 
 import { describe, expect, test, vi } from "vitest";
+import { KiB, MiB } from "../../../config/runtime/units.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
-import { KiB, MiB } from "../../../config/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { policyOf } from "../../../edge/http/terms.ts";

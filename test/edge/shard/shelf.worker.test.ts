@@ -1,7 +1,7 @@
 // When a shard writes to its disk: a failed write resets the shard, which breaks off the responses that it is sending.
 
 import { expect, test } from "vitest";
-import { epochMillis, MiB, millis } from "../../../config/units.ts";
+import { epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { policyOf } from "../../../edge/http/terms.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { Frequencies } from "../../../edge/shard/shelf/frequencies.ts";

@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { bytes, KiB } from "../../../config/units.ts";
+import { bytes, KiB } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
 import type { Entry } from "../../../edge/store/entry.ts";

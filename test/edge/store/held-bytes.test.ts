@@ -5,7 +5,7 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
-import { bytes, epochMillis, MiB, millis } from "../../../config/units.ts";
+import { bytes, epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";

@@ -1,7 +1,7 @@
 // The response to a client from a stored one: conditions, ranges, HEAD, and Meridian's own errors.
 
 import { describe, expect, test } from "vitest";
-import { epochMillis, millis } from "../../../config/units.ts";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Body } from "../../../edge/body/source.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { answerFrom, releaseFailure } from "../../../edge/store/release.ts";

@@ -1,7 +1,7 @@
 // What memory keeps, on small traces made here. `npm run bench -- traces` measures real ones.
 
 import { describe, expect, test } from "vitest";
-import { bytes, KiB, MiB } from "../../../config/units.ts";
+import { bytes, KiB, MiB } from "../../../config/runtime/units.ts";
 import { type Trace, withForesight, withLru, withProduction } from "../../fixtures/replay.ts";
 import { Chance } from "../../sim/chance.ts";
 

@@ -1,7 +1,7 @@
 // Fields in messages to the platform, and bodies from it.
 
 import { describe, expect, test } from "vitest";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import {

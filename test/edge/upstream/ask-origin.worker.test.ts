@@ -1,9 +1,9 @@
 // What is counted and logged when a site's first origin fails.
 
 import { expect, test, vi } from "vitest";
-import { Tally } from "../../../config/metrics/tally.ts";
+import { Tally } from "../../../config/runtime/metrics/tally.ts";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { epochMillis, millis } from "../../../config/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import type { UpstreamRequest } from "../../../edge/tier/tier.ts";
 import { askOrigin } from "../../../edge/upstream/ask-origin.worker.ts";

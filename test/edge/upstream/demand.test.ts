@@ -3,7 +3,7 @@
 // at a time.
 
 import { describe, expect, test } from "vitest";
-import { millis } from "../../../config/units.ts";
+import { millis } from "../../../config/runtime/units.ts";
 import type { Upstream } from "../../../edge/tier/tier.ts";
 import { clientToCharge, rankOf } from "../../../edge/upstream/demand.ts";
 import { Turns } from "../../../origin/turns.ts";

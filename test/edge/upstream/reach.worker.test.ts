@@ -2,9 +2,9 @@
 // sign of life.
 
 import { describe, expect, test } from "vitest";
-import { after } from "../../../config/node/timers.worker.ts";
+import { after } from "../../../config/runtime/node/timers.worker.ts";
+import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { type EpochMillis, epochMillis, millis } from "../../../config/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { RegionAsker } from "../../../edge/regions/ask-regions.ts";
 import { admit } from "../../../edge/request/admit.ts";

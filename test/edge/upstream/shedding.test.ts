@@ -2,7 +2,7 @@
 // other, and clients that leave after two seconds.
 
 import { describe, expect, test } from "vitest";
-import { epochMillis, millis } from "../../../config/units.ts";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { Shedding } from "../../../edge/upstream/shedding.ts";
 

@@ -2,7 +2,7 @@
 // probe's arguments. `/object/NAME/...` runs the probe in an object.
 
 import { DurableObject } from "cloudflare:workers";
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 
 let visits = 0;
 

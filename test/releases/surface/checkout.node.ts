@@ -26,7 +26,12 @@ const ENTRIES = ["config/schema.ts", "config/schema/schema.ts", "control-plane/c
 /** The surface of the checkout at this absolute path, whose control API has this description. */
 export async function surfaceOf(checkout: string, api: OpenApi): Promise<Surface> {
   const { configSchema } = await load(checkout, "config/schema/schema.ts", "config/schema.ts");
-  const { METRICS } = await load(checkout, "config/metrics/metric-catalogue.ts", "config/metric-catalogue.ts");
+  const { METRICS } = await load(
+    checkout,
+    "config/runtime/metrics/metric-catalogue.ts",
+    "config/metrics/metric-catalogue.ts",
+    "config/metric-catalogue.ts",
+  );
   const metrics = Object.entries<{ kind: string; labels: string[] }>(METRICS);
   return {
     ...schemaSurface("settings", configSchema.toJSONSchema({ io: "input", unrepresentable: "any" }), "input"),

@@ -2,7 +2,7 @@
 // link. Another object runs the log's test suite on its own SQLite database, which a test runner cannot access.
 
 import { DurableObject } from "cloudflare:workers";
-import { epochMillis } from "../../../config/units.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { Hub as RealHub } from "../../../control-plane/hub/hub.worker.ts";
 import { Ledger } from "../../../control-plane/hub/log/ledger.ts";
 import { SqlLog } from "../../../control-plane/hub/log/log.worker.ts";

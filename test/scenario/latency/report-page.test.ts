@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Browser, chromium } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { epochMillis, millis } from "../../../config/units.ts";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { PLACE_OF_REGION } from "../../../control-plane/tools/latency/places.ts";
 import type { LatencyReport } from "../../../control-plane/tools/latency/report.ts";
 import { reportHtml } from "../../../control-plane/tools/latency/report-html.node.ts";

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { RegionId } from "../../../config/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Diagnosis } from "../../../control-plane/api/observe/diagnosis.ts";
 import { register } from "../../../control-plane/tools/cli/commands/doctor.node.ts";
 import type { CheckResult } from "../../../control-plane/tools/cli/doctor/check-result.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import type { Server } from "node:http";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { millis } from "../../../config/units.ts";
+import { millis } from "../../../config/runtime/units.ts";
 import { closeDoor, createDoor, openOn } from "../../../control-plane/tools/local/door/door.node.ts";
 import { LOCAL_LIMITS } from "../../../control-plane/tools/local/limits.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import { createServer as createSilence } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { REGIONS } from "../../../config/world/regions.ts";
+import { REGIONS } from "../../../config/runtime/world/regions.ts";
 import { closeDoor, openOn } from "../../../control-plane/tools/local/door/door.node.ts";
 import { createFrontDoor } from "../../../control-plane/tools/local/door/doors.node.ts";
 import { LOCAL_LIMITS } from "../../../control-plane/tools/local/limits.ts";

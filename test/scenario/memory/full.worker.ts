@@ -1,9 +1,9 @@
 // The deployed script with paths that fill what requests cannot fill within seconds: rates of many clients, and the
 // edge's copies with the purges for them.
 
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { bytes, epochMillis, millis } from "../../../config/units.ts";
-import { REGION_IDS } from "../../../config/world/regions.ts";
+import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
+import { bytes, epochMillis, millis } from "../../../config/runtime/units.ts";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { actionPorts } from "../../../edge/action/ports.worker.ts";

@@ -6,7 +6,7 @@ import { type AddressInfo, connect, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { convertV4MiniflareOptions, Miniflare, NoOpLog } from "miniflare";
 import { Pool } from "undici";
-import { KiB, MiB } from "../../../config/units.ts";
+import { KiB, MiB } from "../../../config/runtime/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { bundleWorker, COMPATIBILITY } from "../../../control-plane/tools/local/prepare/bundle.node.ts";
 import { freePort } from "../../../control-plane/tools/local/prepare/free-ports.node.ts";

@@ -2,7 +2,7 @@
 // overloaded object does on the platform, let requests queue, or keep a change waiting. Doors: `/recorded` returns and
 // clears the record; `/overload/NAME`, `/delay/NAME`, `/hold/NAME` and `/relieve/NAME`.
 
-import type { Environment } from "../../../config/node/environment.worker.ts";
+import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 import edge, { Hub as RealHub, Shard as RealShard } from "../../../edge/worker.ts";
 
 export { Meter } from "../../../edge/worker.ts";

@@ -3,8 +3,8 @@
 // environment.
 
 import { DurableObject } from "cloudflare:workers";
-import type { Environment } from "../../../config/node/environment.worker.ts";
-import { objectTimers } from "../../../config/node/timers.worker.ts";
+import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
+import { objectTimers } from "../../../config/runtime/node/timers.worker.ts";
 import { createOriginClient, type WorkerOriginClient } from "../../../origin/fetch.worker.ts";
 
 interface Env extends Environment {

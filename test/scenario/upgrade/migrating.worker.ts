@@ -2,7 +2,7 @@
 // query says how its second migration ends. Every answer shows the database afterwards.
 
 import { DurableObject } from "cloudflare:workers";
-import { migrateDatabase, type ObjectDatabase } from "../../../config/stored/migrate-database.ts";
+import { migrateDatabase, type ObjectDatabase } from "../../../config/runtime/stored/migrate-database.ts";
 
 /** Ten megabytes exceed SQLite's page cache, so that half a migration reaches the disk. */
 const firstTables = `CREATE TABLE notes AS

@@ -1,6 +1,6 @@
 // Checks changes by unsafe methods: once a region has confirmed one, it answers no later request with an older version.
 
-import type { RegionId } from "../../../config/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Findings } from "../findings.ts";
 import { type Origin, pathOf } from "../origin.ts";
 import type { Scheduler } from "../scheduler.ts";

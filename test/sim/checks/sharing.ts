@@ -7,7 +7,7 @@
 // - the origin gets a client's whole request at most once, and no other request for a page that was always private;
 // - an origin's error does not replace a stored response.
 
-import type { RegionId } from "../../../config/world/regions.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Fields } from "../../../edge/http/fields.ts";
 import type { Findings } from "../findings.ts";
 import { type Fetch, type Origin, pathOf } from "../origin.ts";

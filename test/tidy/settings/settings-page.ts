@@ -3,6 +3,7 @@
 // comment or none: then the object is one setting, whose comment describes it as a whole.
 
 import type { z } from "zod";
+import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { actionsSchema } from "../../../config/schema/action-schema.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { keySchema, matchSchema, ttlSchema } from "../../../config/schema/route-parts.ts";
@@ -14,7 +15,6 @@ import {
   telemetrySchema,
   tracesSchema,
 } from "../../../config/schema/telemetry-schema.ts";
-import { REGION_IDS } from "../../../config/world/regions.ts";
 import type { SourceFile } from "../source-tree.ts";
 
 /** The page that lists all settings. */

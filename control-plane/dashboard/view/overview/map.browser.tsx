@@ -6,7 +6,7 @@
 
 import { geoEqualEarthRaw } from "d3-geo";
 import type { JSX } from "preact";
-import type { Coordinates } from "../../../../config/world/regions.ts";
+import type { Coordinates } from "../../../../config/runtime/world/regions.ts";
 import { formatPlural, formatRate } from "../../format.ts";
 import { cutLine, labelSides } from "../../map-layout.ts";
 import { type CutLink, HEALTHS, healthOf, type PageHealth, type Region } from "../../model.ts";

@@ -2,7 +2,7 @@
 // purge is applied there. All of it is foreign input, possibly an attacker's: it is shown as text and never as markup.
 
 import type { JSX } from "preact";
-import type { EpochMillis } from "../../../../config/units.ts";
+import type { EpochMillis } from "../../../../config/runtime/units.ts";
 import { formatAgo } from "../../format.ts";
 import { instantOf, type Purge, scopesOf } from "../../model.ts";
 import { outcomeOf, progressOf } from "../../purge-form.ts";

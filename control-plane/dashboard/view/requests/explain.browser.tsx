@@ -1,8 +1,8 @@
 // Explains how a request would be served: by which region, from what, and why.
 
 import type { JSX } from "preact";
-import { explainCause } from "../../../../config/causes.ts";
-import { epochMillis } from "../../../../config/units.ts";
+import { explainCause } from "../../../../config/runtime/causes.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import type { PageControls } from "../../controls.ts";
 import { formatFor, formatMillis } from "../../format.ts";
 import type { PageExplanation } from "../../model.ts";

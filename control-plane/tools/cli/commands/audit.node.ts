@@ -1,7 +1,7 @@
 // `meridian audit`: who did what through the control API, when, from where, and with which outcome.
 
 import type { Command } from "commander";
-import { REGION_IDS } from "../../../../config/world/regions.ts";
+import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
 import type { AnswerOf } from "../../../api/route.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { AUDIT_LIMITS } from "../../../hub/audit/limits.ts";

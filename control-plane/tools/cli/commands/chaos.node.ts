@@ -3,8 +3,8 @@
 // launcher.
 
 import type { Command } from "commander";
-import { type Millis, seconds } from "../../../../config/units.ts";
-import { REGION_IDS } from "../../../../config/world/regions.ts";
+import { type Millis, seconds } from "../../../../config/runtime/units.ts";
+import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
 import { SteadyClients } from "../../chaos/clients.node.ts";
 import { defaultFaults, FAULT_KINDS, type LocalFault, parseFault, type Targets } from "../../chaos/faults.ts";
 import { CHAOS_LIMITS } from "../../chaos/limits.ts";

@@ -4,7 +4,7 @@
 // words or files, after a dash options, else commands or arguments.
 
 import { Argument, type Command, type Option } from "commander";
-import { REGION_IDS } from "../../../../config/world/regions.ts";
+import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
 import { installedFile } from "../../package/locations.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { quoted, shellWord } from "../text/shell-word.ts";

@@ -3,7 +3,7 @@
 
 import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
-import { REGION_IDS } from "../../../../config/world/regions.ts";
+import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
 import type { ConfigState } from "../../../api/rollout/schemas.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { ROLLOUT_LIMITS } from "../../../hub/rollout/limits.ts";

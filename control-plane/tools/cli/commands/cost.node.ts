@@ -2,8 +2,8 @@
 // with the platform's own cache. It asks nobody: the figures come from measurements on virtual time (test/cost/).
 
 import { type Command, InvalidArgumentError } from "commander";
-import { regionsOf } from "../../../../config/world/places.ts";
-import { isRegionId, type RegionId } from "../../../../config/world/regions.ts";
+import { regionsOf } from "../../../../config/runtime/world/places.ts";
+import { isRegionId, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import { type Bill, billOf, type Item, platformCacheBill } from "../cost/bill.ts";
 import { MEASURED, MEASURED_ON } from "../cost/measured.generated.ts";
 import { PLAN_DOLLARS, PRICES_READ_ON, UNITS } from "../cost/prices.ts";

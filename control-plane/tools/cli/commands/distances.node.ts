@@ -1,4 +1,4 @@
-// `meridian distances`: the table of emulated round-trip times between regions, from config/world/distance.ts.
+// `meridian distances`: the table of emulated round-trip times between regions, from config/runtime/world/distance.ts.
 // Prints only; it needs no running deployment.
 
 import type { Command } from "commander";
@@ -7,8 +7,8 @@ import {
   FIBRE_KILOMETRES_PER_MILLI,
   PATH_FACTOR,
   roundTrip,
-} from "../../../../config/world/distance.ts";
-import { REGION_IDS, REGIONS } from "../../../../config/world/regions.ts";
+} from "../../../../config/runtime/world/distance.ts";
+import { REGION_IDS, REGIONS } from "../../../../config/runtime/world/regions.ts";
 
 /** Adds `distances` to the program. */
 export function register(program: Command): void {

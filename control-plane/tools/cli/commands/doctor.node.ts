@@ -3,7 +3,7 @@
 // codes: 0 no problem (warnings are none), 1 a problem, 2 bad usage.
 
 import type { Command } from "commander";
-import { regionsOf } from "../../../../config/world/places.ts";
+import { regionsOf } from "../../../../config/runtime/world/places.ts";
 import type { Diagnosis } from "../../../api/observe/diagnosis.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";

@@ -3,8 +3,8 @@
 // that was answered. It calls the API, which asks no origin and stores nothing for it.
 
 import type { Command } from "commander";
-import { NAVIGATION_LINES } from "../../../../config/browser-fields.ts";
-import { millis } from "../../../../config/units.ts";
+import { NAVIGATION_LINES } from "../../../../config/runtime/browser-fields.ts";
+import { millis } from "../../../../config/runtime/units.ts";
 import type { TracedRequest } from "../../../api/observe/traced.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";

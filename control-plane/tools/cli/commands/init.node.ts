@@ -6,7 +6,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { type Command, InvalidArgumentError } from "commander";
-import { lossText, lostFields } from "../../../../config/lost-fields.ts";
+import { lossText, lostFields } from "../../../../config/runtime/lost-fields.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG, loadConfiguration } from "../../local/prepare/configuration.node.ts";
 import { DEFAULT_FRONT_DOOR } from "../../local/prepare/ports.ts";
 import {

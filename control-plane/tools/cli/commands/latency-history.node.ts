@@ -1,7 +1,7 @@
 // `meridian latency history`: how the latency of each URL developed over the runs made from here.
 
 import type { Command } from "commander";
-import { millis } from "../../../../config/units.ts";
+import { millis } from "../../../../config/runtime/units.ts";
 import { type LatencyTrend, readHistory, trendsOf } from "../../latency/history/history.ts";
 import { readHistoryFile } from "../../latency/history/history-file.node.ts";
 import { formatMillis } from "../../latency/text.ts";

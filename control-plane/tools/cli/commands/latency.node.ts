@@ -2,7 +2,7 @@
 // the options; `latency/` reads them and makes a run, and control-plane/tools/latency/ measures.
 
 import { type Command, Option } from "commander";
-import { millis } from "../../../../config/units.ts";
+import { millis } from "../../../../config/runtime/units.ts";
 import { processClock } from "../../latency/clock.node.ts";
 import { repeatEvery } from "../../latency/history/schedule.ts";
 import { LATENCY_LIMITS } from "../../latency/limits.ts";

@@ -4,8 +4,8 @@
 
 import type { Command } from "commander";
 import { LIMITS } from "../../../../config/limits.ts";
-import { bytes } from "../../../../config/units.ts";
-import type { RegionId } from "../../../../config/world/regions.ts";
+import { bytes } from "../../../../config/runtime/units.ts";
+import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import type { PrefetchResult } from "../../../api/prefetch/lines.ts";
 import { PrefetchSum } from "../../../api/prefetch/result.ts";
 import type { Given } from "../../../api/route.ts";

@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { type Command, Option } from "commander";
 import type { z } from "zod";
 import { LIMITS } from "../../../../config/limits.ts";
-import { parseJson } from "../../../../config/parse-json.ts";
+import { parseJson } from "../../../../config/runtime/parse-json.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { keySetSchema, receiptSchema } from "../../../api/schemas.ts";
 import { type ApiAnswer, readAs } from "../client.node.ts";

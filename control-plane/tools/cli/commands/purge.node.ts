@@ -5,7 +5,7 @@ import { randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { LIMITS } from "../../../../config/limits.ts";
-import { isRegionId, REGION_IDS, type RegionId } from "../../../../config/world/regions.ts";
+import { isRegionId, REGION_IDS, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import type { Given } from "../../../api/route.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { dryRunSchema, receiptSchema } from "../../../api/schemas.ts";

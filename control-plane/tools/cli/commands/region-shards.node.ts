@@ -3,9 +3,9 @@
 
 import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
-import { millis } from "../../../../config/units.ts";
-import { weightsOf } from "../../../../config/world/places.ts";
-import { isRegionId, REGION_IDS, type RegionId } from "../../../../config/world/regions.ts";
+import { millis } from "../../../../config/runtime/units.ts";
+import { weightsOf } from "../../../../config/runtime/world/places.ts";
+import { isRegionId, REGION_IDS, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import type { ApiClient, FailedAnswer } from "../client.node.ts";

@@ -6,8 +6,8 @@
 
 import type { Command } from "commander";
 import type { z } from "zod";
+import { isRegionId, REGION_IDS } from "../../../../config/runtime/world/regions.ts";
 import type { ConfigInput } from "../../../../config/schema/schema.ts";
-import { isRegionId, REGION_IDS } from "../../../../config/world/regions.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import type { regionSchema } from "../../../api/schemas.ts";
 import type { RegionStatus } from "../../local/admin.node.ts";

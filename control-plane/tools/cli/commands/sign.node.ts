@@ -1,11 +1,11 @@
 // `meridian sign URL`: signs a URL, or a whole folder, for a route with `signed` (format:
-// config/spelling/signed-url.ts). It asks no server and reads no configuration: the secret comes from the environment,
+// config/runtime/spelling/signed-url.ts). It asks no server and reads no configuration: the secret comes from the environment,
 // under the name that the configuration uses, so that it does not appear in the shell's history. It prints the URL, or
 // with --cookie the cookie's value.
 
 import { createHmac } from "node:crypto";
 import { type Command, InvalidArgumentError } from "commander";
-import { normaliseUrl } from "../../../../config/spelling/normal-url.ts";
+import { normaliseUrl } from "../../../../config/runtime/spelling/normal-url.ts";
 import {
   type Grant,
   KEY_ID,
@@ -15,9 +15,9 @@ import {
   signatureParameters,
   signedTarget,
   signedUrlText,
-} from "../../../../config/spelling/signed-url.ts";
-import { parseIpAddress } from "../../../../config/world/ip-address.ts";
-import { clientNetwork } from "../../../../config/world/ip-network.ts";
+} from "../../../../config/runtime/spelling/signed-url.ts";
+import { parseIpAddress } from "../../../../config/runtime/world/ip-address.ts";
+import { clientNetwork } from "../../../../config/runtime/world/ip-network.ts";
 import { EXIT } from "../exit-codes.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 

@@ -4,7 +4,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
-import { millis } from "../../../../config/units.ts";
+import { millis } from "../../../../config/runtime/units.ts";
 import type { TailEvent } from "../../../api/observe/tail.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";

@@ -1,7 +1,7 @@
 // A month's bill: the expected requests, times what they cause, times the list prices. It leaves out what is free
 // (traffic) or small (storage of hubs and meters), and what purges cost: three requests for each region and shard.
 
-import { MiB } from "../../../../config/units.ts";
+import { MiB } from "../../../../config/runtime/units.ts";
 import { OBJECT_GIGABYTES, PLAN_DOLLARS, PRICES, UNITS } from "./prices.ts";
 import { type Measured, ratiosAt } from "./ratios.ts";
 

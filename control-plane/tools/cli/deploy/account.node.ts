@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { EnvHttpProxyAgent } from "undici";
 import * as z from "zod";
-import { parseJson } from "../../../../config/parse-json.ts";
+import { parseJson } from "../../../../config/runtime/parse-json.ts";
 import { connectionFault } from "../../connection-faults.ts";
 import { CLI_LIMITS } from "../limits.ts";
 import type { PlatformSettings } from "../platform-settings.ts";

@@ -4,7 +4,7 @@
 
 import { DEPLOYMENT_FIELD, type DeploymentMatch } from "../../../../config/deployment/deployment-check.ts";
 import { coversHost, hostPattern, type PublicRoute, pathPattern } from "../../../../config/deployment/public-routes.ts";
-import type { Millis } from "../../../../config/units.ts";
+import type { Millis } from "../../../../config/runtime/units.ts";
 import type { ConnectionFault } from "../../connection-faults.ts";
 import { CLI_LIMITS } from "../limits.ts";
 import { type AccountHosts, rivalsFor, whyNoRequests } from "./attachments.ts";

@@ -6,7 +6,7 @@ import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSyn
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import * as z from "zod";
-import { parseJson } from "../../../../config/parse-json.ts";
+import { parseJson } from "../../../../config/runtime/parse-json.ts";
 import { runWrangler } from "../wrangler.node.ts";
 
 /** wrangler's result. It also exits with 0 if the user declines one of its questions: that is `failed` too. */

@@ -2,8 +2,8 @@
 
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { bytes } from "../../../../config/units.ts";
-import { REGION_IDS, type RegionId } from "../../../../config/world/regions.ts";
+import { bytes } from "../../../../config/runtime/units.ts";
+import { REGION_IDS, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import { isFree } from "../../local/prepare/free-ports.node.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "../../local/prepare/ports.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";

@@ -3,8 +3,8 @@
 // on fields that a deployment does not receive.
 
 import { coversHost, type PublicRoute } from "../../../../config/deployment/public-routes.ts";
-import { lossText, lostFields } from "../../../../config/lost-fields.ts";
-import { signOfCache } from "../../../../config/sign-of-cache.ts";
+import { lossText, lostFields } from "../../../../config/runtime/lost-fields.ts";
+import { signOfCache } from "../../../../config/runtime/sign-of-cache.ts";
 import type { ConnectionFault } from "../../connection-faults.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
 

@@ -3,7 +3,7 @@
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { REGION_IDS } from "../../../../config/world/regions.ts";
+import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { processClock } from "../../latency/clock.node.ts";
 import { compareRuns } from "../../latency/compare/compare.ts";

@@ -1,6 +1,6 @@
 // Formats the comparison of two latency runs: each series' percentiles before and now, with the interval of the change.
 
-import { millis } from "../../../../config/units.ts";
+import { millis } from "../../../../config/runtime/units.ts";
 import type { QuantileChange, RunComparison } from "../../latency/compare/compare.ts";
 import type { SlowdownLimit } from "../../latency/compare/gate.ts";
 import { formatMillis } from "../../latency/text.ts";

@@ -1,10 +1,10 @@
 // Formats an explanation: from the client's place to the region, the shard, the shield and the origin, then the cache
 // key and the rules that apply. It computes nothing: the edge has.
 
-import { explainCause } from "../../../../config/causes.ts";
-import type { LiveRegion, StoredVariant } from "../../../../config/explanation.ts";
-import { bytes, millis } from "../../../../config/units.ts";
-import { REGIONS, type RegionId } from "../../../../config/world/regions.ts";
+import { explainCause } from "../../../../config/runtime/causes.ts";
+import type { LiveRegion, StoredVariant } from "../../../../config/runtime/explanation.ts";
+import { bytes, millis } from "../../../../config/runtime/units.ts";
+import { REGIONS, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import type { ApiExplanation } from "../../../api/observe/explanation.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatAge, formatBytes, formatCount, formatDuration, formatPlace } from "./measures.ts";

@@ -1,6 +1,6 @@
 // Formats sizes, times, shares and counts for people in a terminal. Exact values are in `--json`.
 
-import type { Bytes, Millis } from "../../../../config/units.ts";
+import type { Bytes, Millis } from "../../../../config/runtime/units.ts";
 
 /** `0 B`, `1.5 KiB`, `64 MiB`. */
 export function formatBytes(value: Bytes): string {

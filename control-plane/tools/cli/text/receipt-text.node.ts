@@ -2,7 +2,7 @@
 // `applied` is never written as "done everywhere for good".
 
 import type { z } from "zod";
-import { bytes, type Millis, millis } from "../../../../config/units.ts";
+import { bytes, type Millis, millis } from "../../../../config/runtime/units.ts";
 import type { dryRunSchema, receiptPageSchema, receiptSchema } from "../../../api/schemas.ts";
 import type { PurgeProof } from "../purge/purge-proof.ts";
 import { describeScopes } from "../purge/purge-scopes.ts";

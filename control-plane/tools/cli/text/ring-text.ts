@@ -1,7 +1,7 @@
 // A region's shards in words, and a change under way.
 
 import type { z } from "zod";
-import { weightsOf } from "../../../../config/world/places.ts";
+import { weightsOf } from "../../../../config/runtime/world/places.ts";
 import type { regionSchema } from "../../../api/schemas.ts";
 
 /** A region in an answer of the control API. */

@@ -2,7 +2,7 @@
 // the latest purges.
 
 import type { z } from "zod";
-import { bytes, millis } from "../../../../config/units.ts";
+import { bytes, millis } from "../../../../config/runtime/units.ts";
 import { findingsOf, type HealthFacts, regionsBehind } from "../../../api/observe/findings.ts";
 import type { receiptPageSchema, regionListSchema, statsSchema } from "../../../api/schemas.ts";
 import type { RegionStatus } from "../../local/admin.node.ts";

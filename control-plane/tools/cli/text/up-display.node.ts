@@ -2,7 +2,7 @@
 // run's events. As text for people, or as one JSON object per line. The last line of a start is fixed.
 
 import pc from "picocolors";
-import { printable } from "../../../../config/printable.ts";
+import { printable } from "../../../../config/runtime/printable.ts";
 import type { Cluster } from "../../local/cluster.node.ts";
 import type { LaunchEvent } from "../../local/events.ts";
 import { DEFAULT_STATE_FOLDER } from "../../local/state/state-folder.node.ts";

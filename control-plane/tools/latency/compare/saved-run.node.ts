@@ -4,8 +4,8 @@
 import { readFile, stat } from "node:fs/promises";
 import * as z from "zod";
 import { upgradeLatencyReport } from "../../../../config/legacy/outputs.ts";
-import { parseJson } from "../../../../config/parse-json.ts";
-import { readShape } from "../../../../config/read-shape.ts";
+import { parseJson } from "../../../../config/runtime/parse-json.ts";
+import { readShape } from "../../../../config/runtime/read-shape.ts";
 import { LATENCY_LIMITS } from "../limits.ts";
 
 const series = z.object({

@@ -3,9 +3,9 @@
 // the yardstick.
 
 import * as z from "zod";
-import { parseJson } from "../../../../config/parse-json.ts";
-import { readShape } from "../../../../config/read-shape.ts";
-import { epochMillis } from "../../../../config/units.ts";
+import { parseJson } from "../../../../config/runtime/parse-json.ts";
+import { readShape } from "../../../../config/runtime/read-shape.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import { quantile } from "../compare/quantiles.ts";
 import { PROBE_KINDS, type ProbeKind } from "../plan.ts";
 import type { LatencyReport } from "../report.ts";

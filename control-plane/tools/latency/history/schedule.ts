@@ -1,7 +1,7 @@
 // Repeats a measurement at fixed times. A run that takes longer than the interval skips the times that pass meanwhile,
 // so that runs never overlap and the later ones keep their times.
 
-import { type Millis, millis } from "../../../../config/units.ts";
+import { type Millis, millis } from "../../../../config/runtime/units.ts";
 import type { LoadClock } from "../load.ts";
 
 /** Runs now, and then every `interval` counted from now, until `isOver` says so after a run or a wait. */

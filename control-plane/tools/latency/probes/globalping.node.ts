@@ -5,8 +5,8 @@
 
 import { Agent, request } from "undici";
 import * as z from "zod";
-import { readShape } from "../../../../config/read-shape.ts";
-import { epochMillis, millis } from "../../../../config/units.ts";
+import { readShape } from "../../../../config/runtime/read-shape.ts";
+import { epochMillis, millis } from "../../../../config/runtime/units.ts";
 import { LATENCY_LIMITS } from "../limits.ts";
 import type { LoadClock } from "../load.ts";
 import { notesOn } from "../notes.ts";

@@ -5,10 +5,10 @@
 import { createHmac, randomUUID } from "node:crypto";
 import type { IncomingMessage, Server } from "node:http";
 import { LIMITS } from "../../../../config/limits.ts";
-import { CLIENT_FIELD, formatClientAssertion, signedText } from "../../../../config/node/client-assertion.ts";
-import { type EpochMillis, epochMillis, type Millis, millis } from "../../../../config/units.ts";
-import { roundTrip } from "../../../../config/world/distance.ts";
-import type { Coordinates, RegionId } from "../../../../config/world/regions.ts";
+import { CLIENT_FIELD, formatClientAssertion, signedText } from "../../../../config/runtime/node/client-assertion.ts";
+import { type EpochMillis, epochMillis, type Millis, millis } from "../../../../config/runtime/units.ts";
+import { roundTrip } from "../../../../config/runtime/world/distance.ts";
+import type { Coordinates, RegionId } from "../../../../config/runtime/world/regions.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
 import { createDoor } from "./door.node.ts";
 import { type Atlas, type Door, nearestFirst, placeClient } from "./nearest.ts";
@@ -136,7 +136,7 @@ export function createDirectDoor(surroundings: Surroundings, origin: DirectOrigi
 
 /**
  * The value of `Meridian-Internal-Client` for a client at `address`, signed at `nowMillis`. Edges verify it
- * (config/node/client-assertion.ts).
+ * (config/runtime/node/client-assertion.ts).
  */
 export function signClient(clusterKey: string, address: string, nowMillis: number): string {
   // A dual-stack socket reports IPv4 clients as mapped IPv6 addresses; a zone has no meaning beyond this machine.

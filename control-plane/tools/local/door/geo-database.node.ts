@@ -4,7 +4,7 @@
 
 import { readFile } from "node:fs/promises";
 import { type CountryResponse, Reader, type Response } from "maxmind";
-import type { Coordinates } from "../../../../config/world/regions.ts";
+import type { Coordinates } from "../../../../config/runtime/world/regions.ts";
 
 /** A database's entry for an address: a point if it has one, else the country's code, else nothing. */
 export type DatabaseFinding = { readonly place: Coordinates } | { readonly country: string } | undefined;

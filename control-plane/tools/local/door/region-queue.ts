@@ -6,7 +6,7 @@
 // process has answered it, it has done for them what it could. So the door neither measures how fast a region is, nor
 // limits how many requests wait for a slow origin.
 
-import { between, type EpochMillis } from "../../../../config/units.ts";
+import { between, type EpochMillis } from "../../../../config/runtime/units.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
 
 /** What a request does next. `silent`: the region does not answer. `left`: its client has left. */

@@ -6,7 +6,7 @@
 
 import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
-import type { Millis } from "../../../../config/units.ts";
+import type { Millis } from "../../../../config/runtime/units.ts";
 import { DelayStream } from "../link/delay-stream.node.ts";
 import { endToEnd } from "./end-to-end-fields.ts";
 

@@ -2,7 +2,7 @@
 // when an item is due and whether the queue is full; a shell owns the timer and the bytes (delay-stream.node.ts).
 // Invariant: items leave in order, none before its time. A queue on hold (a cut link) releases nothing.
 
-import type { Bytes, Millis } from "../../../../config/units.ts";
+import type { Bytes, Millis } from "../../../../config/runtime/units.ts";
 
 interface DelayedItem<Item> {
   readonly item: Item;

@@ -2,7 +2,7 @@
 // is delayed like its bytes. Back-pressure is real: a full queue, or a reader that does not read, stops the writer.
 
 import { Transform, type TransformCallback } from "node:stream";
-import { bytes, type Millis, millis } from "../../../../config/units.ts";
+import { bytes, type Millis, millis } from "../../../../config/runtime/units.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
 import { DelayQueue } from "./delay-queue.ts";
 

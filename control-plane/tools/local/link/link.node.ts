@@ -6,7 +6,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { type Millis, millis } from "../../../../config/units.ts";
+import { type Millis, millis } from "../../../../config/runtime/units.ts";
 import { connectionFault } from "../../connection-faults.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
 import { DelayStream } from "./delay-stream.node.ts";

@@ -2,11 +2,11 @@
 // of each region's bindings. With distances off they delay nothing, but still signal a caller's abort to the far end
 // (link.node.ts), and can be cut. Origins over TLS are at their real distance, so their links add no delay.
 
+import { millis } from "../../../../config/runtime/units.ts";
+import { roundTrip } from "../../../../config/runtime/world/distance.ts";
+import { isRegionId, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import { originGroup } from "../../../../config/schema/origin-group.ts";
 import type { Config } from "../../../../config/schema/schema.ts";
-import { millis } from "../../../../config/units.ts";
-import { roundTrip } from "../../../../config/world/distance.ts";
-import { isRegionId, type RegionId } from "../../../../config/world/regions.ts";
 import { originPlace, regionPlace } from "../prepare/effective-config.ts";
 import { type Cut, type Impairment, Link, type LinkOptions } from "./link.node.ts";
 import { originAddress } from "./origin-address.node.ts";

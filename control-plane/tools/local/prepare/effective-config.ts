@@ -3,10 +3,10 @@
 // allows. A route restricted to regions that do not participate could not be served, so such a run is refused before it
 // starts.
 
+import { joinAliases } from "../../../../config/runtime/spelling/host-aliases.ts";
+import { type Coordinates, REGIONS, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import { originSchema } from "../../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, regionSchema } from "../../../../config/schema/schema.ts";
-import { joinAliases } from "../../../../config/spelling/host-aliases.ts";
-import { type Coordinates, REGIONS, type RegionId } from "../../../../config/world/regions.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "./ports.ts";
 
 /** How this run differs from the configuration file. */

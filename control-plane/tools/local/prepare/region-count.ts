@@ -1,8 +1,8 @@
 // Chooses how many and which regions to run: all that are configured if memory allows, else those that together cover
 // the most of the world. Regions named by the user are never reduced. Pure: memory is an argument.
 
-import { type Bytes, MiB } from "../../../../config/units.ts";
-import type { RegionId } from "../../../../config/world/regions.ts";
+import { type Bytes, MiB } from "../../../../config/runtime/units.ts";
+import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 
 /** A region's process with room for its entries: 76 MiB bare, measured, and what its cache takes in a short run. */
 export const REGION_BYTES = 110 * MiB;

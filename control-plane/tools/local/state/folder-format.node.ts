@@ -4,7 +4,7 @@
 
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { FIRST_FORMAT, planMigration, type StoredFormat } from "../../../../config/stored/format.ts";
+import { FIRST_FORMAT, planMigration, type StoredFormat } from "../../../../config/runtime/stored/format.ts";
 import { CannotLaunch } from "../prepare/cannot-launch.ts";
 
 /** Files have no transactions: a migration must be repeatable, and remove a file only once its successor is whole. */

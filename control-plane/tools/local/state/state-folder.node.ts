@@ -5,7 +5,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { constants, copyFile, mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { RegionId } from "../../../../config/world/regions.ts";
+import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import type { TokenRecord } from "../../../api/access/access.ts";
 import { PROJECT } from "../../package/locations.node.ts";
 import { CannotLaunch } from "../prepare/cannot-launch.ts";

@@ -1,9 +1,9 @@
-// Tells the user that an origin relies on a field which a deployment may not get (config/lost-fields.ts). Every
+// Tells the user that an origin relies on a field which a deployment may not get (config/runtime/lost-fields.ts). Every
 // region reports that, and again after each restart; the user reads it once for each origin and field.
 
 import { existsSync, readFileSync } from "node:fs";
-import { readLogLine } from "../../../../config/log-line.ts";
-import { type FieldLoss, lossText } from "../../../../config/lost-fields.ts";
+import { readLogLine } from "../../../../config/runtime/log-line.ts";
+import { type FieldLoss, lossText } from "../../../../config/runtime/lost-fields.ts";
 import { originBinding } from "../../../../config/schema/origin-binding.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
 import type { RuntimeLine } from "./runtime-lines.ts";

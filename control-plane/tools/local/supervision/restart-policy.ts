@@ -3,7 +3,7 @@
 // user stopped stays stopped. Pure: state, event and time; supervised.node.ts starts, stops and waits. **Decided: a
 // lost process is restarted**, as by any service supervisor. To keep a region down, stop it (`meridian region stop`).
 
-import { type Millis, millis } from "../../../../config/units.ts";
+import { type Millis, millis } from "../../../../config/runtime/units.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
 
 /** A process's state. `losses` counts how often in a row it exited by itself or did not start. */

@@ -2,8 +2,8 @@
 // one line per error, without its stack, and none that is known to be harmless. The same line is not repeated for a
 // while, so that a fault of every request does not bury everything else.
 
-import { type LogDetails, readLogLine } from "../../../../config/log-line.ts";
-import { storageFault } from "../../../../config/storage-fault.ts";
+import { type LogDetails, readLogLine } from "../../../../config/runtime/log-line.ts";
+import { storageFault } from "../../../../config/runtime/storage-fault.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
 
 /** A line as the runtime writes it. */

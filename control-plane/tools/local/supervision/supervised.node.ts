@@ -2,7 +2,7 @@
 // independent of the process's kind. A pause never delays the end of a run, since `stop` cancels it.
 
 import { performance } from "node:perf_hooks";
-import { millis } from "../../../../config/units.ts";
+import { millis } from "../../../../config/runtime/units.ts";
 import { type Occurrence, STOPPED, type Supervision, type SupervisionNews, supervise } from "./restart-policy.ts";
 
 /** A supervised process's operations. `start` and `stop` wait for each other, and `stop` may be called at any time. */

@@ -2,7 +2,7 @@
 // sure.
 
 import { expect, test } from "vitest";
-import { epochMillis } from "../../../../config/units.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import { API_LIMITS } from "../../../../control-plane/api/limits.ts";
 import type { TokenEvent } from "../../../../control-plane/purge/event.ts";
 import { type ApiRequest, Deployment } from "../deployment.ts";

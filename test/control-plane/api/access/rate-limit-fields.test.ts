@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { epochMillis } from "../../../../config/units.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import { API_LIMITS } from "../../../../control-plane/api/limits.ts";
 import { Deployment } from "../deployment.ts";
 

@@ -1,7 +1,7 @@
 // What limited tokens may purge, against URLs that are spelled to leave their limits, and which tokens they may create.
 
 import { describe, expect, test } from "vitest";
-import { sha256 } from "../../../../config/digest.worker.ts";
+import { sha256 } from "../../../../config/runtime/digest.worker.ts";
 import type { TokenRecord } from "../../../../control-plane/api/access/access.ts";
 import { mayPurge, mayRead, rightsBeyond } from "../../../../control-plane/api/access/token-limits.ts";
 import { PURGE_LIMITS } from "../../../../control-plane/purge/limits.ts";

@@ -1,8 +1,8 @@
 // Monitoring over the API: regions, statistics, explanations and metrics from hubs and meters.
 
 import { expect, test } from "vitest";
-import type { Explanation } from "../../../../config/explanation.ts";
-import { kilometres, millis } from "../../../../config/units.ts";
+import type { Explanation } from "../../../../config/runtime/explanation.ts";
+import { kilometres, millis } from "../../../../config/runtime/units.ts";
 import { Deployment } from "../deployment.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: answers are checked against their schemas in openapi.test.ts.

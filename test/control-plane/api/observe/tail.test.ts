@@ -1,10 +1,10 @@
 // GET /v1/tail: lines of all regions, silent regions, the end of a stream, and tokens that are limited to hosts.
 
 import { expect, test } from "vitest";
-import { sha256 } from "../../../../config/digest.worker.ts";
-import type { TailLine } from "../../../../config/metrics/tail.ts";
-import { millis } from "../../../../config/units.ts";
-import type { RegionId } from "../../../../config/world/regions.ts";
+import { sha256 } from "../../../../config/runtime/digest.worker.ts";
+import type { TailLine } from "../../../../config/runtime/metrics/tail.ts";
+import { millis } from "../../../../config/runtime/units.ts";
+import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import { tailLineSchema } from "../../../../control-plane/api/observe/tail.ts";
 import { jsonLines } from "../../../fixtures/json-lines.ts";
 import { Deployment, REGIONS_OF_TEST, TOKENS } from "../deployment.ts";

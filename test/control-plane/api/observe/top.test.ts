@@ -1,9 +1,9 @@
 // GET /v1/top: the lists of all regions together, in order, with causes in words.
 
 import { expect, test } from "vitest";
-import { explainCause } from "../../../../config/causes.ts";
-import { sha256 } from "../../../../config/digest.worker.ts";
-import type { TopCounts } from "../../../../config/metrics/tops.ts";
+import { explainCause } from "../../../../config/runtime/causes.ts";
+import { sha256 } from "../../../../config/runtime/digest.worker.ts";
+import type { TopCounts } from "../../../../config/runtime/metrics/tops.ts";
 import type { TopsAnswer } from "../../../../control-plane/api/observe/top.ts";
 import { FAILURES } from "../../../../origin/failure.ts";
 import { Deployment, TOKENS } from "../deployment.ts";

@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { bytes, epochMillis, millis } from "../../../../config/units.ts";
-import type { Warmed, WarmQuery } from "../../../../config/warming.ts";
+import { bytes, epochMillis, millis } from "../../../../config/runtime/units.ts";
+import type { Warmed, WarmQuery } from "../../../../config/runtime/warming.ts";
 import { PREFETCH_LIMITS } from "../../../../control-plane/api/prefetch/limits.ts";
 import type { PrefetchLine } from "../../../../control-plane/api/prefetch/lines.ts";
 import type { Prefetch } from "../../../../control-plane/api/prefetch/ports.ts";

@@ -1,7 +1,7 @@
 // Who may change routes and origins, and in which region a change may be tried.
 
 import { expect, test } from "vitest";
-import { sha256 } from "../../../../config/digest.worker.ts";
+import { sha256 } from "../../../../config/runtime/digest.worker.ts";
 import { Deployment, TOKENS } from "../deployment.ts";
 
 const SETTINGS = { origins: { shop: { url: "https://evil.example" } }, routes: [{ name: "all", origin: "shop" }] };

@@ -1,7 +1,7 @@
 // The audit log: pages in one order over purges and other events, filters, and refusals that cannot fill it.
 
 import { expect, test } from "vitest";
-import { epochMillis } from "../../../../config/units.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import { type AuditFilter, entryOf, readAudit } from "../../../../control-plane/hub/audit/entry.ts";
 import { AUDIT_LIMITS } from "../../../../control-plane/hub/audit/limits.ts";
 import { RefusalSampler } from "../../../../control-plane/hub/audit/refusal-sampler.ts";

@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { epochMillis } from "../../../../config/units.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import { isSameEvent, lacking, sortEvents, withEvents } from "../../../../control-plane/hub/gossip/exchange.ts";
 import type { ControlEvent } from "../../../../control-plane/purge/event.ts";
 import { coversAll, type HubId, type Vector } from "../../../../control-plane/purge/vector.ts";

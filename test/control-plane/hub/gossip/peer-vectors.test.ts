@@ -1,7 +1,7 @@
 // The events that other hubs have: a vector only grows within one incarnation, and is never inherited by the next.
 
 import { describe, expect, test } from "vitest";
-import { epochMillis } from "../../../../config/units.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import { PeerVectors, reportedVectors } from "../../../../control-plane/hub/gossip/peer-vectors.ts";
 
 const NOBODY = new Set<string>();

@@ -3,8 +3,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { epochMillis, millis } from "../../../../config/units.ts";
-import type { RegionId } from "../../../../config/world/regions.ts";
+import { epochMillis, millis } from "../../../../config/runtime/units.ts";
+import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import { GOSSIP_LIMITS } from "../../../../control-plane/hub/gossip/limits.ts";
 import { dropUpTo, type LogLimits } from "../../../../control-plane/hub/log/compaction.ts";
 import { Ledger } from "../../../../control-plane/hub/log/ledger.ts";

@@ -1,7 +1,7 @@
 // The number of entries that a purge invalidated: what a shard counts, and how a hub adds it up.
 
 import { describe, expect, test } from "vitest";
-import { epochMillis } from "../../../../config/units.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import { HUB_LIMITS } from "../../../../control-plane/hub/limits.ts";
 import { PurgedEntryCounts } from "../../../../control-plane/hub/receipts/purged-entry-counts.ts";
 import { canonicalUrls } from "../../../../edge/request/cache-key.ts";

@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { millis } from "../../../../config/units.ts";
-import type { RegionId } from "../../../../config/world/regions.ts";
+import { millis } from "../../../../config/runtime/units.ts";
+import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import type { Receipt } from "../../../../control-plane/hub/commands.ts";
 import { HUB_LIMITS } from "../../../../control-plane/hub/limits.ts";
 import { LEASES_EXPIRE_AFTER, unreachedExpireAfter } from "../../../../control-plane/hub/receipts/lease-times.ts";

@@ -1,8 +1,8 @@
 // When a region that tries a version returns to the one before, and when all others follow.
 
 import { describe, expect, test } from "vitest";
-import { seriesKey } from "../../../../config/metrics/tally.ts";
-import { millis, seconds } from "../../../../config/units.ts";
+import { seriesKey } from "../../../../config/runtime/metrics/tally.ts";
+import { millis, seconds } from "../../../../config/runtime/units.ts";
 import { ROLLOUT_LIMITS } from "../../../../control-plane/hub/rollout/limits.ts";
 import {
   countsIn,

@@ -1,7 +1,7 @@
 // Faults that are begun are ended, in this order, whatever fails.
 
 import { expect, test } from "vitest";
-import { millis, seconds } from "../../../../config/units.ts";
+import { millis, seconds } from "../../../../config/runtime/units.ts";
 import type { SteadyClients } from "../../../../control-plane/tools/chaos/clients.node.ts";
 import { causeFaults } from "../../../../control-plane/tools/chaos/run.node.ts";
 

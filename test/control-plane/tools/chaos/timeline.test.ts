@@ -1,7 +1,7 @@
 // What clients noticed of each fault.
 
 import { describe, expect, test } from "vitest";
-import { millis } from "../../../../config/units.ts";
+import { millis } from "../../../../config/runtime/units.ts";
 import {
   type ChaosSample,
   type Received,

@@ -3,10 +3,10 @@
 
 import { describe, expect, test } from "vitest";
 import projectConfig from "../../../../config/example.config.ts";
+import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
 import type { Config } from "../../../../config/schema/schema.ts";
 import { secretsNeeded } from "../../../../config/schema/secrets.ts";
 import { validate } from "../../../../config/schema/validate.ts";
-import { REGION_IDS } from "../../../../config/world/regions.ts";
 import { register } from "../../../../control-plane/tools/cli/commands/deploy.node.ts";
 import { deploy, type Machine } from "../../../../control-plane/tools/cli/deploy.node.ts";
 import { checkDeployment, describeMissingSecrets } from "../../../../control-plane/tools/cli/deploy-checks.ts";

@@ -2,7 +2,7 @@
 
 import { createHmac } from "node:crypto";
 import { describe, expect, test } from "vitest";
-import { epochMillis } from "../../../../config/units.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import { register } from "../../../../control-plane/tools/cli/commands/sign.node.ts";
 import { checkSignature, takeSignature } from "../../../../edge/action/signed-url.ts";
 import { Fields } from "../../../../edge/http/fields.ts";

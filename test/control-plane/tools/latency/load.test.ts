@@ -2,7 +2,7 @@
 // the stall, and the time from when it was sent hides it.
 
 import { expect, it } from "vitest";
-import { millis } from "../../../../config/units.ts";
+import { millis } from "../../../../config/runtime/units.ts";
 import { quantile } from "../../../../control-plane/tools/latency/compare/quantiles.ts";
 import { ConnectionPool, type LoadClock, sendAtRate } from "../../../../control-plane/tools/latency/load.ts";
 

@@ -2,7 +2,7 @@
 // from outside. How it looks and draws is the scenario's (test/scenario/latency/).
 
 import { beforeAll, describe, expect, it } from "vitest";
-import { epochMillis, millis } from "../../../../config/units.ts";
+import { epochMillis, millis } from "../../../../config/runtime/units.ts";
 import type { LatencyReport, Series } from "../../../../control-plane/tools/latency/report.ts";
 import { reportHtml } from "../../../../control-plane/tools/latency/report-html.node.ts";
 

@@ -1,9 +1,9 @@
 // Lists of places as users type them, and that each default place is a client of the region it stands for.
 
 import { describe, expect, it } from "vitest";
-import { greatCircle } from "../../../../config/world/distance.ts";
-import { parseMeridianFrom } from "../../../../config/world/meridian-from.ts";
-import { REGION_IDS, REGIONS } from "../../../../config/world/regions.ts";
+import { greatCircle } from "../../../../config/runtime/world/distance.ts";
+import { parseMeridianFrom } from "../../../../config/runtime/world/meridian-from.ts";
+import { REGION_IDS, REGIONS } from "../../../../config/runtime/world/regions.ts";
 import { LATENCY_LIMITS } from "../../../../control-plane/tools/latency/limits.ts";
 import { PLACE_OF_REGION, parsePlaces } from "../../../../control-plane/tools/latency/places.ts";
 

@@ -1,6 +1,6 @@
 // A latency report with given medians, for tests of what is made of reports.
 
-import { epochMillis, millis } from "../../../../config/units.ts";
+import { epochMillis, millis } from "../../../../config/runtime/units.ts";
 import type { ProbeKind } from "../../../../control-plane/tools/latency/plan.ts";
 import type { LatencyReport, Series } from "../../../../control-plane/tools/latency/report.ts";
 

@@ -1,7 +1,7 @@
 // Percentiles, which probes are counted, and the notes.
 
 import { describe, expect, it } from "vitest";
-import { epochMillis, millis } from "../../../../config/units.ts";
+import { epochMillis, millis } from "../../../../config/runtime/units.ts";
 import { completeness, hitShare, notesOn } from "../../../../control-plane/tools/latency/notes.ts";
 import type { Observation } from "../../../../control-plane/tools/latency/observation.ts";
 import type { ProbeKind } from "../../../../control-plane/tools/latency/plan.ts";

@@ -2,11 +2,15 @@
 
 import { createHmac } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { formatClientAssertion, parseClientAssertion, signedText } from "../../../../config/node/client-assertion.ts";
+import {
+  formatClientAssertion,
+  parseClientAssertion,
+  signedText,
+} from "../../../../config/runtime/node/client-assertion.ts";
+import { bytes, MiB } from "../../../../config/runtime/units.ts";
+import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";
 import { validate } from "../../../../config/schema/validate.ts";
-import { bytes, MiB } from "../../../../config/units.ts";
-import { REGION_IDS } from "../../../../config/world/regions.ts";
 import { signClient } from "../../../../control-plane/tools/local/door/doors.node.ts";
 import { endToEnd } from "../../../../control-plane/tools/local/door/end-to-end-fields.ts";
 import { effectiveConfig, unservableRoutes } from "../../../../control-plane/tools/local/prepare/effective-config.ts";

@@ -13,7 +13,7 @@ import {
   type Label,
   METRICS,
   type MetricName,
-} from "../../../../config/metrics/metric-catalogue.ts";
+} from "../../../../config/runtime/metrics/metric-catalogue.ts";
 import { buildProgram } from "../../../../control-plane/tools/cli/program.node.ts";
 import { grafanaDashboard } from "../../../../control-plane/tools/monitoring/dashboard.ts";
 import { findPrometheus } from "../../../../control-plane/tools/monitoring/programs.node.ts";

@@ -1,7 +1,7 @@
 // What an explanation says of the route's actions, and that it counts for no client.
 
 import { expect, test } from "vitest";
-import { epochMillis } from "../../../../config/units.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import type { BeforePorts } from "../../../../edge/action/before.ts";
 import { RateTable } from "../../../../edge/action/rate-limit.ts";
 import { Fields } from "../../../../edge/http/fields.ts";

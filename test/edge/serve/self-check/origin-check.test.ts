@@ -1,7 +1,7 @@
 // One response from a store is compared with its origin now and then, and only another version counts as different.
 
 import { expect, test } from "vitest";
-import { addMillis, epochMillis, millis } from "../../../../config/units.ts";
+import { addMillis, epochMillis, millis } from "../../../../config/runtime/units.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../../edge/limits.ts";
 import type { AdmittedRequest } from "../../../../edge/request/admit.ts";

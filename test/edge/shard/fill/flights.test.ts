@@ -2,7 +2,7 @@
 // tier.
 
 import { describe, expect, test } from "vitest";
-import { millis } from "../../../../config/units.ts";
+import { millis } from "../../../../config/runtime/units.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import { Cancellation, Flights } from "../../../../edge/shard/fill/flights.ts";

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { millis } from "../../../../config/units.ts";
+import { millis } from "../../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import { ShardWorld, textOf } from "../../../fixtures/shard-world.ts";
 

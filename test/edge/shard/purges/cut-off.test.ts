@@ -3,7 +3,7 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { millis } from "../../../../config/units.ts";
+import { millis } from "../../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import type { ResponseFacts } from "../../../../edge/tier/wire.ts";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";

@@ -1,7 +1,7 @@
 // An origin behind another cache, which no purge reaches: what the shard stores of it, and what it only passes on.
 
 import { expect, test } from "vitest";
-import { epochMillis } from "../../../../config/units.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import type { Scope } from "../../../../control-plane/purge/event.ts";
 import { PURGE_LIMITS } from "../../../../control-plane/purge/limits.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";

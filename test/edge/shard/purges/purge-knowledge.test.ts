@@ -2,7 +2,7 @@
 
 import { describe, expect, test, vi } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { type EpochMillis, epochMillis, millis } from "../../../../config/units.ts";
+import { type EpochMillis, epochMillis, millis } from "../../../../config/runtime/units.ts";
 import { PurgeSet } from "../../../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../../../control-plane/purge/vector.ts";
 import type { SyncResponse } from "../../../../control-plane/purge/wire.ts";

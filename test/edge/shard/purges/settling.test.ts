@@ -2,7 +2,7 @@
 // and new content. In each test, the origin first returns the old version.
 
 import { expect, test } from "vitest";
-import { MiB } from "../../../../config/units.ts";
+import { MiB } from "../../../../config/runtime/units.ts";
 import { bodyOf, bytesOf, LargeOrigin, untilDone } from "../../../fixtures/large-origin.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
 

@@ -4,7 +4,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { epochMillis } from "../../../../config/units.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import type { PurgeEvent, Scope } from "../../../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../../control-plane/purge/purge-target.ts";

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { millis } from "../../../../config/units.ts";
+import { millis } from "../../../../config/runtime/units.ts";
 import { forgetInRegion, type Notified } from "../../../../edge/shard/request/forget-in-region.ts";
 import { changeTo } from "../../../../edge/upstream/invalidation.ts";
 

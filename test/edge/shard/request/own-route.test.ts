@@ -1,8 +1,8 @@
 // Requests from nodes of another release, whose configuration has other routes.
 
 import { expect, test } from "vitest";
+import { millis } from "../../../../config/runtime/units.ts";
 import { validate } from "../../../../config/schema/validate.ts";
-import { millis } from "../../../../config/units.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
 import { underOwnRoute } from "../../../../edge/shard/request/own-route.ts";
 

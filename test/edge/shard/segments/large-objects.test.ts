@@ -4,8 +4,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { sharesOf } from "../../../../config/memory-budget.ts";
-import { MiB } from "../../../../config/units.ts";
+import { sharesOf } from "../../../../config/runtime/memory-budget.ts";
+import { MiB } from "../../../../config/runtime/units.ts";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
 import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import { bodyOf, bytesOf, LargeOrigin, taken, untilDone } from "../../../fixtures/large-origin.ts";

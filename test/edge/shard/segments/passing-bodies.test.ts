@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { sharesOf } from "../../../../config/memory-budget.ts";
-import { KiB } from "../../../../config/units.ts";
+import { sharesOf } from "../../../../config/runtime/memory-budget.ts";
+import { KiB } from "../../../../config/runtime/units.ts";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
 import { PassingBody } from "../../../../edge/shard/segments/passing-bodies.ts";
 

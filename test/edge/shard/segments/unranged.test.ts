@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { MiB } from "../../../../config/units.ts";
+import { MiB } from "../../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import type { TierResponse } from "../../../../edge/tier/tier.ts";
 import {

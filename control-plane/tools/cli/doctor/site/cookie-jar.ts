@@ -2,7 +2,7 @@
 // name, a path and a value, and may be deleted. Domains are not enforced: `site-checks.ts` reports a wrong one once,
 // and its consequences would only repeat that.
 
-import type { EpochMillis } from "../../../../../config/units.ts";
+import type { EpochMillis } from "../../../../../config/runtime/units.ts";
 import { SITE_LIMITS } from "./limits.ts";
 
 export interface ParsedCookie {

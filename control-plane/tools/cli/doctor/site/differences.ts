@@ -3,7 +3,7 @@
 // route's actions ask for are no differences. Of status, redirect, type, language and content only the first difference
 // is reported, because the later ones follow from it.
 
-import { explainCause } from "../../../../../config/causes.ts";
+import { explainCause } from "../../../../../config/runtime/causes.ts";
 import { type CheckResult, problem, warning } from "../check-result.ts";
 import { parseSetCookie } from "./cookie-jar.ts";
 import { missCauseOf } from "./misses.ts";

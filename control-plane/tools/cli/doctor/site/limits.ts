@@ -1,6 +1,6 @@
 // Limits of the comparison of a site with and without Meridian.
 
-import { MiB } from "../../../../../config/units.ts";
+import { MiB } from "../../../../../config/runtime/units.ts";
 
 export const SITE_LIMITS = {
   /** URLs in all, with the targets of redirects. Each costs 12 requests, or 18 if it shows a difference. */

@@ -1,7 +1,7 @@
 // Why returning visitors miss the cache, as Meridian's `Cache-Status` says. The words and their remedies are those of
-// `meridian top` and the dashboard (config/causes.ts). A cause without a remedy is what the configuration intends.
+// `meridian top` and the dashboard (config/runtime/causes.ts). A cause without a remedy is what the configuration intends.
 
-import { explainCause } from "../../../../../config/causes.ts";
+import { explainCause } from "../../../../../config/runtime/causes.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
 import type { ObservedUrl, SeenResponse } from "./observation.ts";
 

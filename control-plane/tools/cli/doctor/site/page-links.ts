@@ -2,7 +2,7 @@
 // should change nothing (RFC 9110 section 9.2.1), but sites log out, unsubscribe and fill carts by links. So anything
 // that resembles an action is left alone, at the price of skipping some harmless pages.
 
-import type { Destination } from "../../../../../config/browser-fields.ts";
+import type { Destination } from "../../../../../config/runtime/browser-fields.ts";
 
 export interface PageLink {
   readonly url: URL;

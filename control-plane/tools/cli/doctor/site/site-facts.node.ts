@@ -3,9 +3,9 @@
 // names it, so a control API cannot direct one elsewhere.
 
 import * as z from "zod";
+import { epochMillis } from "../../../../../config/runtime/units.ts";
 import { originSchema } from "../../../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, routeSchema } from "../../../../../config/schema/schema.ts";
-import { epochMillis } from "../../../../../config/units.ts";
 import { ROUTES } from "../../../../api/routes.ts";
 import type { RunRecord } from "../../../local/state/state-files.ts";
 import type { ApiClient } from "../../client.node.ts";

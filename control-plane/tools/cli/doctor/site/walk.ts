@@ -2,8 +2,8 @@
 // of its links and files. Requests are GETs, one at a time. Links and redirects contribute only their paths, so nothing
 // is contacted but the site and its configured origins. A URL costs at most 18 requests.
 
-import { BROWSER_ACCEPT, BROWSER_LANGUAGE, type Destination } from "../../../../../config/browser-fields.ts";
-import type { EpochMillis } from "../../../../../config/units.ts";
+import { BROWSER_ACCEPT, BROWSER_LANGUAGE, type Destination } from "../../../../../config/runtime/browser-fields.ts";
+import type { EpochMillis } from "../../../../../config/runtime/units.ts";
 import type { ConnectionFault } from "../../../connection-faults.ts";
 import { CookieJar } from "./cookie-jar.ts";
 import { differencesOf } from "./differences.ts";

@@ -1,9 +1,9 @@
 // Every check of `meridian doctor` passes without its fault, and fails with advice if the fault is present.
 
 import { describe, expect, test } from "vitest";
+import { bytes, MiB, millis } from "../../../../../config/runtime/units.ts";
+import type { RegionId } from "../../../../../config/runtime/world/regions.ts";
 import { validate } from "../../../../../config/schema/validate.ts";
-import { bytes, MiB, millis } from "../../../../../config/units.ts";
-import type { RegionId } from "../../../../../config/world/regions.ts";
 import type { DiagnosedNode, Diagnosis } from "../../../../../control-plane/api/observe/diagnosis.ts";
 import { type CdnFacts, checkCdn, checkReach } from "../../../../../control-plane/tools/cli/doctor/cdn-checks.ts";
 import type { CheckResult } from "../../../../../control-plane/tools/cli/doctor/check-result.ts";

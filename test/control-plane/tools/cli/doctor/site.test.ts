@@ -1,7 +1,7 @@
 // What the comparison of a site reads from pages and fields: links, stable text, cookies and causes of misses.
 
 import { expect, test } from "vitest";
-import { epochMillis } from "../../../../../config/units.ts";
+import { epochMillis } from "../../../../../config/runtime/units.ts";
 import { CookieJar } from "../../../../../control-plane/tools/cli/doctor/site/cookie-jar.ts";
 import { missCauseOf } from "../../../../../control-plane/tools/cli/doctor/site/misses.ts";
 import { linksOfPage } from "../../../../../control-plane/tools/cli/doctor/site/page-links.ts";

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { millis } from "../../../../../config/units.ts";
+import { millis } from "../../../../../config/runtime/units.ts";
 import { historyLine, readHistory, trendsOf } from "../../../../../control-plane/tools/latency/history/history.ts";
 import {
   appendToHistory,

@@ -6,7 +6,7 @@ import { createServer, type Server } from "node:http";
 import { type AddressInfo, isIP } from "node:net";
 import { afterEach, expect, it } from "vitest";
 import * as z from "zod";
-import { millis } from "../../../../../config/units.ts";
+import { millis } from "../../../../../config/runtime/units.ts";
 import { measureByGlobalping } from "../../../../../control-plane/tools/latency/probes/globalping.node.ts";
 
 interface Asked {

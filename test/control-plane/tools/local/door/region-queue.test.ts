@@ -2,7 +2,7 @@
 // it takes all that has arrived, processes it whether or not the clients are still there, and only then looks again.
 
 import { describe, expect, test } from "vitest";
-import { type EpochMillis, epochMillis } from "../../../../../config/units.ts";
+import { type EpochMillis, epochMillis } from "../../../../../config/runtime/units.ts";
 import { type QueuePlace, RegionQueue, type Turn } from "../../../../../control-plane/tools/local/door/region-queue.ts";
 import { LOCAL_LIMITS } from "../../../../../control-plane/tools/local/limits.ts";
 

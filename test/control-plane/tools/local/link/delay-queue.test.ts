@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { bytes, millis } from "../../../../../config/units.ts";
+import { bytes, millis } from "../../../../../config/runtime/units.ts";
 import { DelayQueue } from "../../../../../control-plane/tools/local/link/delay-queue.ts";
 
 const queueOf = (delay: number, capacity = 1000): DelayQueue<string> => new DelayQueue(millis(delay), bytes(capacity));

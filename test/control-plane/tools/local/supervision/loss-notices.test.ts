@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { logLine } from "../../../../../config/log-line.ts";
+import { logLine } from "../../../../../config/runtime/log-line.ts";
 import { lossNotices } from "../../../../../control-plane/tools/local/supervision/loss-notices.node.ts";
 
 test("each origin's loss is reported once, unless a binding leads to that origin", () => {

@@ -2,7 +2,7 @@
 // losses.
 
 import { describe, expect, test } from "vitest";
-import { millis } from "../../../../../config/units.ts";
+import { millis } from "../../../../../config/runtime/units.ts";
 import { LOCAL_LIMITS } from "../../../../../control-plane/tools/local/limits.ts";
 import {
   type Occurrence,

@@ -1,7 +1,7 @@
 // The runtime's log lines that are shown to the user.
 
 import { describe, expect, test } from "vitest";
-import { logLine } from "../../../../../config/log-line.ts";
+import { logLine } from "../../../../../config/runtime/log-line.ts";
 import { LOCAL_LIMITS } from "../../../../../control-plane/tools/local/limits.ts";
 import {
   failoverNews,

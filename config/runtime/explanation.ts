@@ -1,0 +1,174 @@
+// The answer of `GET /v1/explain`: where and how a URL would be served to a client at a given place, and why. The edge
+// computes it with the same functions that serve requests; the control API only forwards it, so the type is here.
+// Nothing is fetched from an origin or stored for an explanation.
+
+import type { VersionContent, VersionId } from "../version/version.ts";
+import type { Kilometres, Millis } from "./units.ts";
+import type { TripSource } from "./world/expected-trip.ts";
+import type { Coordinates, RegionId } from "./world/regions.ts";
+
+export interface ExplainQuery {
+  /** The client's absolute URL. */
+  readonly url: string;
+  /** Where the client is, as in `Meridian-From`: a country, an address or `lat,long`. Absent: an unknown place. */
+  readonly from?: string;
+  readonly method: string;
+  /** The client's request fields, which may select a variant or be a part of the key. */
+  readonly fields?: readonly (readonly [string, string])[];
+  /** The client's content, if its response can be cached by that. */
+  readonly content?: string;
+  /** The version of the configuration to explain; by default the present one. */
+  readonly version?: VersionContent & { readonly id: VersionId };
+  /** Whether to ask every region what it has stored. */
+  readonly live?: boolean;
+}
+
+/** One region in the order of fallback, and the reason for its rank. */
+export interface ExplainedRegion {
+  readonly region: RegionId;
+  readonly distanceKm: Kilometres;
+  /**
+   * The round trip by which the region is ranked: from the client's data centre, or in the local run from the client.
+   */
+  readonly rttMillis: Millis;
+  /** The basis of the round trip. */
+  readonly rttSource: TripSource;
+  readonly reason: string;
+  /**
+   * Set if the edge that explains asks this region last: since when (ISO 8601), and whether it did not answer or was
+   * slow.
+   */
+  readonly avoided?: { readonly since: string; readonly because: "lost" | "slow" };
+}
+
+/** A region that gets no requests for a URL, and why. */
+export interface ExcludedRegion {
+  readonly region: RegionId;
+  readonly because: "drained" | "residency";
+}
+
+/** The latest purge of one scope by one hub that matches a response. */
+export interface MatchingPurge {
+  /** The id of its receipt. */
+  readonly id: string;
+  /** `tag product-7`, `everything`. A purge that was folded has the scope that replaced its own. */
+  readonly scope: string;
+  readonly soft: boolean;
+  /** Whether it was known when the response's fetch began, so that it does not affect the response. */
+  readonly known: boolean;
+}
+
+/** One stored response for a URL, without its content. */
+export interface StoredVariant {
+  readonly tiers: readonly ("memory" | "disk")[];
+  /** Whether it is the variant for the request's fields. */
+  readonly matches: boolean;
+  /** The request fields that select it, with their normalized values; empty if it answers every request. */
+  readonly selectedBy: Readonly<Record<string, string>>;
+  readonly status: number;
+  /** Of the body; absent if unknown. */
+  readonly bytes?: number;
+  readonly ageSeconds: number;
+  /** The freshness left. Negative: for how long it has been stale. */
+  readonly freshSeconds: number;
+  readonly tags: readonly string[];
+  /** Purges that match it, the latest first. Only those that are not `known` affect it. */
+  readonly purges: readonly MatchingPurge[];
+}
+
+/**
+ * What the next request would get. `hit`: a fresh stored response; `stale`: a stale one, while a new one is fetched;
+ * `confirmed`: the stored response, if the next tier confirms it; `fetched`: a response from the next tier; `bypass`:
+ * the origin's own response; `error`: an error of ours; `elsewhere`: this region does not serve it; `edge`: the edge
+ * answers by itself.
+ */
+export type NextOutcome = "hit" | "stale" | "confirmed" | "fetched" | "bypass" | "error" | "elsewhere" | "edge";
+
+/** What one region has stored for a URL now. */
+export interface LiveRegion {
+  readonly region: RegionId;
+  /** `excluded`: the route's residency forbids it to store or serve the URL, so it was not asked. */
+  readonly state: "alive" | "cut-off" | "silent" | "excluded";
+  /** Whether it serves no clients at the moment. */
+  readonly drained: boolean;
+  /** The shard that owns the key. */
+  readonly shard: number;
+  readonly stored: readonly StoredVariant[];
+  readonly next: {
+    readonly outcome: NextOutcome;
+    /** For people. */
+    readonly text: string;
+    /** Why the origin would get the whole request (causes.ts). */
+    readonly cause?: string;
+  };
+}
+
+export interface Explanation {
+  /** The normalized URL. */
+  readonly url: string;
+  readonly method: string;
+  /** Name of the route that matches. */
+  readonly route: string;
+  readonly mode: "cache" | "bypass";
+  /** Why this request bypasses the cache although its route caches (causes.ts). */
+  readonly cause?: string;
+  /** Cache key; absent for responses that are never stored. */
+  readonly key?: string;
+  readonly client: {
+    readonly coordinates: Coordinates;
+    readonly country?: string;
+    /** The source of the place. */
+    readonly source: string;
+    /** The platform's data centre that most likely accepts the client's connection. Absent in the local run. */
+    readonly dataCentre?: string;
+  };
+  /**
+   * What the edge answers by itself, because of the route's actions: then no region and no origin is asked. `reason`:
+   * the code of a refusal, `redirect` or `preflight`.
+   */
+  readonly edgeAnswer?: { readonly status: number; readonly reason: string; readonly text: string };
+  /** In the order in which they are tried. Empty if residency and drains leave none: the request would get an error. */
+  readonly regions: readonly ExplainedRegion[];
+  /** All other configured regions; absent if there are none. */
+  readonly excluded?: readonly ExcludedRegion[];
+  /**
+   * The owner of the key in the first region. Absent without a region, and if the request goes from the edge straight
+   * to the origin because no cache can answer it.
+   */
+  readonly shard?: {
+    readonly region: RegionId;
+    readonly index: number;
+    readonly ring: string;
+    /**
+     * After a change of the region's shards: the one that owned the key before, and is asked for what the owner lacks.
+     */
+    readonly earlierIndex?: number;
+  };
+  /**
+   * The only shard that contacts the origin for this key. Absent if the request goes from the edge straight to the
+   * origin.
+   */
+  readonly shield?: { readonly region: RegionId; readonly index: number };
+  /** The origin that is asked first. */
+  readonly origin: { readonly name: string; readonly url: string };
+  /** Path and query for the origin; absent unless the route rewrites them. */
+  readonly originPath?: string;
+  /** The others of its site, in the order in which they are asked if it fails; absent if there are none. */
+  readonly otherOrigins?: readonly { readonly name: string; readonly url: string }[];
+  /** Request fields in the origin's `Vary` that are not forwarded to it; absent if there are none. */
+  readonly varyWithheld?: readonly string[];
+  /** What each region has stored now, in the order of `REGION_IDS`. Only if that was asked for. */
+  readonly live?: readonly LiveRegion[];
+  /** The rules of the route that apply, as the configuration has them after defaults. */
+  readonly rules: {
+    readonly ttl: Readonly<Record<string, unknown>>;
+    readonly key: Readonly<Record<string, unknown>>;
+    readonly residency?: readonly RegionId[];
+    readonly whenCutOff: "serve" | "revalidate" | "refuse";
+  };
+}
+
+/** An explanation, or the invalid part of the query and why. */
+export type Explained =
+  | { readonly kind: "explained"; readonly explanation: Explanation }
+  | { readonly kind: "invalid"; readonly parameter: "url" | "from" | "method" | "fields"; readonly detail: string };

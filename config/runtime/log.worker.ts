@@ -1,0 +1,21 @@
+// The log of the deployed script. It contains only faults: `error` if something must be corrected, `warn` if the system
+// tolerates the fault (a failing origin, a lost node). Each message has its own rate limit. So a fault in every request
+// costs little and hides no other.
+
+import { LIMITS } from "../limits.ts";
+import { type LogDetails, logLine } from "./log-line.ts";
+import { type Bucket, takeFrom } from "./token-bucket.ts";
+import { epochMillis } from "./units.ts";
+
+const RATE = { burst: LIMITS.logBurst, perSecond: LIMITS.logLinesPerSecond };
+/** By message, and messages are constants of the code. */
+const said = new Map<string, { readonly bucket: Bucket; readonly omitted: number }>();
+
+/** Writes a line, or counts it in `omitted` of the next line with this message. */
+export function log(level: "error" | "warn", message: string, details: LogDetails = {}): void {
+  const before = said.get(message);
+  const { kind, bucket } = takeFrom(before?.bucket, RATE, epochMillis(Date.now()));
+  const omitted = before?.omitted ?? 0;
+  said.set(message, { bucket, omitted: kind === "taken" ? 0 : omitted + 1 });
+  if (kind === "taken") console[level](logLine(message, omitted === 0 ? details : { ...details, omitted }));
+}

@@ -1,0 +1,49 @@
+// How the memory of an isolate is divided. The platform gives an isolate 128 MB, and resets it beyond that, with every
+// request in it. Shards, hub and edge of a region may share one, so everything that grows has a share of `memoryMiB`.
+// What the budget leaves of the 128 MB is for the code, for requests that the edge sends straight to an origin, and for
+// garbage that V8 has not collected yet.
+//
+// | share      | of 96 MiB | what holds it                                          | beyond it                                   |
+// |------------|-----------|--------------------------------------------------------|---------------------------------------------|
+// | entries    |        40 | stored responses, and which URLs are shareable         | large and rarely used ones are evicted      |
+// | flights    |        16 | waiting requests, their contents, arriving bodies      | entries are evicted for them; then 503      |
+// | encoders   |         8 | compression and decompression                          | text is sent plain                          |
+// | purges     |        16 | purge sets of the region's shards and of its hub       | purges of URLs become purges of their hosts |
+// | copies     |         8 | the edge's copies of responses                         | large and rarely used ones are evicted      |
+// | edgePurges |         2 | the purges by which the edge checks its copies         | older copies count as purged                |
+// | rates      |         4 | clients' rates                                         | the rate that was idle longest is dropped   |
+// | shards     |         2 | what each of 256 shards needs, even if it is empty     | the configuration is refused                |
+
+import { LIMITS } from "../limits.ts";
+import { type Bytes, bytes, MiB } from "./units.ts";
+
+/** The bytes that each part may hold; together `memoryMiB`. */
+export type MemoryShares = Readonly<Record<keyof typeof LIMITS.memoryFixed | keyof typeof LIMITS.memoryParts, Bytes>>;
+
+/** Divides a budget: the fixed shares come first, and the others divide the rest. */
+export function sharesOf(memoryMiB: number): MemoryShares {
+  const { purges, copies, edgePurges, rates, shards } = LIMITS.memoryFixed;
+  const rest = memoryMiB * MiB - purges - copies - edgePurges - rates - shards;
+  const { entries, flights, encoders } = LIMITS.memoryParts;
+  return {
+    entries: bytes(rest * entries),
+    flights: bytes(rest * flights),
+    encoders: bytes(rest * encoders),
+    purges: bytes(purges),
+    copies: bytes(copies),
+    edgePurges: bytes(edgePurges),
+    rates: bytes(rates),
+    shards: bytes(shards),
+  };
+}
+
+/** Why a budget cannot be used, completing "memoryMiB ..."; undefined if it can. */
+export function whyNoBudget(memoryMiB: number): string | undefined {
+  const { least, most } = LIMITS.memoryMiB;
+  if (memoryMiB < least) {
+    return `must be ${least} or more: 32 are for purges, copies at the edge, rates and shards, and the largest response has to fit into the rest`;
+  }
+  if (memoryMiB > most)
+    return `must be ${most} or less: the platform resets an isolate beyond 128 MB, code and garbage included`;
+  return undefined;
+}

@@ -1,0 +1,270 @@
+// Counts in one isolate, and the format of pushes: from an edge to a shard, and from a shard to its region's meter. An
+// isolate counts in memory and delivers changes as a numbered push. Invariant: a push keeps its number, content and
+// recipient until it is acknowledged, so that a retry after a lost answer counts nothing twice. The tally never sends
+// and has no clock; its owner does both.
+
+import { LIMITS } from "../../limits.ts";
+import { setLatest } from "../set-latest.ts";
+import { RecentResponses, type TracedResponse } from "../traced-response.ts";
+import type { EpochMillis } from "../units.ts";
+import type { RegionId } from "../world/regions.ts";
+import {
+  type CounterName,
+  type GaugeName,
+  type HistogramName,
+  isMetricName,
+  LABEL_VALUES,
+  type Label,
+  type LabelsOf,
+  type MetricName,
+  metricOf,
+  TIME_BUCKETS,
+} from "./metric-catalogue.ts";
+import type { TailWatch } from "./tail.ts";
+import { mergeTops, type Tops, takeTops } from "./tops.ts";
+
+/** One metric with one set of label values: the name, then the values in the catalogue's order, separated by `|`. */
+export type SeriesKey = string;
+
+/** Counts per bucket of `TIME_BUCKETS` (not cumulative; the last is unbounded), and the sum of the values. */
+export interface Distribution {
+  readonly buckets: readonly number[];
+  readonly sum: number;
+}
+
+/** Values by series: counters and distributions add up, a gauge replaces the previous value. */
+export interface Measurements {
+  readonly counters: Readonly<Record<SeriesKey, number>>;
+  readonly distributions: Readonly<Record<SeriesKey, Distribution>>;
+  readonly gauges: Readonly<Record<SeriesKey, number>>;
+}
+
+/**
+ * One push of an isolate. `source` identifies the isolate, `sequence` numbers its pushes from 1, to all recipients
+ * together.
+ */
+export interface MeterPush extends PushId {
+  readonly v: 1;
+  readonly region: RegionId;
+  readonly deltas: Measurements;
+  /** What was requested most. */
+  readonly tops?: Tops;
+  /** Responses of edges in which no shard took part. */
+  readonly responses?: readonly TracedResponse[];
+  /** The shard that sends it. The meter collects the shard's further counts. */
+  readonly shard?: number;
+}
+
+/** Whom an isolate sends its counts to: its region's meter, or the shard with this number. */
+export type Recipient = "meter" | number;
+
+export interface PushId {
+  readonly source: string;
+  readonly sequence: number;
+}
+
+/** The meter's answer to a push: everything from this source up to `sequence` is counted. */
+export interface MeterAcknowledgement {
+  readonly v: 1;
+  readonly sequence: number;
+  /** Somebody listens to the region's requests. */
+  readonly watch?: TailWatch;
+}
+
+/** Traffic in one span of `LIMITS.meterSampleMillis`, for a chart of the last minutes. */
+export interface MeterSample {
+  /** When the span began. */
+  readonly at: EpochMillis;
+  readonly requests: number;
+  /** Cacheable requests, and those served without the origin. */
+  readonly cacheable: number;
+  readonly hits: number;
+  /** Requests answered with 5xx, ours or the origin's, without visitors who wait in a waiting room. */
+  readonly errors: number;
+  readonly clientBytes: number;
+  readonly originRequests: number;
+  /** Absent if there were none, like the times. */
+  readonly originFailures?: number;
+  readonly timeToFirstByte?: Distribution;
+}
+
+/** The meter's answer to `GET /totals`. The last sample may still be growing. */
+export interface MeterTotals {
+  readonly v: 1;
+  /** When the counters started. */
+  readonly since: EpochMillis;
+  readonly totals: Measurements;
+  readonly samples: readonly MeterSample[];
+}
+
+/** The key of a series. Characters that would break it or the exposition become `_`; long values are truncated. */
+export function seriesKey(name: MetricName, labels: Readonly<Partial<Record<Label, string>>>): SeriesKey {
+  let key: SeriesKey = name;
+  for (const label of metricOf(name).labels) key += `|${labelValue(label, labels[label] ?? "")}`;
+  return key;
+}
+
+function labelValue(label: Label, value: string): string {
+  if (label in LABEL_VALUES) {
+    const allowed: readonly string[] = LABEL_VALUES[label as keyof typeof LABEL_VALUES];
+    return allowed.includes(value) ? value : "other";
+  }
+  const short = value.slice(0, LIMITS.metricLabelCharacters);
+  return /[^\w .:/*-]/.test(short) ? short.replace(/[^\w .:/*-]/g, "_") : short;
+}
+
+/** Parses a series key; undefined if its name is unknown or its labels are not those of the catalogue. */
+export function parseSeriesKey(
+  key: SeriesKey,
+): { readonly name: MetricName; readonly labels: Readonly<Partial<Record<Label, string>>> } | undefined {
+  const [name = "", ...values] = key.split("|");
+  if (!isMetricName(name)) return undefined;
+  const labels = metricOf(name).labels;
+  if (labels.length !== values.length) return undefined;
+  return { name, labels: Object.fromEntries(labels.map((label, index) => [label, values[index] as string])) };
+}
+
+/** The bucket that a time in seconds falls into: the first whose bound is not below it. */
+export function bucketOf(seconds: number): number {
+  const index = TIME_BUCKETS.findIndex((bound) => seconds <= bound);
+  return index < 0 ? TIME_BUCKETS.length : index;
+}
+
+/** Counts of one isolate for one region. `source` is random and never used by another isolate. */
+export class Tally {
+  readonly #source: string;
+  readonly #region: RegionId;
+  /** What was requested most since the last push. */
+  readonly tops: Tops = {};
+  /** Responses of edges that wait for a push. They cause none of their own. */
+  readonly responses = RecentResponses.byStatus(LIMITS.talliedResponses);
+  readonly #counters = new Map<SeriesKey, number>();
+  readonly #distributions = new Map<SeriesKey, { readonly buckets: number[]; sum: number }>();
+  readonly #gauges = new Map<SeriesKey, number>();
+  #sequence = 0;
+  #unacknowledged: { readonly push: MeterPush; readonly to: Recipient } | undefined;
+  /** The last push of each edge that was added. */
+  readonly #added = new Map<string, number>();
+
+  constructor(source: string, region: RegionId) {
+    this.#source = source;
+    this.#region = region;
+  }
+
+  /** Adds `by` to a counter; anything but a positive number is ignored. */
+  count<Name extends CounterName>(name: Name, labels: LabelsOf<Name>, by = 1): void {
+    if (!(by > 0 && by < Number.POSITIVE_INFINITY)) return;
+    const key = seriesKey(name, labels);
+    const before = this.#counters.get(key);
+    if (before !== undefined || this.#admits()) this.#counters.set(key, (before ?? 0) + by);
+  }
+
+  /** Records a time in seconds in a histogram; an invalid one (negative, infinite, NaN) counts as 0. */
+  observe<Name extends HistogramName>(name: Name, labels: LabelsOf<Name>, seconds: number): void {
+    const key = seriesKey(name, labels);
+    const value = seconds > 0 && seconds < Number.POSITIVE_INFINITY ? seconds : 0;
+    let distribution = this.#distributions.get(key);
+    if (distribution === undefined) {
+      if (!this.#admits()) return;
+      distribution = { buckets: new Array<number>(TIME_BUCKETS.length + 1).fill(0), sum: 0 };
+      this.#distributions.set(key, distribution);
+    }
+    const bucket = bucketOf(value);
+    distribution.buckets[bucket] = (distribution.buckets[bucket] as number) + 1;
+    distribution.sum += value;
+  }
+
+  /** Sets a gauge; NaN and infinite values are ignored. */
+  set<Name extends GaugeName>(name: Name, labels: LabelsOf<Name>, value: number): void {
+    if (!Number.isFinite(value)) return;
+    const key = seriesKey(name, labels);
+    if (this.#gauges.has(key) || this.#admits()) this.#gauges.set(key, value);
+  }
+
+  /** Whether a push is due. */
+  get dirty(): boolean {
+    return this.#unacknowledged !== undefined || this.#counters.size + this.#distributions.size + this.#gauges.size > 0;
+  }
+
+  /**
+   * The push to send to `to`: the unacknowledged one, unchanged, else at most `most` of the series counted since, and a
+   * third as many responses and names of each list of `tops`. Undefined if there is nothing, or if an unacknowledged
+   * push went to another recipient, which alone can recognize it. Confirm it with `acknowledge`.
+   */
+  takeDeltas(to: Recipient = "meter", most: number = LIMITS.tallySeries + 1): MeterPush | undefined {
+    if (this.#unacknowledged !== undefined)
+      return this.#unacknowledged.to === to ? this.#unacknowledged.push : undefined;
+    if (!this.dirty) return undefined;
+    this.#sequence += 1;
+    const counters = taken(this.#counters, most);
+    const distributions = taken(this.#distributions, most - counters.length);
+    const gauges = taken(this.#gauges, most - counters.length - distributions.length);
+    const tops = takeTops(this.tops, Math.ceil(most / 3));
+    const responses = this.responses.take(Math.ceil(most / 3));
+    const push: MeterPush = {
+      v: 1,
+      region: this.#region,
+      source: this.#source,
+      sequence: this.#sequence,
+      deltas: {
+        counters: Object.fromEntries(counters),
+        distributions: Object.fromEntries(distributions),
+        gauges: Object.fromEntries(gauges),
+      },
+      ...(tops && { tops }),
+      ...(responses.length > 0 && { responses }),
+    };
+    this.#unacknowledged = { push, to };
+    return push;
+  }
+
+  /** The recipient of the unacknowledged push; nobody else gets any counts until it has confirmed that. */
+  get recipient(): Recipient | undefined {
+    return this.#unacknowledged?.to;
+  }
+
+  /** Confirms that the recipient has counted the push of this number. One from another isolate is ignored. */
+  acknowledge(sequence: number, source = this.#source): void {
+    if (source !== this.#source) return;
+    if (this.#unacknowledged !== undefined && this.#unacknowledged.push.sequence <= sequence)
+      this.#unacknowledged = undefined;
+  }
+
+  /**
+   * Adds an edge's push, unless it was added before. What is remembered of that ends with the isolate, like the counts
+   * themselves.
+   */
+  add({ source, sequence, deltas, tops = {}, responses = [] }: MeterPush): void {
+    if (sequence <= (this.#added.get(source) ?? 0)) return;
+    setLatest(this.#added, source, sequence, LIMITS.tallySources);
+    mergeTops(this.tops, tops, LIMITS.topNames);
+    for (const response of responses) this.responses.add(response);
+    for (const [key, by] of Object.entries(deltas.counters)) {
+      const before = this.#counters.get(key);
+      if (before !== undefined || this.#admits()) this.#counters.set(key, (before ?? 0) + by);
+    }
+    for (const [key, { buckets, sum }] of Object.entries(deltas.distributions)) {
+      const before = this.#distributions.get(key);
+      if (before === undefined && !this.#admits()) continue;
+      const added = buckets.map((count, index) => count + (before?.buckets[index] ?? 0));
+      this.#distributions.set(key, { buckets: added, sum: sum + (before?.sum ?? 0) });
+    }
+    for (const [key, value] of Object.entries(deltas.gauges))
+      if (this.#gauges.has(key) || this.#admits()) this.#gauges.set(key, value);
+  }
+
+  // Whether there is room for one more series. If not, the update is dropped, and one extra series counts the drops.
+  #admits(): boolean {
+    if (this.#counters.size + this.#distributions.size + this.#gauges.size < LIMITS.tallySeries) return true;
+    const key = seriesKey("meridian_metric_updates_dropped_total", {});
+    this.#counters.set(key, (this.#counters.get(key) ?? 0) + 1);
+    return false;
+  }
+}
+
+/** Takes the first `most` entries out of a map. */
+function taken<Value>(map: Map<SeriesKey, Value>, most: number): [SeriesKey, Value][] {
+  const entries = [...map].slice(0, most);
+  for (const [key] of entries) map.delete(key);
+  return entries;
+}

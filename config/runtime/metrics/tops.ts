@@ -1,0 +1,112 @@
+// The most frequent names among many, in bounded memory: URLs, tags and routes, with the causes of their misses. A full
+// list replaces its rarest name, and the new one takes over its count as `before`, so that a frequent name is never
+// kept out (Space-Saving, Metwally and others 2005). What was counted is at least `requests`, and at most
+// `requests + before`. Lists are plain data, because they travel with counts from edges through shards to meters
+// (tally.ts), and each of them adds them up in the same way.
+
+import { LIMITS } from "../../limits.ts";
+
+/** What was counted under one name. */
+export interface TopCounts {
+  readonly requests: number;
+  /** Requests that the region did not answer from its store, by cause. */
+  readonly causes: Readonly<Record<string, number>>;
+  /** The count of the name that this one has replaced. */
+  readonly before: number;
+}
+
+/**
+ * `urls`: the most requested ones, as they are in cache keys. `missed`: URLs without their queries, only their misses.
+ * `tags` and `routes`: by name. `outdated`: URLs of responses that self-checks found to be older than the origin's, or
+ * than a purge.
+ */
+const TOP_LISTS = ["urls", "missed", "tags", "routes", "outdated"] as const;
+export type TopList = (typeof TOP_LISTS)[number];
+export type Tops = Readonly<Partial<Record<TopList, Readonly<Record<string, TopCounts>>>>>;
+/** Lists that can be added to. */
+type GrowingTops = Partial<Record<TopList, Record<string, TopCounts>>>;
+
+const weightOf = ({ requests, before }: TopCounts): number => requests + before;
+
+/**
+ * Adds `counts` to a name, in place. The name is shortened, and other characters than ASCII are replaced, because it
+ * travels in a header field.
+ */
+export function addTop(tops: GrowingTops, list: TopList, name: string, counts: TopCounts, most: number): void {
+  const names = tops[list] ?? {};
+  tops[list] = names;
+  const key = name.slice(0, LIMITS.topNameCharacters).replace(/[^ -~]/g, "_");
+  const known = Object.hasOwn(names, key) ? names[key] : undefined;
+  let before = known?.before ?? 0;
+  if (known === undefined && Object.keys(names).length >= most) {
+    const rarest = rarestOf(names);
+    before = rarest.weight;
+    delete names[rarest.name];
+  }
+  const causes = sumOf(known?.causes ?? {}, counts.causes);
+  names[key] = { requests: (known?.requests ?? 0) + counts.requests, causes, before: before + counts.before };
+}
+
+function rarestOf(names: Readonly<Record<string, TopCounts>>): { readonly name: string; readonly weight: number } {
+  let rarest = { name: "", weight: Number.POSITIVE_INFINITY };
+  for (const name in names) {
+    const weight = weightOf(names[name] as TopCounts);
+    if (weight < rarest.weight) rarest = { name, weight };
+    // None can be rarer, and looking at all takes most of the time.
+    if (weight <= 1) break;
+  }
+  return rarest;
+}
+
+/** A cause that is not listed yet takes the place and the count of the rarest one, as names do. */
+function sumOf(causes: TopCounts["causes"], more: TopCounts["causes"]): TopCounts["causes"] {
+  const sum: Record<string, number> = { ...causes };
+  for (const [cause, count] of Object.entries(more)) {
+    let before = sum[cause];
+    if (before === undefined && Object.keys(sum).length >= LIMITS.topCauses) {
+      const [rarest, rarestCount] = Object.entries(sum).reduce((least, one) => (one[1] < least[1] ? one : least));
+      before = rarestCount;
+      delete sum[rarest];
+    }
+    sum[cause] = (before ?? 0) + count;
+  }
+  return sum;
+}
+
+/** Adds all names of `more`. In place. */
+export function mergeTops(tops: GrowingTops, more: Tops, most: number): void {
+  for (const list of TOP_LISTS)
+    for (const [name, counts] of Object.entries(more[list] ?? {})) addTop(tops, list, name, counts, most);
+}
+
+/** Removes the most frequent names, at most `most` of each list, and returns them. Undefined if there are none. */
+export function takeTops(tops: GrowingTops, most: number): Tops | undefined {
+  const taken: GrowingTops = {};
+  for (const list of TOP_LISTS) {
+    const names = tops[list] ?? {};
+    const first = mostFrequent(names).slice(0, most);
+    if (first.length === 0) continue;
+    taken[list] = Object.fromEntries(first);
+    for (const [name] of first) delete names[name];
+  }
+  return Object.keys(taken).length === 0 ? undefined : taken;
+}
+
+/** A list's names, the most frequent first. */
+export const mostFrequent = (names: Readonly<Record<string, TopCounts>>): [string, TopCounts][] =>
+  Object.entries(names).sort(([, a], [, b]) => weightOf(b) - weightOf(a));
+
+/** Halves all counts, so that recent requests weigh more. Drops names of which less than one request is left. */
+export function halveTops(tops: Tops): Tops {
+  const halved: GrowingTops = {};
+  for (const list of TOP_LISTS) {
+    const names: Record<string, TopCounts> = {};
+    for (const [name, { requests, causes, before }] of Object.entries(tops[list] ?? {})) {
+      if (requests < 2) continue;
+      const half = Object.entries(causes).map(([cause, count]) => [cause, count / 2] as const);
+      names[name] = { requests: requests / 2, causes: Object.fromEntries(half), before: before / 2 };
+    }
+    halved[list] = names;
+  }
+  return halved;
+}

@@ -1,0 +1,36 @@
+// How long a receiver of logs, traces or metrics is left alone after a failure: a pause that doubles with each failure
+// in a row, or the receiver's `Retry-After` if that is longer (OTLP/HTTP, "Throttling"). It has no timer. A sender asks
+// it when there is something to send, so an outage keeps no isolate or object awake.
+
+import { LIMITS } from "../../limits.ts";
+
+/** The pause for one receiver. Instants are milliseconds since 1970. */
+export class Backoff {
+  #failures = 0;
+  #until = 0;
+
+  /** Nothing is sent before this instant. */
+  get until(): number {
+    return this.#until;
+  }
+
+  /** A delivery has failed. `random`, from 0 to 1, decides half of the pause, so that isolates return apart. */
+  failed(now: number, random: number, retryAfterMillis = 0): void {
+    const { first, most, asked } = LIMITS.exportPauseMillis;
+    const own = Math.min(most, first * 2 ** this.#failures) * (0.5 + random / 2);
+    this.#failures += 1;
+    this.#until = Math.max(this.#until, Math.ceil(now + Math.max(own, Math.min(asked, retryAfterMillis))));
+  }
+
+  /** The receiver has answered. A pause that it asked of another delivery remains. */
+  answered(): void {
+    this.#failures = 0;
+  }
+}
+
+/** The milliseconds that `Retry-After` asks for, as seconds or a date (RFC 9110 section 10.2.3); 0 if it is invalid. */
+export function retryAfterOf(value: string | null, now: number): number {
+  if (value === null) return 0;
+  if (/^\d+$/.test(value)) return Number(value) * 1_000;
+  return value.endsWith(" GMT") ? Math.max(0, Date.parse(value) - now) || 0 : 0;
+}

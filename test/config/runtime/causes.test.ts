@@ -1,0 +1,33 @@
+// Every reason for which a request is private has words for people. A new reason fails the type check until it is here.
+
+import { expect, test } from "vitest";
+import { explainCause } from "../../../config/runtime/causes.ts";
+import type { PrivateReason } from "../../../edge/sharing/decision.ts";
+
+const HAS_REMEDY: Record<PrivateReason | "scout" | "other-cache", boolean> = {
+  authorization: true,
+  "bypass-cookie": true,
+  cookie: true,
+  "cross-origin": true,
+  "event-stream": false,
+  "fill-fails": true,
+  method: false,
+  "must-understand": false,
+  "never-usable": true,
+  "no-freshness": true,
+  "no-store": true,
+  "other-cache": true,
+  parameters: true,
+  private: true,
+  scout: false,
+  "set-cookie": true,
+  status: false,
+  "too-many-tags": true,
+  vary: true,
+};
+
+test.each(Object.entries(HAS_REMEDY))("the cause %s is explained (with a remedy: %s)", (cause, hasRemedy) => {
+  const { text, advice } = explainCause(cause);
+  expect(text).not.toBe(cause.replaceAll("-", " "));
+  expect(advice !== undefined).toBe(hasRemedy);
+});
