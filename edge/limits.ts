@@ -1,10 +1,10 @@
-// Limits of the edge: for requests to regions and tiers, and for what an isolate keeps in addition to its shards'
-// entries.
+// Limits of the edge and of shards, each with its unit and reason.
 
 import { LIMITS } from "../config/limits.ts";
 import { KiB, MiB } from "../config/runtime/units.ts";
 import { REGION_IDS } from "../config/runtime/world/regions.ts";
 
+/** Limits for requests to regions and tiers, and for what an isolate keeps in addition to its shards' entries. */
 export const EDGE_LIMITS = {
   // --- versions of the configuration
   /**

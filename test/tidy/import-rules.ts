@@ -8,6 +8,7 @@ import {
   type Runtime,
   resolveImport,
   runtimeOf,
+  type SourceFile,
   withoutComments,
 } from "./source-tree.ts";
 
@@ -26,17 +27,50 @@ const EXCEPTIONS: ReadonlySet<string> = new Set([
   "edge/local/local.worker.ts -> control-plane/worker.ts",
 ]);
 
+/** The project's files that a file imports. */
+const targetsOf = (file: SourceFile): string[] =>
+  importsOf(file)
+    .filter((specifier) => specifier.startsWith("."))
+    .map((specifier) => resolveImport(file.path, specifier));
+
 export const importArrows: Rule = (files) =>
   files.flatMap((file) => {
     const allowed = ARROWS[file.path.split("/")[0] as string];
     if (allowed === undefined) return [];
-    return importsOf(file)
-      .filter((specifier) => specifier.startsWith("."))
-      .map((specifier) => resolveImport(file.path, specifier))
+    return targetsOf(file)
       .filter((target) => !allowed.some((area) => target.startsWith(area)))
       .filter((target) => !EXCEPTIONS.has(`${file.path} -> ${target}`))
       .map((target) => `${file.path} imports ${target}, against the arrows`);
   });
+
+/** The entries of `edge/`, from the top down. */
+const EDGE_LAYERS = [
+  ...["local", "worker.ts", "serve", "shard", "action", "regions", "segments", "upstream", "store", "observe"],
+  ...["sharing", "request", "route", "ring", "tier", "body", "http", "limits.ts"],
+];
+
+/** Imports inside `edge/` run downward. */
+export const edgeLayers: Rule = (files) => {
+  const layerOf = (path: string): number => EDGE_LAYERS.indexOf(path.split("/")[1] ?? "");
+  return files
+    .filter(({ path }) => path.startsWith("edge/"))
+    .flatMap((file) => {
+      if (layerOf(file.path) < 0) return [`${file.path} has no layer in test/tidy/import-rules.ts`];
+      return targetsOf(file)
+        .filter((target) => target.startsWith("edge/") && layerOf(target) < layerOf(file.path))
+        .map((target) => `${file.path} imports ${target}, which lies above it`);
+    });
+};
+
+/** Only the command line's entries import the tools, so nothing that is deployed depends on them. */
+export const toolsApart: Rule = (files) =>
+  files
+    .filter(({ path }) => !/^(?:test|control-plane\/(?:tools|cli))\//.test(path))
+    .flatMap((file) =>
+      targetsOf(file)
+        .filter((target) => target.startsWith("control-plane/tools/"))
+        .map((target) => `${file.path} imports the tool ${target}`),
+    );
 
 const MAY_IMPORT: Readonly<Record<Runtime, readonly Runtime[]>> = {
   pure: ["pure"],

@@ -6,11 +6,13 @@ import {
   cachedFetches,
   clearedTimers,
   consoleCalls,
+  edgeLayers,
   globalFetches,
   importArrows,
   libraryHomes,
   runtimeSplit,
   timeoutSignals,
+  toolsApart,
   wholeZod,
 } from "./import-rules.ts";
 import { importsOf, readTree, runtimeOf } from "./source-tree.ts";
@@ -20,6 +22,18 @@ const file = (path: string, text: string) => [{ path, text }];
 
 test("the tree has files to check", () => {
   expect(tree.length).toBeGreaterThan(50);
+});
+
+test("imports between the edge's folders run downward", () => {
+  expect(edgeLayers(tree)).toEqual([]);
+  expect(edgeLayers(file("edge/store/a.ts", 'import type { A } from "../shard/a.ts";'))).toHaveLength(1);
+  expect(edgeLayers(file("edge/shard/a.ts", 'import type { A } from "../store/a.ts";'))).toEqual([]);
+  expect(edgeLayers(file("edge/a.ts", ""))).toHaveLength(1);
+});
+
+test("nothing that is deployed imports a tool", () => {
+  expect(toolsApart(tree)).toEqual([]);
+  expect(toolsApart(file("control-plane/api/a.ts", 'import { a } from "../tools/cli/a.ts";'))).toHaveLength(1);
 });
 
 describe("imports between the top-level folders", () => {
