@@ -39,7 +39,9 @@ export default class ClosingLine implements Reporter {
     }
     if (verdict(counts) === "ran-nothing") process.exitCode = 1;
     if (counts.skipped > 0) {
-      process.stdout.write("Tests that need a browser are skipped without one; `npm run browser` installs it.\n");
+      process.stdout.write(
+        "Some tests need a browser (`npm run browser`) or Prometheus (`npm run observe -- --install`).\n",
+      );
     }
     process.stdout.write(`${closingLine(counts)}\n`);
   }

@@ -1,4 +1,4 @@
-// The kinds of tests, by folder. `npm test` runs `pure`, `unit` and `first`. `npm run test:rest` runs the others at
+// The kinds of tests. `npm test` runs `unit`, `isolated` and `first`. `npm run test:rest` runs the others at
 // the same time (rest.node.ts), except for `sites` and `package`: `npm run test:sites`, `npm run test:package`.
 
 import { fileURLToPath } from "node:url";
@@ -6,12 +6,11 @@ import { defineConfig } from "vitest/config";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
-/** Tests of code whose state lasts as long as its isolate: each file gets its own worker. */
-const STATEFUL = [
-  "test/{control-plane/api,control-plane/client,edge/body,edge/regions,edge/segments,edge/serve,edge/shard,edge/sharing,edge/store,edge/tier,edge/upstream,fuzz,origin}/**/*.test.ts",
-  "test/edge/request/*.worker.test.ts",
-  "test/sim/mutate.test.ts",
-];
+/**
+ * Files that get a process of their own. Tests of the Worker's shells replace globals and leave timers behind, and the
+ * other two measure the heap. All other units share processes, but no modules (fresh-modules.ts).
+ */
+const ISOLATED = ["test/**/*.worker.test.ts", "test/**/{held-bytes,spool}.test.ts"];
 /** The simulator with all its seeds, mutants and orders, and the cost table. This takes minutes on every core. */
 const PROOFS = ["test/sim/{simulate,exhaustive,gossip-scale}.test.ts", "test/cost/current.test.ts"];
 /** One scenario from end to end: the whole CDN with nine regions, as its users see it. */
@@ -19,6 +18,7 @@ const FIRST = ["test/scenario/cdn.test.ts"];
 /** Waits for Prometheus most of the time, so it may run beside another scenario. */
 const ALERTS = ["test/scenario/alerts.test.ts"];
 const SCENARIOS = ["test/scenario/**/*.test.ts"];
+const NO_UNITS = [...SCENARIOS, ...PROOFS, "test/{platform,sites,package}/**"];
 
 /** Properties with thousands of cases take seconds on two busy cores. The timeout is not an assertion. */
 const units = { environment: "node", testTimeout: 30_000 } as const;
@@ -40,20 +40,25 @@ export default defineConfig({
   test: {
     // Includes the core that vitest would reserve for itself, which needs almost none of it.
     maxWorkers: "100%",
+    silent: "passed-only",
+    // Its advice is to give up the isolation that is chosen above.
+    experimental: { diagnostics: false },
+    // The long runs show their progress file by file. `npm test` lists only failures (package.json).
     reporters: ["default", `${root}test/closing-line.ts`],
     projects: [
       {
         root,
         test: {
-          name: "pure",
+          name: "unit",
           include: ["test/**/*.test.ts"],
-          exclude: [...SCENARIOS, ...PROOFS, ...STATEFUL, "test/{platform,sites,package}/**"],
-          // A separate worker for each file costs half a minute in total.
+          exclude: [...NO_UNITS, ...ISOLATED],
+          // A process for each file would start Node and load the packages hundreds of times.
           isolate: false,
+          setupFiles: ["test/fresh-modules.ts"],
           ...units,
         },
       },
-      { root, test: { name: "unit", include: STATEFUL, ...units } },
+      { root, test: { name: "isolated", include: ISOLATED, exclude: NO_UNITS, ...units } },
       {
         root,
         test: {
