@@ -65,7 +65,7 @@ const PARAMETERS = [
  * reaches.
  */
 const ENTRY = `
-  export { serve } from "./edge/serve.worker.ts";
+  export { serve } from "./edge/serve/serve.worker.ts";
   export { Shard } from "./edge/shard/shard.worker.ts";
   export { Hub } from "./control-plane/hub/hub.worker.ts";
   export { Meter } from "./control-plane/meter/meter.worker.ts";`;
