@@ -23,7 +23,7 @@ it.each([
   ["latency histroy", "unknown command 'histroy'\n(Did you mean history?)"],
   ["purge lst", "'lst' is neither a URL nor a command of purge (show, list, verify)"],
   ["latency --sample 3", "unknown option '--sample'\n(Did you mean --samples?)"],
-  ["--version", "0.2.0\n"],
+  ["--version", "0.3.0\n"],
 ])("meridian %s is answered with advice", async (words, advice) => {
   expect(await complaint(words)).toContain(advice);
 });
