@@ -62,7 +62,10 @@ const cdn = await startCdn(Number(values.port), {
 // A client that waits for `complete` keeps its connection open for seconds.
 const pool = new Pool(cdn.cluster.control, { connections: values.wait === "accepted" ? 128 : 2_048 });
 const headers = { authorization: `Bearer ${cdn.cluster.token}`, "content-type": "application/json" };
-origin.pages.set("/page", { body: Buffer.from("page"), fields: { "cache-control": "max-age=600" } });
+origin.pages.set("/page", {
+  body: Buffer.from("page"),
+  fields: { "cache-control": "max-age=600", "surrogate-key": "page" },
+});
 
 const refused = new Map<number, number>();
 const runs: PurgeRun[] = [];
