@@ -1,0 +1,20 @@
+// The store that the edges of one data centre share. It promises nothing: a record may be lost, may arrive late, and
+// may return after it was replaced or deleted. So whoever reads one judges it again. It only guarantees that a record
+// is one that an edge of this deployment has put under that name.
+
+import type { Millis } from "../../config/runtime/units.ts";
+
+export interface StoreRecord {
+  /** What the writer says about the body. */
+  readonly head: string;
+  readonly body: Uint8Array;
+}
+
+/** No function rejects. */
+export interface DataCentreStore {
+  /** Undefined if there is none, or if the store does not answer soon. */
+  get(name: string): Promise<StoreRecord | undefined>;
+  /** Keeps a record for at most `keptFor`. */
+  put(name: string, record: StoreRecord, keptFor: Millis): Promise<void>;
+  delete(name: string): Promise<void>;
+}
