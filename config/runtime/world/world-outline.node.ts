@@ -10,7 +10,7 @@ import type { Coordinates } from "./regions.ts";
 
 /** The land's outline in a box of the asked size, and the way from a place to a point in that box. */
 export interface WorldOutline {
-  /** The `d` of an SVG path: x to the right, y downward, one decimal. About 50 kB (20 kB gzipped) at a width of 960. */
+  /** The `d` of an SVG path: x to the right, y downward, one decimal. About 30 kB (10 kB gzipped) at a width of 960. */
   readonly path: string;
   /** Where `place` lies in the drawing. */
   readonly project: (place: Coordinates) => readonly [x: number, y: number];
@@ -43,7 +43,7 @@ export function worldOutline(width: number, height: number): WorldOutline {
   const path = geoPath(projection).digits(1)(land);
   if (!path) throw new Error("the land has no outline");
   return {
-    path,
+    path: inSteps(path),
     project: ({ latitude, longitude }) => {
       const point = projection([longitude, latitude]);
       if (!point) throw new Error(`no point on the map for ${latitude},${longitude}`);
@@ -51,4 +51,17 @@ export function worldOutline(width: number, height: number): WorldOutline {
     },
     frame: { scale: projection.scale(), translate: projection.translate() },
   };
+}
+
+/**
+ * The same polygons with each point relative to the one before. Small numbers repeat, so the path takes half as much of
+ * the deployed script.
+ */
+function inSteps(path: string): string {
+  const number = (tenths: number): string => String(tenths / 10).replace(/^(-?)0\./, "$1.");
+  return path.replaceAll(/M([^Z]*)Z/g, (_polygon, points: string) => {
+    const tenths = points.split(/[L,]/).map((value) => Math.round(Number(value) * 10));
+    const [x, y, ...steps] = tenths.map((value, at) => number(value - (tenths[at - 2] ?? 0)));
+    return `M${x},${y}l${steps.join(" ").replaceAll(" -", "-")}Z`;
+  });
 }

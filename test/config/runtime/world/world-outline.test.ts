@@ -5,7 +5,15 @@ import { REGIONS } from "../../../../config/runtime/world/regions.ts";
 import { worldOutline } from "../../../../config/runtime/world/world-outline.node.ts";
 
 const world = worldOutline(960, 440);
-const numbers = [...world.path.matchAll(/(-?[\d.]+),(-?[\d.]+)/g)].map((match) => [Number(match[1]), Number(match[2])]);
+const numbers = world.path.split("Z").flatMap((polygon) => {
+  const values = (polygon.match(/-?[\d.]+/g) ?? []).map(Number);
+  const points: number[][] = [];
+  for (let at = 0; at < values.length; at += 2) {
+    const [x = 0, y = 0] = points.at(-1) ?? [];
+    points.push([x + (values[at] as number), y + (values[at + 1] as number)]);
+  }
+  return points;
+});
 
 describe("the world's outline", () => {
   it("stays inside its box and touches two of its edges", () => {
