@@ -168,6 +168,27 @@ export const EDGE_LIMITS = {
   /** All copies in one isolate: their share of its memory. */
   copiesBytes: LIMITS.memoryFixed.copies,
 
+  // --- the store of a data centre
+  /**
+   * How long a request waits for the header of a record, and as long again for its body and for each MiB of that. The
+   * store is on the same network, and a shard is rarely farther away than this.
+   */
+  storeReadMillis: 100,
+  /** Timeout for a write, for which no client waits. */
+  storeWriteMillis: 5_000,
+  /** After so many failures an isolate does without the store for this long. So many successes make up for one. */
+  storeFailures: 5,
+  storePauseMillis: 10_000,
+  storeSuccesses: 4,
+  /** The largest record, with its head. It is decrypted in one piece, so it takes twice as much memory. */
+  storeRecordBytes: 4.5 * MiB,
+  /** All records that an isolate is reading or writing, within the flights' share. Beyond it the store is not used. */
+  storeTransitBytes: 12 * MiB,
+  /** What a call takes of that besides its record, which limits the calls to about 750. */
+  storeCallBytes: 16 * KiB,
+  /** What a region of the local run keeps on disk for its data centres. The oldest records are deleted first. */
+  localStore: { records: 10_000, bytes: 256 * MiB },
+
   // --- round trips to regions
   /**
    * A region's round trip is that of the fastest response among so many, over so long: an overload has passed by then,

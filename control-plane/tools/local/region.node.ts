@@ -4,7 +4,9 @@
 // it.
 
 import { statSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { createRequire } from "node:module";
+import { join } from "node:path";
 import { convertV4MiniflareOptions, LogLevel, Miniflare, Log as RuntimeLog } from "miniflare";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { packageFile } from "../package/locations.node.ts";
@@ -103,6 +105,7 @@ export class LocalRegion {
 
   async #start(): Promise<void> {
     if (this.#miniflare !== undefined) return;
+    await this.#emptyStore();
     await this.options.mend();
     const { edge, internal, control } = this.options.ports;
     for (const [port, purpose] of [
@@ -140,8 +143,16 @@ export class LocalRegion {
     this.#pid = undefined;
     // If the runtime never started, Miniflare reports the cause again; the start has already reported it.
     await miniflare?.dispose().catch((error: Error) => this.#log?.line(`its end: ${error.message}`));
+    if (miniflare !== undefined) await this.#emptyStore();
     this.#log?.close();
     this.#log = undefined;
+  }
+
+  /** Deletes the files of Miniflare's Cache API. A process reads only the records that it has written itself. */
+  async #emptyStore(): Promise<void> {
+    await rm(join(this.options.stateFolder, "cache"), { recursive: true, force: true }).catch((error: Error) =>
+      this.#log?.line(`its data centres' store: ${error.message}`),
+    );
   }
 
   /** The runtime exited by itself. It is disposed of, since Miniflare would restart it endlessly without a pause. */

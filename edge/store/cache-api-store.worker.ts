@@ -1,0 +1,224 @@
+// The store of a data centre on the platform's Cache API. A record is an opaque 200 in a named cache, which neither
+// `fetch` nor a client's request reads, under a secret address on the site's own host (record-seal.worker.ts). So the
+// platform acts on none of a response's fields. Whatever the cache does, a call ends by its deadline and never rejects.
+// A call cannot be aborted, and occupies one of its request's six connections until the cache answers. So a request
+// waits for one read's header and one write at a time, and a call that hangs is its last of that kind.
+
+import { LRUCache } from "lru-cache";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { after, now } from "../../config/runtime/node/timers.worker.ts";
+import type { After } from "../../config/runtime/timers.ts";
+import { type EpochMillis, MiB, type Millis, millis } from "../../config/runtime/units.ts";
+import { flightMemory } from "../body/flight-memory.ts";
+import { HeldContents } from "../body/held-contents.ts";
+import { waitFor } from "../body/in-flight.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import type { DataCentreStore, StoreRecord } from "./data-centre-store.ts";
+import { type Seal, sealed, sealedSize, sealOf, unsealed } from "./record-seal.worker.ts";
+import { StoreHealth } from "./store-health.ts";
+
+/** `skipped`: the store was not asked, because it is failing or memory is short. `invalid`: it returned rubbish. */
+export type StoreOutcome = "found" | "absent" | "written" | "skipped" | "late" | "invalid" | "failed";
+
+/** Whose store a request uses. */
+export interface StorePlace {
+  /** The host of the client's request: the platform advises against keys on others. */
+  readonly host: string;
+  /** Only for the local run, where one process emulates several data centres. */
+  readonly dataCentre?: string | undefined;
+  readonly count?: (outcome: StoreOutcome) => void;
+}
+
+/** What the requests of an isolate share. */
+export interface StoreIsolate {
+  readonly open: () => Promise<Cache>;
+  readonly now: () => EpochMillis;
+  readonly after: After;
+  readonly health: StoreHealth;
+  /** For records while they are read or written. */
+  readonly memory: HeldContents;
+}
+
+/** The platform does not promise to return a `Content-Length`. */
+const SIZE_FIELD = "meridian-record-bytes";
+
+const isolate: StoreIsolate = {
+  open: () => caches.open("meridian-store"),
+  now,
+  after,
+  health: new StoreHealth(),
+  memory: new HeldContents(EDGE_LIMITS.storeTransitBytes, millis(2 * EDGE_LIMITS.storeWriteMillis), flightMemory.hold),
+};
+
+/** The sizes of the local run's records by URL. Its cache evicts nothing, and has no other writer than this isolate. */
+let localRecords: LRUCache<string, number> | undefined;
+
+/**
+ * The store for one request, which must not pass it to another. Undefined if the script does not know its version,
+ * because it could then take the records of another deployment for its own.
+ */
+export function dataCentreStore(env: Environment, place: StorePlace, shared = isolate): DataCentreStore | undefined {
+  const deployment = env.VERSION?.id || env.MERIDIAN_STARTED_AT;
+  return deployment === undefined ? undefined : new CacheApiStore(env, deployment, place, shared);
+}
+
+/** Calls of one request that take turns. */
+class Lane {
+  #last: Promise<unknown> = Promise.resolve();
+  #isStuck = false;
+
+  /** Calls that are still waiting behind a late one are skipped. */
+  run<Result>(call: () => Promise<Result>, patience: number, after: After): Promise<Result | "late" | "skipped"> {
+    const result = this.#last.then(async () => {
+      if (this.#isStuck) return "skipped";
+      this.#isStuck = true;
+      const ended = call().finally(() => {
+        this.#isStuck = false;
+      });
+      const boxed = ended.then((value) => ({ value }));
+      const inTime = await waitFor(boxed, millis(patience), after);
+      return inTime === undefined ? "late" : inTime.value;
+    });
+    this.#last = Promise.allSettled([result]);
+    return result;
+  }
+}
+
+class CacheApiStore implements DataCentreStore {
+  readonly #env: Environment;
+  readonly #deployment: string;
+  readonly #place: StorePlace;
+  readonly #isolate: StoreIsolate;
+  #reads: Lane | undefined;
+  #writes: Lane | undefined;
+
+  constructor(env: Environment, deployment: string, place: StorePlace, shared: StoreIsolate) {
+    this.#env = env;
+    this.#deployment = deployment;
+    this.#place = place;
+    this.#isolate = shared;
+  }
+
+  async get(name: string): Promise<StoreRecord | undefined> {
+    const { health, now } = this.#isolate;
+    const result = health.admits(now()) ? await this.#read(name).catch(() => "failed" as const) : "skipped";
+    const outcome = typeof result === "string" ? result : "found";
+    if (outcome === "found" || outcome === "absent") health.succeeded();
+    this.#ended(outcome);
+    return typeof result === "string" ? undefined : result;
+  }
+
+  async put(name: string, record: StoreRecord, keptFor: Millis): Promise<void> {
+    const { health, memory, now } = this.#isolate;
+    const [size, seconds] = [sealedSize(record), Math.floor(keptFor / 1000)];
+    const isWanted = !health.isFailing && seconds > 0 && size <= EDGE_LIMITS.storeRecordBytes;
+    const held = isWanted ? memory.reserve(transitBytes(size), now()) : undefined;
+    if (held === undefined) return this.#ended("skipped");
+    const outcome = await this.#write(async (cache) => {
+      const seal = await this.#sealOf(name);
+      const [url, bytes] = [this.#urlOf(seal), await sealed(seal, record)];
+      if (this.#env.MERIDIAN_STARTED_AT !== undefined) await makeRoom(cache, url, bytes.byteLength);
+      const headers = { "cache-control": `max-age=${seconds}`, [SIZE_FIELD]: `${bytes.byteLength}` };
+      await cache.put(url, new Response(bytes, { headers }));
+    });
+    held.end();
+    this.#ended(outcome);
+  }
+
+  async delete(name: string): Promise<void> {
+    if (this.#isolate.health.isFailing) return;
+    // The platform limits the rate of deletions. A refusal says nothing about reads and writes.
+    await this.#write(async (cache) => cache.delete(this.#urlOf(await this.#sealOf(name))));
+  }
+
+  #sealOf(name: string): Promise<Seal> {
+    return sealOf(this.#env.CLUSTER_KEY, [this.#deployment, this.#place.dataCentre ?? "", name]);
+  }
+
+  #urlOf({ address }: Seal): string {
+    return `https://${this.#place.host}/.meridian-store/${address}`;
+  }
+
+  #ended(outcome: StoreOutcome): void {
+    const { health, now } = this.#isolate;
+    if (outcome === "late" || outcome === "invalid" || outcome === "failed") health.failed(now());
+    this.#place.count?.(outcome);
+  }
+
+  async #read(name: string): Promise<StoreRecord | Exclude<StoreOutcome, "found">> {
+    const { open, after } = this.#isolate;
+    const seal = await this.#sealOf(name);
+    this.#reads ??= new Lane();
+    const matching = async (): Promise<Response | undefined> => (await open()).match(this.#urlOf(seal));
+    let matched: Promise<Response | undefined> | undefined;
+    const response = await this.#reads.run(() => (matched = matching()), EDGE_LIMITS.storeReadMillis, after);
+    if (response === "late") void matched?.then((late) => late?.body?.cancel()).catch(noLongerNeeded);
+    if (response === undefined || typeof response === "string") return response ?? "absent";
+    const reader = response.body?.getReader({ mode: "byob" });
+    try {
+      return reader === undefined || response.status !== 200 ? "invalid" : await this.#open(seal, response, reader);
+    } finally {
+      void reader?.cancel().catch(noLongerNeeded);
+    }
+  }
+
+  async #open(
+    seal: Seal,
+    { headers }: Response,
+    reader: ReadableStreamBYOBReader,
+  ): Promise<StoreRecord | "invalid" | "skipped" | "late"> {
+    const { memory, now, after } = this.#isolate;
+    const size = Number(headers.get(SIZE_FIELD));
+    if (!(Number.isInteger(size) && size > 0 && size <= EDGE_LIMITS.storeRecordBytes)) return "invalid";
+    const held = memory.reserve(transitBytes(size), now());
+    if (held === undefined) return "skipped";
+    try {
+      const bytes = await waitFor(
+        readUpTo(reader, size),
+        millis(EDGE_LIMITS.storeReadMillis * (1 + size / MiB)),
+        after,
+      );
+      return bytes === undefined ? "late" : ((await unsealed(seal, bytes)) ?? "invalid");
+    } finally {
+      held.end();
+    }
+  }
+
+  #write(call: (cache: Cache) => Promise<unknown>): Promise<StoreOutcome> {
+    const { open, after } = this.#isolate;
+    const writing = async (): Promise<"written"> => call(await open()).then(() => "written");
+    this.#writes ??= new Lane();
+    return this.#writes.run(writing, EDGE_LIMITS.storeWriteMillis, after).catch(() => "failed");
+  }
+}
+
+const noLongerNeeded = (): void => undefined;
+
+/** A record exists as plain text and as cipher text for a moment. */
+const transitBytes = (size: number): number => 2 * size + EDGE_LIMITS.storeCallBytes;
+
+/** The first `size` bytes of a body, or all if it has fewer. */
+async function readUpTo(reader: ReadableStreamBYOBReader, size: number): Promise<Uint8Array> {
+  let buffer: ArrayBufferLike = new ArrayBuffer(size);
+  for (let length = 0; length < size; ) {
+    const rest: Uint8Array = new Uint8Array(buffer, length);
+    const { value, done } = await reader.read(rest);
+    if (value === undefined) return new Uint8Array();
+    buffer = value.buffer;
+    length += value.byteLength;
+    if (done) return new Uint8Array(buffer, 0, length);
+  }
+  return new Uint8Array(buffer);
+}
+
+/** Deletes the local run's oldest records, until one of `size` bytes fits. */
+async function makeRoom(cache: Cache, url: string, size: number): Promise<void> {
+  const { records, bytes } = EDGE_LIMITS.localStore;
+  localRecords ??= new LRUCache<string, number>({ maxSize: Number.MAX_SAFE_INTEGER, sizeCalculation: (one) => one });
+  localRecords.set(url, size);
+  while (localRecords.size > records || localRecords.calculatedSize > bytes) {
+    const oldest = localRecords.rkeys().next().value as string;
+    localRecords.delete(oldest);
+    await cache.delete(oldest);
+  }
+}

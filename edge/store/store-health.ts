@@ -1,0 +1,35 @@
+// Whether an isolate uses its data centre's store. A broken store costs each request a deadline, so after repeated
+// failures the isolate pauses, and then lets one call try. Successes make up for failures only slowly, because a store
+// that fails every other call costs more than it saves too.
+
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+
+export class StoreHealth {
+  /** Recent failures, less a part for each success. */
+  #failures = 0;
+  #pausedAt = 0;
+
+  /** Whether a pause is in effect, or its trial has not succeeded yet. */
+  get isFailing(): boolean {
+    return this.#failures >= EDGE_LIMITS.storeFailures;
+  }
+
+  /** Whether a read may begin. A trial starts the next pause at once, because its request may end without a result. */
+  admits(now: EpochMillis): boolean {
+    if (!this.isFailing) return true;
+    // A clock that was set back must not prolong the pause.
+    if (Math.abs(now - this.#pausedAt) < EDGE_LIMITS.storePauseMillis) return false;
+    this.#pausedAt = now;
+    return true;
+  }
+
+  succeeded(): void {
+    this.#failures = Math.max(0, this.#failures - 1 / EDGE_LIMITS.storeSuccesses);
+  }
+
+  failed(now: EpochMillis): void {
+    this.#failures = Math.min(EDGE_LIMITS.storeFailures, this.#failures + 1);
+    this.#pausedAt = now;
+  }
+}
