@@ -1,5 +1,5 @@
 // `npm run bench`: the cost of a hit, a shard's hit, a miss and an encoded page, in relation to a constant response of
-// a bare Worker and of a bare Durable Object, over real sockets. Blocks of each kind alternate, so that other work on
+// a bare Worker and of a bare Durable Object, over real sockets, and beside nginx if it is installed. Blocks of each kind alternate, so that other work on
 // the machine affects all of them. Results are medians over blocks with the middle half, and ratios are calculated
 // within a round. It reports and never fails because of a time. Compare different machines and days only by the ratios.
 
@@ -7,8 +7,9 @@ import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { Pool } from "undici";
 import { navigationFields } from "../fixtures/browser-fields.ts";
+import { NGINX, startNginx } from "./nginx.node.ts";
 import { type Block, ratiosTo, type Spread, spreadOf } from "./ratios.ts";
-import { type Subject, startSubject } from "./server.node.ts";
+import { type Server, startSubject } from "./server.node.ts";
 
 const HELP = `Usage: npm run bench -- [options]
 
@@ -29,6 +30,8 @@ interface Kind {
   /** The Accept-Encoding of the client; a browser's if undefined. */
   readonly accepts?: string;
   readonly answer?: RegExp;
+  /** By default, workerd answers. */
+  readonly by?: "nginx";
 }
 
 const MISS = /meridian-shard; ?fwd=(?:uri-)?miss/;
@@ -40,6 +43,7 @@ const ALL_KINDS: readonly Kind[] = [
   { name: "bare Durable Object with a hit's messages", path: () => "/bare-object-facts" },
   { name: "bare Worker that fetches", path: () => "/bare-fetch" },
   { name: "bare Durable Object that fetches", path: () => "/bare-object-fetch" },
+  { name: "nginx hit", path: () => "/hit", answer: /nginx; HIT/, by: "nginx" },
   { name: "edge hit", path: () => "/edge/hit", answer: /meridian-edge; ?hit/ },
   { name: "shard hit", path: () => "/shard-alone", answer: /meridian-shard; ?hit/ },
   { name: "hit", path: () => "/hit", answer: /meridian-shard; ?hit/ },
@@ -70,7 +74,9 @@ const { values } = parseArgs({
     help: { type: "boolean", short: "h", default: false },
   },
 });
-const KINDS = ALL_KINDS.filter(({ name }) => name.startsWith("bare") || name.includes(values.only));
+const KINDS = ALL_KINDS.filter(({ name }) => name.startsWith("bare") || name.includes(values.only)).filter(
+  ({ by }) => by === undefined || NGINX !== undefined,
+);
 const bounded = (text: string, most: number): number => Math.min(most, Math.max(1, Math.trunc(Number(text)) || 1));
 const settings = {
   rounds: bounded(values.rounds, 100),
@@ -80,10 +86,21 @@ const settings = {
 
 let requestCount = 0;
 
+/** A server, and the connections to it. */
+interface Target {
+  readonly server: Server;
+  readonly pool: Pool;
+}
+
+const targetOf = (server: Server): Target => ({
+  server,
+  pool: new Pool(server.url, { connections: settings.connections }),
+});
+
 /** One block: every connection sends its next request as soon as it has a response, until the time is up. */
-async function block(kind: Kind, subject: Subject, pool: Pool, milliseconds = settings.millis): Promise<Block> {
+async function block(kind: Kind, { server, pool }: Target, milliseconds = settings.millis): Promise<Block> {
   await becomesReady(kind, pool);
-  const cpuBefore = subject.cpuMicros();
+  const cpuBefore = server.cpuMicros();
   const startedAt = performance.now();
   let requests = 0;
   const ask = async () => {
@@ -97,7 +114,7 @@ async function block(kind: Kind, subject: Subject, pool: Pool, milliseconds = se
   };
   await Promise.all(Array.from({ length: settings.connections }, ask));
   const micros = (performance.now() - startedAt) * 1000;
-  const cpuAfter = subject.cpuMicros();
+  const cpuAfter = server.cpuMicros();
   return {
     requests,
     microsPerRequest: micros / requests,
@@ -116,8 +133,8 @@ const toAsk = ({ path, accepts }: Kind) => ({
 const bytesOf = new Map<string, number>();
 
 /**
- * Requests until the response is of the measured kind. An edge has copies only while it is busy, and misses may have
- * evicted the object of a hit.
+ * Requests until the response is of the measured kind. An edge's lease may have ended, and misses may have evicted the
+ * object of a hit.
  */
 async function becomesReady(kind: Kind, pool: Pool): Promise<void> {
   const giveUpAt = performance.now() + 30_000;
@@ -144,27 +161,33 @@ interface Row {
 
 async function measure(): Promise<Row[]> {
   const subject = await startSubject();
-  const pool = new Pool(subject.url, { connections: settings.connections });
+  const workerd = targetOf(subject);
+  let nginx: Target | undefined;
   const blocks = new Map<string, Block[]>(KINDS.map(({ name }) => [name, []]));
   try {
+    if (NGINX !== undefined && KINDS.some(({ by }) => by === "nginx"))
+      nginx = targetOf(await startNginx(NGINX, subject.originUrl));
     // Before the measurement, the object is stored and the edge has sent a request to the shard.
     const filling = [...KINDS.filter(({ name }) => name.startsWith("page hit")), "/hit", "/watched", "/watched"];
     for (const one of filling) {
       const asking = toAsk(typeof one === "string" ? { name: one, path: () => one } : one);
-      await (await pool.request(asking)).body.dump();
+      await (await workerd.pool.request(asking)).body.dump();
     }
     for (let round = -1; round < settings.rounds; round += 1) {
       for (const kind of KINDS) {
+        const target = (kind.by && nginx) || workerd;
         // The first round warms up connections and compilers: code is optimised after thousands of requests.
-        if (round < 0) await block(kind, subject, pool, 5 * settings.millis);
-        else blocks.get(kind.name)?.push(await block(kind, subject, pool));
+        if (round < 0) await block(kind, target, 5 * settings.millis);
+        else blocks.get(kind.name)?.push(await block(kind, target));
       }
       if (!values.json) process.stderr.write(`\rround ${round + 1} of ${settings.rounds} `);
     }
     if (!values.json) process.stderr.write("\n");
   } finally {
-    await pool.close();
-    await subject.stop();
+    for (const target of [nginx, workerd]) {
+      await target?.pool.close();
+      await target?.server.stop();
+    }
   }
   return KINDS.map(({ name }) => rowOf(name, blocks));
 }

@@ -1,21 +1,17 @@
 // The processor time of a process. Unlike wall-clock time, it excludes other programs on the machine.
 
-import { readFileSync } from "node:fs";
-
-/** Linux counts a process's time in these. */
-const MICROS_PER_TICK = 10_000;
+import { readdirSync, readFileSync } from "node:fs";
 
 /**
- * User and system time of a process in microseconds; undefined if the system does not report it or the process has
- * exited.
+ * The time for which the present threads of a process have run, in microseconds; undefined if the system does not
+ * report it or the process has exited. The scheduler counts nanoseconds, whereas `/proc/PID/stat` has steps of 10 ms.
  */
 export function cpuMicrosOf(pid: number): number | undefined {
   if (process.platform !== "linux") return undefined;
   try {
-    const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-    // Fields 14 and 15. The second field may contain spaces, so the text up to its end is removed first.
-    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-    return (Number(fields[11]) + Number(fields[12])) * MICROS_PER_TICK;
+    const nanosOf = (thread: string) =>
+      Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8"), 10);
+    return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + nanosOf(thread), 0) / 1000;
   } catch {
     // The process has exited.
     return undefined;

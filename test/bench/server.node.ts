@@ -14,13 +14,17 @@ import { freePort } from "../../control-plane/tools/local/prepare/free-ports.nod
 import { listProcesses } from "../../control-plane/tools/local/supervision/processes.node.ts";
 import { cpuMicrosOf } from "./processor.node.ts";
 
-export interface Subject {
+export interface Server {
   readonly url: string;
   /** The server's processor time so far, in microseconds; undefined if the system does not report it. */
   cpuMicros(): number | undefined;
+  stop(): Promise<void>;
+}
+
+export interface Subject extends Server {
+  readonly originUrl: string;
   /** Requests that have reached the origin. */
   originRequests(): number;
-  stop(): Promise<void>;
 }
 
 const BODY = "o".repeat(1024);
@@ -121,6 +125,7 @@ export async function startSubject(recording: Recording = "usual"): Promise<Subj
   return {
     url: `http://127.0.0.1:${port}`,
     cpuMicros: () => (pid === undefined ? undefined : cpuMicrosOf(pid)),
+    originUrl,
     originRequests: () => originRequests,
     stop: async () => {
       await miniflare.dispose();
