@@ -15,6 +15,9 @@ export const LIMITS = {
   memoryFixed: { purges: 16 * MiB, copies: 8 * MiB, edgePurges: 2 * MiB, rates: 4 * MiB, shards: 2 * MiB },
   /** How the rest is divided. Most is for stored responses, because they save origin requests. */
   memoryParts: { entries: 5 / 8, flights: 2 / 8, encoders: 1 / 8 },
+  /** Texts that a memoized function remembers, and their length: more names than a site's visitors send, in 100 KB. */
+  memoizedTexts: 512,
+  memoizedCharacters: 64,
 
   // --- between processes
   /** Maximum age of a peer's signature: generous to a busy machine, short for a stolen one. */

@@ -4,16 +4,11 @@
 // sends it; in an origin's answer it becomes a space, since clients cannot fix it. A tab is white space, and bytes
 // beyond ASCII are opaque: both pass.
 
-const isControl = (code: number): boolean => (code < 0x20 && code !== 0x09) || code === 0x7f;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: they are its subject.
+const CONTROL = /[\x00-\x08\x0a-\x1f\x7f]/;
 
 /** Whether a value has a control character other than a tab. */
-export function hasControl(value: string): boolean {
-  for (let index = 0; index < value.length; index += 1) if (isControl(value.charCodeAt(index))) return true;
-  return false;
-}
+export const hasControl = (value: string): boolean => CONTROL.test(value);
 
 /** The value with a space for each control character. */
-export const withoutControls = (value: string): string =>
-  hasControl(value)
-    ? Array.from(value, (character) => (isControl(character.charCodeAt(0)) ? " " : character)).join("")
-    : value;
+export const withoutControls = (value: string): string => (hasControl(value) ? value.split(CONTROL).join(" ") : value);

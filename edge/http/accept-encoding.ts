@@ -3,6 +3,7 @@
 // gzip to br gets gzip), so browsers with and without zstd share `br`. A client that refuses even the identity coding
 // gets it if there is nothing else: the RFC permits that, and a body is better than an error.
 
+import { memoized } from "../../config/runtime/memoized.ts";
 import { membersOf } from "./list.ts";
 
 /**
@@ -17,7 +18,7 @@ export const ACCEPTED_FORMS = ["", "br", "br, gzip", "gzip", "gzip, zstd", "zstd
 export type AcceptedForm = (typeof ACCEPTED_FORMS)[number];
 
 /** The form of an Accept-Encoding value; "" if no coding is acceptable. Idempotent, never throws. */
-export function acceptedForm(value: string): AcceptedForm {
+export const acceptedForm: (value: string) => AcceptedForm = memoized((value) => {
   const weights = weightsOf(value);
   // "*" stands for the codings that are not named.
   const weightOf = (coding: string): number => weights.get(coding) ?? weights.get("*") ?? 0;
@@ -30,7 +31,7 @@ export function acceptedForm(value: string): AcceptedForm {
   // A client that accepts br and zstd equally gets br from us, and at most br or gzip from an origin.
   const told = kept.includes("br") ? kept.filter((coding) => coding !== "zstd") : kept;
   return told.sort().join(", ") as AcceptedForm;
-}
+});
 
 /** What the platform writes into the field of every request, whatever the client sent. */
 const PLATFORM_VALUES: ReadonlySet<string> = new Set(["br, gzip", "gzip, br"]);

@@ -1,36 +1,50 @@
 // Header (and trailer) fields as a value: lower-case names, with order and duplicates preserved (RFC 9110 section 5).
 // Pure, so that the cache core does not need a platform's `Headers`; shells convert them.
 
+import { memoized } from "../../config/runtime/memoized.ts";
+
 /** One field line: lower-case name and value. */
 export type FieldLine = readonly [name: string, value: string];
+
+/**
+ * A name in lower case. As the key of a property it is interned, so V8 compares it with other names by its address. A
+ * request is searched for about thirty names.
+ */
+const nameOf = memoized((name) => Object.keys({ [name.toLowerCase()]: true })[0] as string);
+
+/** A platform's `Headers`, as far as this file uses it. */
+interface NativeHeaders {
+  forEach(visit: (value: string, name: string) => void): void;
+}
+
+const isHeaders = (lines: object): lines is NativeHeaders => "getSetCookie" in lines;
 
 /** An ordered list of field lines. It is mutable; copy it with `Fields.from`. */
 export class Fields implements Iterable<FieldLine> {
   #lines: FieldLine[] = [];
 
-  /**
-   * Copies lines from any iterable of pairs (native `Headers`, another `Fields`, an array) and lower-cases their names.
-   */
+  /** Copies lines from native `Headers`, another `Fields` or an array, and lower-cases their names. */
   static from(lines: Iterable<readonly [string, string]>): Fields {
     const fields = new Fields();
-    // The runtime hands over all lines of `Headers` at once in half the time that it needs one by one.
-    fields.#lines =
-      lines instanceof Fields ? [...lines.#lines] : [...lines].map(([name, value]) => [name.toLowerCase(), value]);
+    if (lines instanceof Fields) fields.#lines = [...lines.#lines];
+    // The runtime needs a third less time for this than for the iterator of `Headers`.
+    else if (isHeaders(lines)) lines.forEach((value, name) => void fields.append(name, value));
+    else for (const [name, value] of lines) fields.append(name, value);
     return fields;
   }
 
   /** A copy of the lines whose names pass. */
   only(passes: (name: string) => boolean): Fields {
     const fields = new Fields();
-    fields.#lines = this.#lines.filter(([name]) => passes(name));
+    fields.#lines = this.#lines.filter((line) => passes(line[0]));
     return fields;
   }
 
   /** The combined value: lines joined by ", " (RFC 9110 section 5.3), or undefined if there is none. */
   get(name: string): string | undefined {
     let combined: string | undefined;
-    for (const [lineName, value] of this.#lines) {
-      if (lineName === name) combined = combined === undefined ? value : `${combined}, ${value}`;
+    for (const line of this.#lines) {
+      if (line[0] === name) combined = combined === undefined ? line[1] : `${combined}, ${line[1]}`;
     }
     return combined;
   }
@@ -45,12 +59,12 @@ export class Fields implements Iterable<FieldLine> {
   }
 
   append(name: string, value: string): void {
-    this.#lines.push([name.toLowerCase(), value]);
+    this.#lines.push([nameOf(name), value]);
   }
 
   /** Replaces all lines with that name by one. */
   set(name: string, value: string): void {
-    const lowerCase = name.toLowerCase();
+    const lowerCase = nameOf(name);
     this.delete(lowerCase);
     this.#lines.push([lowerCase, value]);
   }

@@ -44,7 +44,8 @@ function selects(route: Route, name: string): boolean {
 /** Whether Meridian sets the field itself, or the origin never gets it, so that the client's value has no effect. */
 function isSetHere(route: Route, name: string): boolean {
   if (name === "origin" && route.actions?.cors !== undefined) return true;
-  return Object.keys(route.actions?.request?.set ?? {}).some((set) => set.toLowerCase() === name);
+  const set = route.actions?.request?.set;
+  return set !== undefined && Object.keys(set).some((own) => own.toLowerCase() === name);
 }
 
 /** Whether a shared fill and a whole request give the origin the same value of a field that is no credential. */

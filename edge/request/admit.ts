@@ -170,7 +170,8 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     return refused(400, "bad-min-purge", "Meridian-Min-Purge takes the id of a purge's receipt.");
   }
   const demanded = dot === undefined ? EMPTY_VECTOR : { [dot.hub]: dot.counter };
-  return { kind: "admitted", config, url, host, route, client, place, demanded, ...passageOf(arrival, url, route) };
+  const { passage, privateBy } = passageOf(arrival, url, route);
+  return { kind: "admitted", config, url, host, route, client, place, demanded, passage, privateBy };
 }
 
 /** The size in HTTP/1.1. Non-ASCII characters take up to three times as many bytes. */

@@ -2,6 +2,7 @@
 // A wrong guess leaks nothing, because a shared fill sends only the cookies in its key. A login that is not recognized
 // gets the anonymous page, and a cookie that is mistaken for a login costs hits.
 
+import { memoized } from "../../config/runtime/memoized.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";
 import { purposeOf } from "./static-files.ts";
@@ -88,17 +89,43 @@ export function withoutPlatformCookies(response: Fields): Fields {
   return fields;
 }
 
+/** What a name commonly stands for. */
+const commonRoleOf = memoized((name) => ({
+  isIgnored: IGNORED.test(name),
+  isLocale: LOCALE.test(name),
+  isSession: SESSION.test(name) || (SESSION_WORDS.test(name) && !ANONYMOUS_WORDS.test(name)),
+}));
+
+/** A cookie, and what it means on a route. */
+export interface JudgedCookie extends Cookie {
+  readonly role: CookieRole;
+}
+
+/** The last result, because the steps of a request read the same cookies one after the other. */
+let last: { readonly text: string; readonly route: Route; readonly cookies: readonly JudgedCookie[] } | undefined;
+
+/** A request's cookies with their roles. */
+export function cookiesOf(fields: Fields, route: Route): readonly JudgedCookie[] {
+  const lines = fields.all("cookie");
+  const text = lines.join(";");
+  if (last?.text !== text || last.route !== route) {
+    const cookies = cookiesIn(lines).map((one) => ({ name: one.name, value: one.value, role: roleOf(one, route) }));
+    last = { text, route, cookies };
+  }
+  return last.cookies;
+}
+
 /** What a cookie means on a route. */
 export function roleOf({ name, value }: Cookie, route: Route): CookieRole {
   if (isListed(name, route.bypassCookies)) return "session";
   if (route.key.cookies.includes(name)) return "key";
   // The edge checks this token itself, and its holders share responses (edge/request/jwt.ts).
   if (name === route.actions?.jwt?.cookie) return "ignored";
-  if (isListed(name, route.ignoreCookies ?? []) || IGNORED.test(name)) return "ignored";
-  if (LOCALE.test(name) && LANGUAGE_TAG.test(value)) return "locale";
-  const isCommon = SESSION.test(name) || (SESSION_WORDS.test(name) && !ANONYMOUS_WORDS.test(name));
+  const { isIgnored, isLocale, isSession } = commonRoleOf(name);
+  if (isIgnored || isListed(name, route.ignoreCookies ?? [])) return "ignored";
+  if (isLocale && LANGUAGE_TAG.test(value)) return "locale";
   // Some sites log out by emptying the cookie.
-  return isCommon && value !== "" && !handlesLogins(route) ? "session" : "unknown";
+  return isSession && value !== "" && !handlesLogins(route) ? "session" : "unknown";
 }
 
 const isListed = (name: string, patterns: readonly string[]): boolean =>
@@ -110,7 +137,7 @@ const handlesLogins = ({ storePersonal, actions }: Route): boolean =>
 
 /** Whether a request asks for a logged-in user's page. That is always private, so the edge need not ask a shard. */
 export function isLoggedInPage(url: string, fields: Fields, route: Route): boolean {
-  if (!cookiesIn(fields.all("cookie")).some((cookie) => roleOf(cookie, route) === "session")) return false;
+  if (!cookiesOf(fields, route).some(({ role }) => role === "session")) return false;
   const wants = purposeOf(url, fields);
   return wants === "page" || wants === "events";
 }

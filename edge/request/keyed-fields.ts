@@ -5,7 +5,7 @@ import type { Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";
 import { normaliseSelecting, ownNames } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { type Cookie, cookiesIn, roleOf } from "./cookies.ts";
+import { cookiesIn, cookiesOf } from "./cookies.ts";
 import { namesFile } from "./static-files.ts";
 
 /**
@@ -26,7 +26,7 @@ export const keyHeaders = (fields: Fields, route: Route): readonly (string | nul
 /** The values of the route's key cookies: for each name, in the route's order, all values in the request's order. */
 export function keyCookies(fields: Fields, route: Route): readonly (readonly string[])[] {
   if (route.key.cookies.length === 0) return [];
-  const cookies = cookiesOf(fields);
+  const cookies = cookiesOf(fields, route);
   return route.key.cookies.map((name) =>
     cookies.filter((cookie) => cookie.name === name).map((cookie) => cookie.value),
   );
@@ -42,8 +42,8 @@ export function keyCookieField(fields: Fields, route: Route): string | undefined
 
 /** The locale cookies in the key of `url`, as `name=value`, each name once. Static files have none. */
 export function localeCookies(fields: Fields, route: Route, url: string): string[] {
-  if (!fields.has("cookie") || namesFile(url)) return [];
-  const locales = cookiesOf(fields).filter((cookie) => roleOf(cookie, route) === "locale");
+  const locales = cookiesOf(fields, route).filter(({ role }) => role === "locale");
+  if (locales.length === 0 || namesFile(url)) return [];
   // The first of a name counts (RFC 6265 section 5.4).
   const values = new Map(locales.reverse().map(({ name, value }) => [name, value]));
   return [...values].map(([name, value]) => `${name}=${value}`).sort();
@@ -54,7 +54,7 @@ export function localeCookies(fields: Fields, route: Route, url: string): string
  * outside the route's `key.cookies`, which is treated in the same way.
  */
 export const isPersonal = (fields: Fields, route: Route): boolean =>
-  fields.has("authorization") || cookiesOf(fields).some(({ name }) => !route.key.cookies.includes(name));
+  fields.has("authorization") || cookiesOf(fields, route).some(({ name }) => !route.key.cookies.includes(name));
 
 /** A request's fields without its client's credentials: of the cookies, only those in the key of `url` remain. */
 export function withoutCredentials(sent: Fields, route: Route, url: string): Fields {
@@ -66,7 +66,7 @@ export function withoutCredentials(sent: Fields, route: Route, url: string): Fie
 
 /** The value of a cookie: the first of its name, undefined if there is none. */
 export const cookieValue = (fields: Fields, name: string): string | undefined =>
-  cookiesOf(fields).find((cookie) => cookie.name === name)?.value;
+  cookiesIn(fields.all("cookie")).find((cookie) => cookie.name === name)?.value;
 
 /** The request's cookies as one line. HTTP/2 may split them, and "; " joins them again (RFC 9113 section 8.2.3). */
 export const wholeCookieField = (fields: Fields): string => fields.all("cookie").join("; ");
@@ -82,5 +82,3 @@ export const selectsByTooMuch = (fields: Fields, route: Route): boolean =>
   ) || isTooLong(keyCookieField(fields, route));
 
 const isTooLong = (value: string | undefined): boolean => (value?.length ?? 0) > EDGE_LIMITS.selectingCharacters;
-
-const cookiesOf = (fields: Fields): Cookie[] => cookiesIn(fields.all("cookie"));

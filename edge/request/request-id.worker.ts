@@ -1,10 +1,13 @@
 // Names requests in logs and responses. A name is no secret, so it needs no cryptography, which would take a tenth of a
 // hit's time.
 
-const digits = (): string =>
-  Math.floor(Math.random() * 2 ** 32)
-    .toString(16)
-    .padStart(8, "0");
+/** The two digits of each byte. A table is many times as fast as `toString(16)` of a large number. */
+const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+
+function digits(): string {
+  const word = Math.random() * 2 ** 32;
+  return `${HEX[word >>> 24]}${HEX[(word >>> 16) & 255]}${HEX[(word >>> 8) & 255]}${HEX[word & 255]}`;
+}
 
 /** 32 hexadecimal digits, as a trace id has (W3C Trace Context section 3.2.2.3). */
 export const newRequestId = (): string => digits() + digits() + digits() + digits();

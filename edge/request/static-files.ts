@@ -36,7 +36,9 @@ const EMBEDDED = /^(?:image|style|script|font|audio|video|track)$/;
 
 /** What a request asks for. */
 export function purposeOf(url: string, fields: Fields): RequestPurpose {
-  if (isEventStream(fields.get("accept")?.split(",", 1)[0])) return "events";
+  const accept = fields.get("accept") ?? "";
+  const comma = accept.indexOf(",");
+  if (isEventStream(comma < 0 ? accept : accept.slice(0, comma))) return "events";
   if (namesFile(url)) return fields.get("sec-fetch-mode") === "navigate" ? "download" : "file";
   return EMBEDDED.test(fields.get("sec-fetch-dest") ?? "") ? "embedded" : "page";
 }

@@ -4,6 +4,7 @@
 // exactly: `/account/*` covers the paths below it, but not `/account` itself. Other ways in which an origin may read a
 // path are handled by protected-route.ts.
 
+import { memoized } from "../../config/runtime/memoized.ts";
 import { spellPart } from "../../config/runtime/spelling/normal-url.ts";
 import type { Conditions } from "../../config/schema/conditions.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
@@ -74,7 +75,7 @@ function requestTest({ host, method }: RouteSubject): (candidate: CompiledRoute)
 }
 
 /** A host in lower case, without its port. */
-const hostOf = (host: string): string => host.toLowerCase().replace(/:[0-9]*$/, "");
+const hostOf = memoized((host) => host.toLowerCase().replace(/:[0-9]*$/, ""));
 
 const compilations = new WeakMap<readonly Route[], readonly CompiledRoute[]>();
 

@@ -60,7 +60,8 @@ function timingsOf({ facts, arrivedAt, now, regionTook = millis(0) }: Answering)
 /** The field's value in the order of the keys; empty if nothing was measured. Names that are not tokens are omitted. */
 export function serverTiming(timings: Readonly<Record<string, Millis | undefined>>): string {
   const metrics: string[] = [];
-  for (const [name, took] of Object.entries(timings)) {
+  for (const name of Object.keys(timings)) {
+    const took = timings[name];
     if (took === undefined || !Number.isFinite(took) || took < 0 || !isToken(name)) continue;
     metrics.push(`${name};dur=${Math.round(took * 10) / 10}`);
   }

@@ -102,12 +102,13 @@ export async function serve(
   const arrivedAt = now();
   const { method, url, headers } = request;
   const received = { method, url, fields: withoutInternal(Fields.from(headers)) };
-  if (ownRegion(env) === undefined) restoreAcceptEncoding(request, received.fields);
+  const isLocal = ownRegion(env) !== undefined;
+  if (!isLocal) restoreAcceptEncoding(request, received.fields);
   const content = new RequestContent(request);
   const spent: Spent = {};
   let arrival = { env, requestId: newRequestId(), arrivedAt, waitUntil, sent: request, received, content, spent };
   try {
-    const assertedAddress = await vouchedAddress(env, headers, arrivedAt);
+    const assertedAddress = isLocal ? await vouchedAddress(env, headers, arrivedAt) : undefined;
     for (let attempts = 0; attempts < EDGE_LIMITS.versionAttempts; attempts += 1) {
       const attempt = await serveOnce(arrival, assertedAddress, countryOf);
       if (typeof attempt !== "string") return attempt;
@@ -402,7 +403,7 @@ const nonces = new Nonces();
 
 /** The client's address, if the assertion is valid; undefined otherwise. */
 async function vouchedAddress(env: Environment, sent: Headers, now: EpochMillis): Promise<string | undefined> {
-  const text = ownRegion(env) === undefined ? null : sent.get(CLIENT_FIELD);
+  const text = sent.get(CLIENT_FIELD);
   if (text === null) return undefined;
   const assertion = parseClientAssertion(text);
   if (assertion === undefined) return undefined;

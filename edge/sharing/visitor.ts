@@ -1,6 +1,7 @@
 // The facts about a request that decide how it travels (decision.ts): what it asks for, and what a shared fill would
 // withhold from the origin. Every tier derives the same facts from the same request.
 
+import { memoized } from "../../config/runtime/memoized.ts";
 import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
 import { whyReserved } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
@@ -8,7 +9,7 @@ import type { Fields } from "../http/fields.ts";
 import { isSentByRoute } from "../http/withheld.ts";
 import { droppedParameters } from "../request/cache-key.ts";
 import { CONTENT_FIELDS } from "../request/content.ts";
-import { cookiesIn, roleOf } from "../request/cookies.ts";
+import { cookiesOf } from "../request/cookies.ts";
 import { purposeOf, type RequestPurpose } from "../request/static-files.ts";
 import type { RequestContext } from "../tier/wire.ts";
 
@@ -42,6 +43,13 @@ const USUAL =
 /** `Authorization`, `X-Api-Key`, `X-Auth-Token` and the like. Anonymous visitors have tokens against forgery, too. */
 const CREDENTIAL = /^(?!.*[cx]srf).*(?:auth|token|api-?key|access-key|secret|session|jwt)/;
 
+/** What a field says about its visitor if it is withheld. A `reserved` one would not reach the origin as it is anyway. */
+const kindOf = memoized((name): "usual" | "reserved" | "credential" | "unusual" => {
+  if (USUAL.test(name)) return "usual";
+  if (name !== "authorization" && whyReserved(name) !== undefined) return "reserved";
+  return CREDENTIAL.test(name) ? "credential" : "unusual";
+});
+
 type VisitorContext = Pick<RequestContext, "url" | "content" | "fill">;
 
 /** The facts about a request on a cached route. */
@@ -50,17 +58,15 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
   const origin = fields.get("origin");
   const isCrossOrigin = origin !== undefined && !url.startsWith(`${origin}/`) && !isSentByRoute(route, "origin");
   const wants = purposeOf(url, fields);
-  const cookies = cookiesIn(fields.all("cookie"))
-    .map((cookie) => ({ name: cookie.name, role: roleOf(cookie, route) }))
-    .filter(({ role }) => role !== "key" && role !== "locale");
+  const cookies = cookiesOf(fields, route).filter(({ role }) => role !== "key" && role !== "locale");
   const hasOwnCookie = cookies.some(({ role }) => role !== "ignored");
   const parameters = fill === undefined ? droppedParameters(url, route) : [];
   const withheld = fill === undefined ? withheldNames(fields, context, route) : [];
 
   const unkeyed = (): Unkeyed => {
-    const unusual = withheld.filter((name) => !USUAL.test(name));
+    const unusual = withheld.filter((name) => kindOf(name) !== "usual");
     if (cookies.some(({ role }) => role === "session")) return "session";
-    if (unusual.some((name) => CREDENTIAL.test(name))) return "credentials";
+    if (unusual.some((name) => kindOf(name) === "credential")) return "credentials";
     if (hasOwnCookie) return "cookies";
     if (unusual.length > 0) return "fields";
     return withheld.length + cookies.length + parameters.length > 0 ? "usual" : "nothing";
@@ -78,7 +84,7 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
       (hasOwnCookie || fields.has("authorization")) &&
       unkeyed() !== "session" &&
       // A trusted visitor's fill has its cookies and Authorization, but would lose an API key.
-      !withheld.some((name) => name !== "authorization" && CREDENTIAL.test(name)),
+      !withheld.some((name) => name !== "authorization" && kindOf(name) === "credential"),
     isFill: fill !== undefined,
   };
 }
@@ -99,7 +105,7 @@ function withheldNames(fields: Fields, { content }: VisitorContext, route: Route
   for (const [name, value] of fields) {
     const saysNothing = (name === "accept" && value === "*/*") || (name === "user-agent" && value === MEASURING_AGENT);
     const isKeyed = isSentByRoute(route, name) || (content !== undefined && CONTENT_FIELDS.some((of) => of === name));
-    const isWithheld = !saysNothing && !isKeyed && (USUAL.test(name) || whyReserved(name) === undefined);
+    const isWithheld = !saysNothing && !isKeyed && kindOf(name) !== "reserved";
     if (isWithheld || name === "authorization") names.push(name);
   }
   return names;

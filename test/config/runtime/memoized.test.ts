@@ -1,0 +1,39 @@
+// A memoized function answers like the plain one, and what it remembers is limited.
+
+import { expect, test } from "vitest";
+import { LIMITS } from "../../../config/limits.ts";
+import { memoized } from "../../../config/runtime/memoized.ts";
+
+function counted(): { readonly lengthOf: (text: string) => number; readonly calls: string[] } {
+  const calls: string[] = [];
+  const lengthOf = memoized((text) => {
+    calls.push(text);
+    return text.length;
+  });
+  return { lengthOf, calls };
+}
+
+test("each text is derived once", () => {
+  const { lengthOf, calls } = counted();
+  expect(["", "ab", "", "ab"].map(lengthOf)).toEqual([0, 2, 0, 2]);
+  expect(calls).toEqual(["", "ab"]);
+});
+
+test.each([
+  [LIMITS.memoizedCharacters, 1],
+  [LIMITS.memoizedCharacters + 1, 2],
+])("two calls with a text of %d characters derive it %d times", (length, times) => {
+  const { lengthOf, calls } = counted();
+  expect(["x".repeat(length), "x".repeat(length)].map(lengthOf)).toEqual([length, length]);
+  expect(calls).toHaveLength(times);
+});
+
+test.each([
+  [LIMITS.memoizedTexts, 0],
+  [LIMITS.memoizedTexts + 1, 1],
+])("after %d texts, the first is derived %d times more", (texts, times) => {
+  const { lengthOf, calls } = counted();
+  for (let text = 0; text < texts; text++) lengthOf(`${text}`);
+  lengthOf("0");
+  expect(calls).toHaveLength(texts + times);
+});
