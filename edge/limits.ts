@@ -6,6 +6,8 @@ import { REGION_IDS } from "../config/runtime/world/regions.ts";
 
 /** Limits for requests to regions and tiers, and for what an isolate keeps in addition to its shards' entries. */
 export const EDGE_LIMITS = {
+  /** Emulated data centres with an edge in one process of the local run: as many as `meridian latency` has places. */
+  emulatedDataCentres: 64,
   // --- versions of the configuration
   /**
    * Those that an isolate keeps in memory, besides the compiled one: two are in use during a rollout, and slow edges

@@ -13,6 +13,7 @@ import { explain } from "../serve/explain/explain.worker.ts";
 import { answerOwnRequest, isOwnRequest } from "../serve/own-requests.worker.ts";
 import { serve } from "../serve/serve.worker.ts";
 import { warm } from "../serve/warm.worker.ts";
+import { edgeFor } from "./data-centres.worker.ts";
 import { setClock } from "./local-clock.worker.ts";
 
 export { Internal } from "../worker.ts";
@@ -51,7 +52,7 @@ export class Control extends WorkerEntrypoint<Environment> {
 export default {
   async fetch(request, env, ctx) {
     if (isOwnRequest(request)) return answerOwnRequest(request, env);
-    return serve(request, env, (work) => ctx.waitUntil(work), await addressReader(env));
+    return serve(request, edgeFor(request, env), (work) => ctx.waitUntil(work), await addressReader(env));
   },
 } satisfies ExportedHandler<Environment>;
 

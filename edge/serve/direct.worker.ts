@@ -8,6 +8,7 @@ import { LIMITS } from "../../config/limits.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
+import { perEdge } from "../../config/runtime/node/per-edge.worker.ts";
 import { after, now, objectTimers } from "../../config/runtime/node/timers.worker.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -101,8 +102,8 @@ export function requestOf(
   return { config, request, regions, shield, access };
 }
 
-/** The clients of origins in this isolate, and when each was made. */
-const clients = new Map<string, DirectClient>();
+/** The clients of origins at this edge, and when each was made. */
+const clientsOf = perEdge(() => new Map<string, DirectClient>());
 
 interface DirectClient {
   readonly origin: Origin;
@@ -112,6 +113,7 @@ interface DirectClient {
 
 function clientFor(env: Environment, name: string, origin: Origin | undefined, tally: Tally): WorkerOriginClient {
   if (origin === undefined) throw new Error(`origin ${name} is not configured`);
+  const clients = clientsOf(env);
   const known = clients.get(name);
   // The platform may end an invocation in the middle of the code, which then never returns its turn or settles its
   // probe.

@@ -26,6 +26,10 @@ export interface Environment {
    * Local: when this process was started, in milliseconds since 1970: earlier messages were meant for its predecessor.
    */
   readonly MERIDIAN_STARTED_AT?: string;
+  /** Local: where the bindings lead (`Destinations` of emulated-edges.ts). */
+  readonly MERIDIAN_DESTINATIONS?: string;
+  /** Local: the code of the emulated data centre to which this environment belongs. */
+  readonly MERIDIAN_DATA_CENTRE?: string;
   /** Local: a folder on disk with the address database, `addresses.mmdb`. */
   readonly GEO?: Fetcher;
   /** Local: one HTTP service binding for each other region, PEER_WEUR and so on. */

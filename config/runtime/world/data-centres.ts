@@ -43,7 +43,7 @@ const points = (): NonNullable<typeof located> =>
 
 let read: ReadonlyMap<string, DataCentre> | undefined;
 
-/** The table, parsed on first use: the local run never needs it. */
+/** The table, parsed on first use. */
 function dataCentres(): ReadonlyMap<string, DataCentre> {
   read ??= new Map(
     TABLE.trim()

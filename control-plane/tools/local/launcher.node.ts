@@ -239,7 +239,7 @@ async function addRegions(cluster: Cluster, plan: Plan, script: string): Promise
       ports: regionPorts,
       script,
       geoFolder,
-      bindings: { ...bindings, MERIDIAN_REGION: id },
+      bindings: { ...bindings, MERIDIAN_REGION: id, MERIDIAN_DESTINATIONS: JSON.stringify(cabling.destinations[id]) },
       peers: cabling.bindings[id] ?? {},
       stateFolder: plan.folder.regionState(id),
       logFile: plan.folder.regionLog(id),

@@ -17,6 +17,7 @@ afterEach(async () => {
 async function linkTo(
   serve: (socket: Socket) => void,
   oneWay = 0,
+  way: "whole" | "short" = "whole",
 ): Promise<{ link: Link; call: () => Promise<Socket> }> {
   const server: Server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.on("error", () => socket.destroy());
@@ -26,7 +27,7 @@ async function linkTo(
   await once(server, "listening");
   const { port: farPort } = server.address() as AddressInfo;
   const link = new Link({ host: "127.0.0.1", port: farPort, oneWay: millis(oneWay) });
-  const port = await link.listen();
+  const port = await link.listen(way);
   closing.push(
     () => link.close(),
     () => void server.close(),
@@ -64,6 +65,19 @@ describe("a link", () => {
     link.impair({ delay: millis(3_600_000), loss: 0 });
     link.heal();
     await echo();
+  });
+
+  it("has its faults but not its length on the short way", async () => {
+    // Over the whole length, no echo would return before the test's timeout.
+    const { link, call } = await linkTo((socket) => socket.pipe(socket), 3_600_000, "short");
+    const socket = await call();
+    link.impair({ delay: millis(50), loss: 0 });
+    const sentAt = performance.now();
+    socket.write("x");
+    await once(socket, "data");
+    expect(performance.now() - sentAt).toBeGreaterThanOrEqual(100);
+    link.cut("reset");
+    await closed(socket);
   });
 
   it("delays both ways: an echo takes at least a round trip", async () => {

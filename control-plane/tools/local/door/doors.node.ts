@@ -1,12 +1,14 @@
-// The three doors of a local run: the front door, which sends clients to a region as anycast would; the control door,
-// which stays up while one region is; and the direct door, which leads to the origin without the CDN, for comparison.
+// The three doors of a local run: the front door, which sends clients to a data centre as anycast would; the control
+// door, which stays up while one region is; and the direct door, which leads to the origin without the CDN.
 // Distances are those of a connection that is already open: setting one up costs no extra round trip here.
 
 import { createHmac, randomUUID } from "node:crypto";
 import type { IncomingMessage, Server } from "node:http";
 import { LIMITS } from "../../../../config/limits.ts";
 import { CLIENT_FIELD, formatClientAssertion, signedText } from "../../../../config/runtime/node/client-assertion.ts";
+import { DATA_CENTRE_FIELD } from "../../../../config/runtime/node/emulated-edges.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../../../config/runtime/units.ts";
+import { nearestDataCentre } from "../../../../config/runtime/world/data-centres.ts";
 import { roundTrip } from "../../../../config/runtime/world/distance.ts";
 import type { Coordinates, RegionId } from "../../../../config/runtime/world/regions.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
@@ -44,8 +46,8 @@ const placeOf = (request: IncomingMessage, surroundings: Surroundings): Coordina
 const INTERNAL = ["meridian-internal-*"];
 
 /**
- * The front door: leads to the nearest live region's edge, and asserts the client's address under the cluster key.
- * `onHanded` is called after each request.
+ * The front door: leads to the client's nearest data centre, whose edge runs in the process of the nearest live region,
+ * and asserts the client's address under the cluster key. `onHanded` is called after each request.
  */
 export function createFrontDoor(
   surroundings: Surroundings,
@@ -66,10 +68,12 @@ export function createFrontDoor(
     name: "meridian-front-door",
     choose: (request) => {
       const place = placeOf(request, surroundings);
+      // An edge delays only the start of a message, so a WebSocket goes to the region's own, over the whole distance.
+      const centre = request.headers.upgrade?.toLowerCase() === "websocket" ? undefined : nearestDataCentre(place);
       const targets = nearestFirst(place, surroundings.doors())
         .map((door): ProxyTarget => {
           const port = surroundings.edgePort(door.region);
-          const roundTrip = roundTripOf(surroundings, place, door.place);
+          const roundTrip = roundTripOf(surroundings, place, (centre ?? door).place);
           return { host: "127.0.0.1", port, expects: "continue", queue: queueOf(port), roundTrip };
         })
         .sort((a, b) => Number(isSilent(a)) - Number(isSilent(b)));
@@ -78,7 +82,9 @@ export function createFrontDoor(
       };
       const address = request.socket.remoteAddress ?? "127.0.0.1";
       const client = signClient(surroundings.clusterKey, address, Date.now());
-      return { targets, fields: [[CLIENT_FIELD, client]], drop: INTERNAL, onSilent };
+      const fields: [string, string][] = [[CLIENT_FIELD, client]];
+      if (centre !== undefined) fields.push([DATA_CENTRE_FIELD, centre.code]);
+      return { targets, fields, drop: INTERNAL, onSilent };
     },
     ...(onHanded && { onHanded }),
   });

@@ -25,7 +25,7 @@ export interface Impairment {
 
 /** A link's target and length. */
 export interface LinkOptions extends OriginAddress {
-  /** One-way delay. */
+  /** One-way delay, for connections that do not come by the short way. */
   readonly oneWay: Millis;
   /** Whether a refused connection is answered with 521, not reset. Failover must know that nothing has arrived. */
   readonly reportsRefusal?: boolean;
@@ -33,6 +33,7 @@ export interface LinkOptions extends OriginAddress {
 
 interface Connection {
   readonly near: Socket;
+  readonly oneWay: Millis;
   /** Absent until the connection to the far end is made, which waits while the link is cut. */
   far?: Socket;
   readonly outward: DelayStream;
@@ -49,23 +50,27 @@ function reportFailure({ near }: Connection, status: number): void {
 /** One direction of requests between two places; answers return over the same connections. */
 export class Link {
   readonly #options: LinkOptions;
-  readonly #server: Server;
+  readonly #servers: Server[] = [];
   readonly #connections = new Set<Connection>();
   #cut: Cut | undefined;
   #impairment: Impairment | undefined;
 
   constructor(options: LinkOptions) {
     this.#options = options;
-    // Half-open ends are kept: what an end has sent before it closed still has to arrive.
-    this.#server = createServer({ allowHalfOpen: true, noDelay: true }, (near) => this.#accept(near));
-    this.#server.maxConnections = LOCAL_LIMITS.linkConnections;
   }
 
-  /** Starts listening on 127.0.0.1. Returns the port that leads over this link. */
-  async listen(): Promise<number> {
-    this.#server.listen(0, "127.0.0.1");
-    await once(this.#server, "listening");
-    return (this.#server.address() as AddressInfo).port;
+  /**
+   * Starts listening on 127.0.0.1. Returns the port that leads over this link. The `short` way has the link's faults
+   * but not its length: it is for the edges of emulated data centres, which add their own distances.
+   */
+  async listen(way: "whole" | "short" = "whole"): Promise<number> {
+    const oneWay = way === "whole" ? this.#options.oneWay : millis(0);
+    // Half-open ends are kept: what an end has sent before it closed still has to arrive.
+    const server = createServer({ allowHalfOpen: true, noDelay: true }, (near) => this.#accept(near, oneWay));
+    server.maxConnections = LOCAL_LIMITS.linkConnections;
+    this.#servers.push(server);
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    return (server.address() as AddressInfo).port;
   }
 
   /** Cuts the link. Cutting again changes how it is cut. */
@@ -108,20 +113,19 @@ export class Link {
   /** Closes every connection and stops listening. */
   async close(): Promise<void> {
     for (const connection of this.#connections) this.#reset(connection);
-    if (!this.#server.listening) return;
-    this.#server.close();
-    await once(this.#server, "close");
+    await Promise.all(this.#servers.splice(0).map((server) => once(server.close(), "close")));
   }
 
-  #accept(near: Socket): void {
+  #accept(near: Socket, oneWay: Millis): void {
     if (this.#cut === "reset") {
       near.resetAndDestroy();
       return;
     }
     const connection: Connection = {
       near,
-      outward: new DelayStream(this.#options.oneWay),
-      homeward: new DelayStream(this.#options.oneWay),
+      oneWay,
+      outward: new DelayStream(oneWay),
+      homeward: new DelayStream(oneWay),
     };
     this.#connections.add(connection);
     if (this.#impairment !== undefined) this.#impair(connection);
@@ -133,9 +137,9 @@ export class Link {
     }
   }
 
-  #impair({ outward, homeward }: Connection): void {
+  #impair({ oneWay, outward, homeward }: Connection): void {
     const { delay = 0, loss = 0 } = this.#impairment ?? {};
-    for (const way of [outward, homeward]) way.impair(millis(this.#options.oneWay + delay), loss);
+    for (const way of [outward, homeward]) way.impair(millis(oneWay + delay), loss);
   }
 
   #callFarEnd(connection: Connection): void {

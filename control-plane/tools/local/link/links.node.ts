@@ -2,9 +2,10 @@
 // of each region's bindings. With distances off they delay nothing, but still signal a caller's abort to the far end
 // (link.node.ts), and can be cut. Origins over TLS are at their real distance, so their links add no delay.
 
+import type { Destinations } from "../../../../config/runtime/node/emulated-edges.ts";
 import { millis } from "../../../../config/runtime/units.ts";
 import { roundTrip } from "../../../../config/runtime/world/distance.ts";
-import { isRegionId, type RegionId } from "../../../../config/runtime/world/regions.ts";
+import { type Coordinates, isRegionId, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import { originGroup } from "../../../../config/schema/origin-group.ts";
 import type { Config } from "../../../../config/schema/schema.ts";
 import { originPlace, regionPlace } from "../prepare/effective-config.ts";
@@ -18,6 +19,8 @@ export type LinkEnd = RegionId | `origin:${string}`;
 export interface Cabling {
   readonly links: ReadonlyMap<string, Link>;
   readonly bindings: Readonly<Record<string, Readonly<Record<string, number>>>>;
+  /** For each region, where the calls of its emulated data centres lead. */
+  readonly destinations: Readonly<Record<string, Destinations>>;
 }
 
 /** The name of a link in `Cabling.links`. */
@@ -89,29 +92,34 @@ export async function layLinks(
 ): Promise<Cabling> {
   const links = new Map<string, Link>();
   const bindings: Record<string, Record<string, number>> = {};
-  const lay = async (from: RegionId, to: LinkEnd, target: LinkOptions): Promise<number> => {
-    const link = new Link({ ...target, oneWay: distances === "none" ? millis(0) : target.oneWay });
-    links.set(linkName(from, to), link);
-    return link.listen();
-  };
+  const destinations: Record<string, Destinations> = {};
   const sites = Object.keys(config.origins).map((name) => originGroup(name, config));
   for (const from of regions) {
-    const own: Record<string, number> = {};
     const here = regionPlace(config, from);
+    const own: Record<string, number> = {};
+    const leads = Object.fromEntries(["SHARD", "HUB", "METER"].map((binding) => [binding, { binding, place: here }]));
+    /** Without a place the link adds no delay, and edges are as far from its end as from this region. */
+    const lay = async (binding: string, to: LinkEnd, target: Omit<LinkOptions, "oneWay">, place?: Coordinates) => {
+      const isDelayed = distances === "emulated" && place !== undefined;
+      const link = new Link({ ...target, oneWay: millis(isDelayed ? roundTrip(here, place) / 2 : 0) });
+      links.set(linkName(from, to), link);
+      own[binding] = await link.listen();
+      if (isDelayed) own[`SHORT_${binding}`] = await link.listen("short");
+      leads[binding] = isDelayed ? { binding: `SHORT_${binding}`, place } : { binding, place: here };
+    };
     for (const to of regions) {
       const port = internalPorts[to];
       if (to === from || port === undefined) continue;
-      const oneWay = millis(roundTrip(here, regionPlace(config, to)) / 2);
-      own[peerBinding(to)] = await lay(from, to, { host: "127.0.0.1", port, oneWay });
+      await lay(peerBinding(to), to, { host: "127.0.0.1", port }, regionPlace(config, to));
     }
     for (const [name, origin] of Object.entries(config.origins)) {
-      const place = originPlace(config, origin);
       const address = originAddress(origin);
-      const oneWay = millis(place === undefined || address.tls !== undefined ? 0 : roundTrip(here, place) / 2);
+      const place = address.tls === undefined ? originPlace(config, origin) : undefined;
       const reportsRefusal = sites.some((origins) => origins.length > 1 && origins.includes(name));
-      own[originBinding(name)] = await lay(from, `origin:${name}`, { ...address, oneWay, reportsRefusal });
+      await lay(originBinding(name), `origin:${name}`, { ...address, reportsRefusal }, place);
     }
     bindings[from] = own;
+    destinations[from] = distances === "none" ? {} : leads;
   }
-  return { links, bindings };
+  return { links, bindings, destinations };
 }

@@ -1,0 +1,32 @@
+// Puts a distance before a binding. A call waits half a round trip before it is sent, and its response or its failure
+// waits the other half. Only the start of a message is delayed: a body that is still being written arrives as it is
+// written. **Decided: the edge waits by itself.** A link for each data centre would lead every call to the process's own
+// shards through the launcher, and bindings cannot be added while a process runs.
+
+import type { Node } from "../../config/runtime/node/ports.worker.ts";
+import type { Millis } from "../../config/runtime/units.ts";
+
+/** Resolves after so many milliseconds, and rejects as soon as the signal has fired. */
+export type Wait = (millis: number, signal: AbortSignal | undefined) => Promise<void>;
+
+/** The same node or origin, a round trip away. */
+export function distant(target: Node, roundTrip: Millis, wait: Wait): Node {
+  // Timers count whole milliseconds.
+  const outward = Math.floor(roundTrip / 2);
+  const homeward = Math.round(roundTrip) - outward;
+  return {
+    async fetch(url, init) {
+      const signal = init?.signal ?? undefined;
+      if (outward > 0) await wait(outward, signal);
+      const answer = target.fetch(url, init);
+      await Promise.allSettled([answer]);
+      try {
+        await wait(homeward, signal);
+      } catch (abort) {
+        void answer.then(({ body }) => body?.cancel()).catch(() => undefined);
+        throw abort;
+      }
+      return answer;
+    },
+  };
+}

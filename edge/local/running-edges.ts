@@ -1,0 +1,36 @@
+// Which emulated data centres have an edge in this process. Their number and their memory are limited, and the edge
+// that was idle longest ends first. That is what the platform does to isolates: the edge's copies and leases are lost,
+// requests in progress finish, and the data centre's store remains.
+
+import { LIMITS } from "../../config/limits.ts";
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+
+/** The edges of one process, by the code of their data centre. */
+export class RunningEdges<Edge> {
+  /** The one that was idle longest comes first. */
+  readonly #edges = new Map<string, Edge>();
+  readonly #bytesOf: (edge: Edge) => number;
+
+  /** `bytesOf`: the memory that an edge holds at present. */
+  constructor(bytesOf: (edge: Edge) => number) {
+    this.#bytesOf = bytesOf;
+  }
+
+  /**
+   * The data centre's edge, started if there is none. It may fill an edge's whole share of memory. All others together
+   * keep one more share.
+   */
+  use(code: string, start: () => Edge): Edge {
+    const edge = this.#edges.get(code) ?? start();
+    setLatest(this.#edges, code, edge, EDGE_LIMITS.emulatedDataCentres);
+    let others = -this.#bytesOf(edge);
+    for (const each of this.#edges.values()) others += this.#bytesOf(each);
+    for (const [idlest, each] of this.#edges) {
+      if (others <= LIMITS.memoryFixed.copies + LIMITS.memoryFixed.edgePurges) break;
+      others -= this.#bytesOf(each);
+      this.#edges.delete(idlest);
+    }
+    return edge;
+  }
+}
