@@ -10,6 +10,7 @@ declare module "cli-progress" {
   export class SingleBar {
     constructor(options: Options);
     start(total: number, startValue: number): void;
+    setTotal(total: number): void;
     update(current: number): void;
     stop(): void;
   }

@@ -7,6 +7,10 @@ export const LATENCY_LIMITS = {
   latencyPlaces: 64,
   /** Counted probes for each place and kind: at 100 ms each this is a quarter of an hour for one series. */
   latencySamples: 10_000,
+  /** Visits from each place: the fewest that a comparison can judge. Each round of them waits for a pause. */
+  latencyVisits: 12,
+  /** That pause: longer than an edge's default lease. */
+  visitPauseMillis: 1_100,
   /** A saved run. The largest has 64 places with three series of 10,000 times. */
   savedRunBytes: 32 * MiB,
   /** How long a probe waits for a response's head, and for the next part of its body. */

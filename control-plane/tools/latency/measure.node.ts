@@ -1,4 +1,5 @@
 // Executes a plan of probes: several at a time, each after the answer to another one, or at a fixed rate (`load.ts`).
+// If edges have copies, visits follow: only a pause shows what a request costs without a lease.
 // It decides neither the order (`plan.ts`) nor what the answers mean (`observation.ts`, `summary.ts`, `notes.ts`).
 
 import { randomBytes } from "node:crypto";
@@ -7,11 +8,11 @@ import { MEASURING_AGENT } from "../../../config/runtime/metrics/measuring-agent
 import { epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import { processClock } from "./clock.node.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
-import { ConnectionPool, sendAtRate } from "./load.ts";
+import { ConnectionPool, type LoadClock, sendAtRate } from "./load.ts";
 import { measureNewConnections } from "./new-connection.node.ts";
 import { notesOn } from "./notes.ts";
 import type { ProbePlace } from "./places.ts";
-import { coldPath, PROBE_KINDS, type Probe, planProbes } from "./plan.ts";
+import { coldPath, type Probe, type ProbeKind, planProbes, planVisits } from "./plan.ts";
 import { Prober } from "./probe.node.ts";
 import type { LatencyReport } from "./report.ts";
 import { Collector } from "./summary.ts";
@@ -34,14 +35,16 @@ export interface MeasureOptions {
    * answer.
    */
   readonly perSecond?: number;
-  /** Called after every probe, including those of round 0. */
+  /** For the fixed rate and for the pauses between visits; the process's by default. */
+  readonly clock?: LoadClock;
+  /** Called after every probe, including those of round 0. The total grows if visits follow. */
   readonly onProgress: (done: number, total: number) => void;
 }
 
 /** Measures. Failed probes are part of the report; it never rejects for them. */
 export async function measure(options: MeasureOptions): Promise<LatencyReport> {
-  const { origin, directOrigin, path, perSecond } = options;
-  const kinds = PROBE_KINDS.filter((kind) => kind !== "direct" || directOrigin !== undefined);
+  const { origin, directOrigin, path, perSecond, clock = processClock() } = options;
+  const kinds: ProbeKind[] = directOrigin === undefined ? ["cold", "warm"] : ["cold", "warm", "direct"];
   const plan = planProbes({ places: options.places.length, kinds, samples: options.samples, random: Math.random });
   const collector = new Collector(options.places);
   const run = randomBytes(6).toString("hex");
@@ -60,17 +63,31 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
   const direct = new ConnectionPool(toOrigin);
 
   let done = 0;
-  const make = async (probe: Probe, dueAt?: Millis): Promise<void> => {
+  let total = plan.length;
+  const send = async (connection: Prober, probe: Probe, dueAt?: Millis): Promise<void> => {
     const from = options.places[probe.place]?.from;
     const headers: Record<string, string> = { "user-agent": MEASURING_AGENT };
     if (options.clients === "placed" && from !== undefined) headers["meridian-from"] = from;
     const target = probe.kind === "cold" ? coldPath(path, `${run}-${probe.sequence}`) : path;
-    const pool = probe.kind === "direct" ? direct : cdn;
-    collector.add(probe, await pool.lend((connection) => connection.probe(target, headers, dueAt)));
-    options.onProgress(++done, plan.length);
+    collector.add(probe, await connection.probe(target, headers, dueAt));
+    options.onProgress(++done, total);
   };
+  const make = (probe: Probe, dueAt?: Millis): Promise<void> =>
+    (probe.kind === "direct" ? direct : cdn).lend((connection) => send(connection, probe, dueAt));
+  // On one connection, like a browser: another one may reach another isolate, which has a lease of its own.
+  const visit = (first: Probe): Promise<void> =>
+    cdn.lend(async (connection) => {
+      await send(connection, first);
+      await send(connection, { ...first, kind: "rest" });
+    });
   if (perSecond === undefined) {
     await inLanes(plan, concurrency, make);
+    const samples = collector.hasCopies ? Math.min(options.samples, LATENCY_LIMITS.latencyVisits) : 0;
+    total += 2 * samples * options.places.length;
+    for (const round of planVisits({ places: options.places.length, samples, random: Math.random })) {
+      await clock.until(millis(clock.now() + LATENCY_LIMITS.visitPauseMillis));
+      await inLanes(round, concurrency, visit);
+    }
   } else {
     // Every connection is opened before the first counted request, since the others are measured on open ones.
     await Promise.all(
@@ -84,7 +101,7 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
     await sendAtRate(
       plan.filter(({ round }) => round > 0),
       perSecond,
-      processClock(),
+      clock,
       make,
     );
   }

@@ -45,6 +45,7 @@ export function notesOn(report: Omit<LatencyReport, "notes">): string[] {
     notes.push(
       `${unknown} of ${warm.count} warm responses had no Cache-Status, so hits and misses cannot be distinguished.`,
     );
+  notes.push(...notesOnCopies(report, warm));
   if (report.machineBusy > BUSY) {
     notes.push(
       `This machine's processors were ${Math.round(report.machineBusy * 100)} % busy, so the times include waiting for them.`,
@@ -62,6 +63,31 @@ export function notesOn(report: Omit<LatencyReport, "notes">): string[] {
   if (report.samples < 100 && report.clients !== "globalping") {
     notes.push(
       `With ${report.samples} samples p99 is the slowest response; --samples 100 or more makes it a percentile.`,
+    );
+  }
+  return notes;
+}
+
+/** What a reader could mistake for the time of a visit's first request, or for that of the rest of its page. */
+function notesOnCopies({ places, perSecond, clients }: Omit<LatencyReport, "notes">, warm: Combined): string[] {
+  const [first, rest] = [combined(places, "first"), combined(places, "rest")];
+  const notes: string[] = [];
+  if (first.atEdge > 0) {
+    notes.push(
+      `${first.atEdge} of ${first.count} first requests were hits at the edge, whose lease had not ended: the route has a ` +
+        "longer one, or other requests to the same data centre renewed it.",
+    );
+  }
+  if (rest.atEdge < rest.count) {
+    notes.push(
+      `${rest.count - rest.atEdge} of ${rest.count} requests for the rest of a page went to the region: the edge had no ` +
+        "fresh copy, or its lease had ended on the way.",
+    );
+  }
+  if (warm.atEdge > 0 && (perSecond !== undefined || clients === "globalping")) {
+    notes.push(
+      `${warm.atEdge} of ${warm.count} warm responses were hits at the edge. A visit's first request goes to the region if ` +
+        "the edge has no lease, which this run did not measure.",
     );
   }
   return notes;
@@ -92,16 +118,19 @@ interface Combined {
   count: number;
   errors: number;
   firstError: string;
+  /** Hits at the edge. */
+  atEdge: number;
   readonly outcomes: Record<string, number>;
 }
 
 function combined(places: readonly PlaceReport[], kind: ProbeKind): Combined {
-  const total: Combined = { count: 0, errors: 0, firstError: "", outcomes: {} };
+  const total: Combined = { count: 0, errors: 0, firstError: "", atEdge: 0, outcomes: {} };
   for (const place of places) {
     const series = place.series[kind];
     if (!series) continue;
     total.count += series.count;
     total.errors += series.errors;
+    total.atEdge += series.hitsFrom?.edge ?? 0;
     total.firstError ||= Object.keys(series.errorKinds)[0] ?? "";
     for (const [name, count] of Object.entries(series.outcomes))
       total.outcomes[name] = (total.outcomes[name] ?? 0) + count;

@@ -5,7 +5,8 @@ import { parseList, Token } from "structured-headers";
 
 /** The caches' result, from the client's point of view. `tier` is the cache that had the response. */
 export type CacheOutcome =
-  | { readonly kind: "hit"; readonly tier: string; readonly stale: boolean }
+  /** `confirmed`: the edge had the body, and the tier only confirmed it. */
+  | { readonly kind: "hit"; readonly tier: string; readonly stale: boolean; readonly confirmed?: true }
   | { readonly kind: "revalidated"; readonly tier: string }
   | { readonly kind: "miss"; readonly reason: string }
   | { readonly kind: "bypass" }
@@ -54,7 +55,8 @@ export function cacheOutcome(value: string | undefined): CacheOutcome {
     const tier = word(name).replace(/^meridian-/, "");
     if (parameters.get("hit") === true) {
       const ttl = parameters.get("ttl");
-      return { kind: "hit", tier, stale: typeof ttl === "number" && ttl < 0 };
+      const confirmed = word(parameters.get("detail")) === "confirmed";
+      return { kind: "hit", tier, stale: typeof ttl === "number" && ttl < 0, ...(confirmed && { confirmed }) };
     }
     const forwarded = word(parameters.get("fwd"));
     if (forwarded === "bypass" || forwarded === "method" || forwarded === "request")

@@ -2,11 +2,12 @@
 // foreign text (names, errors, URLs) is escaped. Numbers are the report's own.
 
 import { millis } from "../../../config/runtime/units.ts";
+import { LATENCY_LIMITS } from "./limits.ts";
 import { drawMap, type Outline, SPEED_BOUNDS } from "./map.ts";
 import { completeness } from "./notes.ts";
 import { PROBE_KINDS, type ProbeKind } from "./plan.ts";
 import type { LatencyReport, PlaceReport, Series } from "./report.ts";
-import { escapeHtml, formatHits, formatMillis, formatTimings, median } from "./text.ts";
+import { escapeHtml, formatHits, formatMillis, formatSources, formatTimings, middleOf } from "./text.ts";
 
 /** The page's parts, besides the report. */
 export interface PageParts {
@@ -52,7 +53,7 @@ ${chart(report)}
 <section>
 <h2>Numbers</h2>
 <div class="scroll">${table(report)}</div>
-<p class="small">Milliseconds. &ldquo;Parts&rdquo; are the medians of what each tier reports in <code>Server-Timing</code>.</p>
+<p class="small">Milliseconds. A hit comes from the edge, is the edge&rsquo;s copy that the region has confirmed, or comes from the region. &ldquo;Parts&rdquo; are the medians of what each tier reports in <code>Server-Timing</code>.</p>
 </section>
 ${report.notes.length === 0 ? "" : `<section><h2>Notes</h2><ul>${report.notes.map((note) => `<li>${escapeHtml(note)}</li>`).join("")}</ul></section>`}
 ${method(report)}
@@ -75,14 +76,14 @@ function subtitle(report: LatencyReport): string {
 
 /** Medians over the places. */
 function tiles(report: LatencyReport): string {
-  const middle = (kind: ProbeKind) =>
-    median(report.places.flatMap((place) => place.series[kind]?.timeToFirstByte?.p50 ?? []));
-  const [cold, warm, direct] = [middle("cold"), middle("warm"), middle("direct")];
+  const [cold, warm, first, rest, direct] = PROBE_KINDS.map((kind) => middleOf(report, kind));
   const tile = (className: string, value: string, label: string) =>
     `<div class="tile ${className}"><strong>${value}</strong><span>${label}</span></div>`;
   const time = (value: number) => `${formatMillis(millis(value))}<small> ms</small>`;
   const shown: string[] = [];
   if (warm !== undefined) shown.push(tile("warm", time(warm), "warm: already in a cache"));
+  if (first !== undefined) shown.push(tile("first", time(first), "first: a visit&rsquo;s first request"));
+  if (rest !== undefined) shown.push(tile("rest", time(rest), "rest: the rest of its page"));
   if (cold !== undefined) shown.push(tile("cold", time(cold), "cold: all the way to the origin"));
   if (direct !== undefined) shown.push(tile("direct", time(direct), "direct: the origin without Meridian"));
   if (warm !== undefined && direct !== undefined && warm > 0) {
@@ -137,7 +138,22 @@ function chart({ places }: LatencyReport): string {
 }
 
 function table(report: LatencyReport): string {
-  const head = ["Place", "Region", "", "Hits", "p50", "p90", "p99", "min", "max", "mean", "Answers", "Errors", "Parts"];
+  const head = [
+    "Place",
+    "Region",
+    "",
+    "Hits",
+    "p50",
+    "p90",
+    "p99",
+    "min",
+    "max",
+    "mean",
+    "Answers",
+    "Errors",
+    "Hits from",
+    "Parts",
+  ];
   const rows = report.places.flatMap((place) => {
     const present = PROBE_KINDS.flatMap((kind) => {
       const series = place.series[kind];
@@ -164,6 +180,7 @@ function row(place: PlaceReport, kind: ProbeKind, series: Series, rowsOfPlace: n
     `<tr${rowsOfPlace === 0 ? "" : ' class="first"'}>${lead}<td class="kind"><i class="${kind}"></i>${kind}</td>` +
     `<td class="number aside">${formatHits(kind, series)}</td>` +
     [...numbers, ...counts].map((text) => `<td class="number">${text}</td>`).join("") +
+    `<td class="timings">${formatSources(series)}</td>` +
     `<td class="timings">${escapeHtml(formatTimings(series))}</td></tr>`
   );
 }
@@ -173,9 +190,13 @@ function method(report: LatencyReport): string {
     report.directUrl === undefined
       ? ""
       : `<dt>direct</dt><dd>The same request to the origin, <code>${escapeHtml(report.directUrl)}</code>, without Meridian in between.</dd>`;
+  const visits = report.places.some(({ series }) => series.first)
+    ? `<dt>first</dt><dd>The warm URL after a pause that ends the edge&rsquo;s default lease, like a visit&rsquo;s first request. Visits are measured after the other kinds, at most ${LATENCY_LIMITS.latencyVisits} from each place.</dd>
+<dt>rest</dt><dd>The same URL right after that, on the same connection, like the rest of the page.</dd>`
+    : "";
   const placed =
     report.clients === "placed"
-      ? "Each probe named its place (<code>Meridian-From</code>); a local Meridian then emulates the distance to its region."
+      ? "Each probe named its place (<code>Meridian-From</code>); a local Meridian then emulates the distances to its data centre and its region."
       : report.clients === "here"
         ? "All probes came from the machine that measured, by its own address."
         : "The probes are Globalping&rsquo;s, in networks of these countries.";
@@ -185,7 +206,7 @@ function method(report: LatencyReport): string {
 <dt>time to first byte</dt><dd>From ${report.perSecond === undefined ? "writing the request to an open, idle connection" : `when the request was due (${report.perSecond} a second in all)`} until the response&rsquo;s head has been read. It includes the round trip, but not connecting or TLS.</dd>
 <dt>cold</dt><dd>A URL never requested before: <code>meridian-probe</code> with a new value is added to the query. It passes through every tier to the origin.</dd>
 <dt>warm</dt><dd>The same URL repeatedly, after one request that is not counted.</dd>
-${direct}
+${visits}${direct}
 <dt>order</dt><dd>Rounds, each with every place and kind once in a new random order, so that drift during the measurement affects all alike. ${report.concurrency} ${report.concurrency === 1 ? "probe" : "probes"} at a time, ${(report.tookMillis / 1000).toFixed(0)} seconds in all.</dd>
 <dt>places</dt><dd>${placed}</dd>
 <dt>percentiles</dt><dd>By nearest rank, for each place and kind.</dd>

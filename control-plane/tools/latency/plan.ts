@@ -2,8 +2,12 @@
 // busy machine, a warming cache, a network) affects all of them alike; measuring one place after the other would
 // attribute drift to the place.
 
-/** `cold`: a URL never requested before; `warm`: the same URL again; `direct`: the origin itself, without the CDN. */
-export const PROBE_KINDS = ["cold", "warm", "direct"] as const;
+/**
+ * `cold`: a URL never requested before; `warm`: the same URL again; `first`: that URL after a pause that ends the edge's
+ * lease, like a visit's first request; `rest`: right after that, like the rest of its page; `direct`: the origin
+ * itself, without the CDN.
+ */
+export const PROBE_KINDS = ["cold", "warm", "first", "rest", "direct"] as const;
 export type ProbeKind = (typeof PROBE_KINDS)[number];
 
 /** `path` with a query parameter that makes its URL one that no cache has. `token`: not used before. */
@@ -41,6 +45,12 @@ export function planProbes({ places, kinds, samples, random }: PlanOptions): Pro
     for (const pair of pairs) probes.push({ ...pair, round, sequence: probes.length });
   }
   return probes;
+}
+
+/** Rounds of visits, each with every place once in a random order. A visit is a `first` probe and then a `rest`. */
+export function planVisits({ places, samples, random }: Omit<PlanOptions, "kinds">): Probe[][] {
+  const counted = planProbes({ places, kinds: ["first"], samples, random }).filter(({ round }) => round > 0);
+  return [...Map.groupBy(counted, ({ round }) => round).values()];
 }
 
 /** Fisher-Yates: every order is equally likely. */

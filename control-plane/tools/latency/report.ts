@@ -2,6 +2,7 @@
 // three decimals, from writing the request to an open connection until the response's head has been read, without
 // connecting.
 
+import type { HitSource } from "../../../config/runtime/metrics/hit-source.ts";
 import type { EpochMillis, Millis } from "../../../config/runtime/units.ts";
 import type { Coordinates } from "../../../config/runtime/world/regions.ts";
 import type { ProbeKind } from "./plan.ts";
@@ -33,6 +34,8 @@ export interface Series {
   readonly times: readonly Millis[];
   /** Answers by cache result: `hit`, `stale hit`, `revalidated`, `miss`, `bypass`, `unknown`. */
   readonly outcomes: Readonly<Record<string, number>>;
+  /** Its hits by where they were answered. Absent if there were none. */
+  readonly hitsFrom?: Readonly<Record<HitSource, number>>;
   /** Answers by serving region, if they named one. */
   readonly regions: Readonly<Record<string, number>>;
   readonly statuses: Readonly<Record<string, number>>;
@@ -63,7 +66,7 @@ export interface PlaceReport {
   readonly place?: Coordinates;
   /** The region that answered most of its probes through the CDN. */
   readonly region?: string;
-  /** `direct` is absent if the origin was not measured. */
+  /** `direct` is absent if the origin was not measured; `first` and `rest` at a fixed rate, or if no edge had a copy. */
   readonly series: Readonly<Partial<Record<ProbeKind, Series>>>;
 }
 

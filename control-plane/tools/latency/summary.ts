@@ -1,6 +1,7 @@
 // Aggregates observations into a report. It keeps every time, since a comparison with another run needs them.
 // `notes.ts` interprets the numbers.
 
+import type { HitSource } from "../../../config/runtime/metrics/hit-source.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import type { ConnectionFault } from "../connection-faults.ts";
 import { quantile } from "./compare/quantiles.ts";
@@ -42,6 +43,7 @@ interface LatencyTally {
   readonly timings: Map<string, Millis[]>;
   readonly errorKinds: Map<string, number>;
   readonly outcomes: Map<string, number>;
+  hitsFrom?: Record<HitSource, number>;
   readonly regions: Map<string, number>;
   readonly statuses: Map<string, number>;
 }
@@ -67,6 +69,11 @@ export class Collector {
     tally.times.push(rounded(result.timeToFirstByte));
     if (result.timeToLastByte !== undefined) tally.lastByte.push(rounded(result.timeToLastByte));
     increment(tally.outcomes, outcomeName(observation.outcome));
+    const { outcome } = observation;
+    if (outcome.kind === "hit") {
+      tally.hitsFrom ??= { edge: 0, confirmed: 0, region: 0 };
+      tally.hitsFrom[outcome.tier === "edge" ? "edge" : outcome.confirmed ? "confirmed" : "region"]++;
+    }
     increment(tally.statuses, String(observation.status));
     if (observation.region !== undefined) increment(tally.regions, observation.region);
     for (const [tier, milliseconds] of Object.entries(observation.timings)) {
@@ -74,6 +81,14 @@ export class Collector {
       tally.timings.set(tier, times);
       times.push(millis(milliseconds));
     }
+  }
+
+  /** Whether any edge had a copy of the warm URL. */
+  get hasCopies(): boolean {
+    return this.#places.some((_place, index) => {
+      const { edge = 0, confirmed = 0 } = this.#tallies.get(`${index} warm`)?.hitsFrom ?? {};
+      return edge + confirmed > 0;
+    });
   }
 
   /** The report of each place, in the order of the places. */
@@ -121,6 +136,7 @@ function seriesOf({ times, lastByte, ...tally }: LatencyTally): Series {
     ...(lastByte.length === 0 ? {} : { timeToLastByteP50: medianOf(lastByte) }),
     times,
     outcomes: Object.fromEntries(ranked(tally.outcomes)),
+    ...(tally.hitsFrom && { hitsFrom: { ...tally.hitsFrom } }),
     regions: Object.fromEntries(ranked(tally.regions)),
     statuses: Object.fromEntries(ranked(tally.statuses)),
     serverTimingP50: Object.fromEntries([...tally.timings].map(([tier, values]) => [tier, medianOf(values)])),

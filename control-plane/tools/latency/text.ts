@@ -1,9 +1,10 @@
 // Formats numbers and names for the table and the page, and escapes them for HTML.
 
+import { HIT_SOURCES } from "../../../config/runtime/metrics/hit-source.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
 import { hitShare } from "./notes.ts";
 import type { ProbeKind } from "./plan.ts";
-import type { Series } from "./report.ts";
+import type { LatencyReport, Series } from "./report.ts";
 
 /** Safe as text and as a quoted attribute's value. */
 export const escapeHtml = (text: string): string =>
@@ -21,6 +22,14 @@ export function formatHits(kind: ProbeKind, series: Series): string {
   const share = hitShare(series);
   return share === undefined ? "?" : `${Math.round(share * 100)} %`;
 }
+
+/** Where a series' hits were answered: `edge 28, region 2`. */
+export const formatSources = ({ hitsFrom }: Series): string =>
+  HIT_SOURCES.flatMap((source) => (hitsFrom?.[source] ? [`${source} ${hitsFrom[source]}`] : [])).join(", ");
+
+/** The p50 of the median place; undefined if no place has answers of this kind. */
+export const middleOf = ({ places }: LatencyReport, kind: ProbeKind): number | undefined =>
+  median(places.flatMap((place) => place.series[kind]?.timeToFirstByte?.p50 ?? []));
 
 /** The tiers in the order of a request. */
 const TIERS = ["edge", "route", "shard", "shield", "origin"];

@@ -127,6 +127,7 @@ async function measureWatched(options: Omit<MeasureOptions, "onProgress">, termi
     onProgress: (done, total) => {
       if (!started) bar?.start(total, 0);
       started = true;
+      bar?.setTotal(total);
       bar?.update(done);
     },
   });

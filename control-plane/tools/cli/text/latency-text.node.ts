@@ -1,22 +1,37 @@
 // Formats a latency report as a table for the terminal, with notes for the reader. Numbers are the report's own.
 
+import { millis } from "../../../../config/runtime/units.ts";
 import { completeness } from "../../latency/notes.ts";
 import { PROBE_KINDS, type ProbeKind } from "../../latency/plan.ts";
 import type { ConnectionPhases, LatencyReport, PlaceReport } from "../../latency/report.ts";
-import { formatHits, formatMillis, formatTimings, median } from "../../latency/text.ts";
+import { formatHits, formatMillis, formatSources, formatTimings, middleOf } from "../../latency/text.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { drawTable, right } from "./table.node.ts";
 
 export function latencyText(report: LatencyReport, terminal: Terminal): string {
   const { colours } = terminal;
   const table = drawTable(
-    ["PLACE", "REGION", "", ...["HITS", "P50", "P90", "P99", "MIN", "MAX", "N", "ERR"].map(right), "PARTS (P50)"],
+    [
+      "PLACE",
+      "REGION",
+      "",
+      ...["HITS", "P50", "P90", "P99", "MIN", "MAX", "N", "ERR"].map(right),
+      "HITS FROM",
+      "PARTS (P50)",
+    ],
     report.places.flatMap((place) => rowsOf(place, terminal)),
     terminal,
   );
   const lines = [`${colours.bold(report.url)}  time to first byte in milliseconds`, "", table, ""];
   const verdict = verdictOf(report);
   if (verdict !== undefined && completeness(report.places) !== "none") lines.push(verdict);
+  const [first, rest] = [middleOf(report, "first"), middleOf(report, "rest")];
+  if (first !== undefined && rest !== undefined) {
+    const [one, others] = [formatMillis(millis(first)), formatMillis(millis(rest))];
+    lines.push(
+      `In the median place, a visit's first request takes ${one} ms, and the rest of its page ${others} ms each (p50).`,
+    );
+  }
   if (report.clients === "globalping") {
     const probes = "Each time is of one Globalping probe, from its request on a new connection to the first byte.";
     return [...lines, probes, ...report.notes.map((note) => colours.yellow(`Note: ${note}`))].join("\n");
@@ -25,6 +40,11 @@ export function latencyText(report: LatencyReport, terminal: Terminal): string {
     "cold: a URL never requested before; warm: the same URL again" +
       (report.directUrl === undefined ? "." : `; direct: ${report.directUrl} without Meridian.`),
   );
+  if (first !== undefined) {
+    lines.push(
+      "first: the warm URL after a pause that ends the edge's default lease; rest: right after that, under the new one.",
+    );
+  }
   lines.push(
     report.perSecond === undefined
       ? "Each is from writing the request on an open connection to the response's head, without connecting."
@@ -39,6 +59,8 @@ function rowsOf(place: PlaceReport, { colours }: Terminal): string[][] {
   const paint: Record<ProbeKind, (text: string) => string> = {
     cold: colours.cyan,
     warm: colours.green,
+    first: colours.magenta,
+    rest: colours.green,
     direct: colours.dim,
   };
   const rows: string[][] = [];
@@ -56,6 +78,7 @@ function rowsOf(place: PlaceReport, { colours }: Terminal): string[][] {
       ...[times?.p90, times?.p99, times?.min, times?.max].map(formatMillis),
       String(series.count),
       series.errors === 0 ? "0" : colours.red(String(series.errors)),
+      formatSources(series),
       colours.dim(formatTimings(series)),
     ]);
   }
@@ -74,10 +97,8 @@ function phasesText({ count, ...phases }: ConnectionPhases): string {
 
 /** The summary for the median place; undefined if there is nothing to compare. */
 function verdictOf(report: LatencyReport): string | undefined {
-  const middle = (kind: ProbeKind) =>
-    median(report.places.flatMap((place) => place.series[kind]?.timeToFirstByte?.p50 ?? []));
-  const warm = middle("warm");
-  const direct = middle("direct");
+  const warm = middleOf(report, "warm");
+  const direct = middleOf(report, "direct");
   if (warm === undefined || direct === undefined || warm === 0 || direct === 0) return undefined;
   const ratio =
     warm <= direct ? `${(direct / warm).toFixed(1)} times as fast` : `${(warm / direct).toFixed(1)} times as slow`;

@@ -21,7 +21,13 @@ const savedRun = z.object({
     .array(
       z.object({
         name: z.string(),
-        series: z.object({ cold: series.optional(), warm: series.optional(), direct: series.optional() }),
+        series: z.object({
+          cold: series.optional(),
+          warm: series.optional(),
+          first: series.optional(),
+          rest: series.optional(),
+          direct: series.optional(),
+        }),
       }),
     )
     .max(LATENCY_LIMITS.latencyPlaces),

@@ -20,7 +20,13 @@ const pastRun = z.object({
   places: z.array(
     z.object({
       name: z.string(),
-      series: z.object({ cold: times.optional(), warm: times.optional(), direct: times.optional() }),
+      series: z.object({
+        cold: times.optional(),
+        warm: times.optional(),
+        first: times.optional(),
+        rest: times.optional(),
+        direct: times.optional(),
+      }),
     }),
   ),
 });

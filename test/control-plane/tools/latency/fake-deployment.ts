@@ -9,6 +9,8 @@ export interface Behaviour {
   readonly places: boolean;
   /** Whether the route's cache key keeps the query. */
   readonly keepsQuery?: boolean;
+  /** Makes edges keep copies of hits, under a lease that every response of a region brings. */
+  readonly leases?: { readonly now: () => number; readonly lastFor: number };
   /** Breaks the connection instead of sending a response. */
   readonly breaks?: (request: IncomingMessage) => boolean;
 }
@@ -18,6 +20,9 @@ export class FakeDeployment {
   readonly askedDirectly: string[] = [];
   readonly #servers: Server[] = [];
   readonly #cached = new Set<string>();
+  readonly #copied = new Set<string>();
+  /** By the place of an edge. */
+  readonly #leasedUntil = new Map<string | undefined, number>();
 
   /** Starts both and returns their addresses. */
   async start(behaviour: Behaviour): Promise<{ readonly cdn: string; readonly origin: string }> {
@@ -33,9 +38,7 @@ export class FakeDeployment {
       this.#cached.add(key);
       response.writeHead(200, {
         "meridian-region": region,
-        "cache-status": hit
-          ? "meridian-shard; hit; ttl=60"
-          : "meridian-shield; fwd=uri-miss, meridian-shard; fwd=uri-miss",
+        "cache-status": this.#cacheStatus(hit, from, url, behaviour),
         "server-timing": hit ? "edge;dur=1" : "edge;dur=1, origin;dur=5",
       });
       response.end("a page");
@@ -45,6 +48,17 @@ export class FakeDeployment {
       response.end("a page");
     });
     return { cdn, origin };
+  }
+
+  #cacheStatus(hit: boolean, from: string | undefined, url: string, { leases }: Behaviour): string {
+    const isCopied = this.#copied.has(`${from} ${url}`);
+    if (leases !== undefined) {
+      if (isCopied && leases.now() < (this.#leasedUntil.get(from) ?? 0)) return "meridian-edge; hit; ttl=60";
+      this.#leasedUntil.set(from, leases.now() + leases.lastFor);
+      if (hit) this.#copied.add(`${from} ${url}`);
+    }
+    if (!hit) return "meridian-shield; fwd=uri-miss, meridian-shard; fwd=uri-miss";
+    return isCopied ? "meridian-shard; hit; ttl=60; detail=confirmed" : "meridian-shard; hit; ttl=60";
   }
 
   stop(): void {

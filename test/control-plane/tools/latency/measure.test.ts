@@ -4,11 +4,14 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { type Millis, millis } from "../../../../config/runtime/units.ts";
 import { LATENCY_LIMITS } from "../../../../control-plane/tools/latency/limits.ts";
-import { measure } from "../../../../control-plane/tools/latency/measure.node.ts";
+import { type MeasureOptions, measure } from "../../../../control-plane/tools/latency/measure.node.ts";
 import type { ProbePlace } from "../../../../control-plane/tools/latency/places.ts";
 import { Prober } from "../../../../control-plane/tools/latency/probe.node.ts";
+import type { LatencyReport } from "../../../../control-plane/tools/latency/report.ts";
 import { inspectTarget } from "../../../../control-plane/tools/latency/target.node.ts";
+import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import { FakeDeployment } from "./fake-deployment.ts";
 
 const JAPAN: ProbePlace = { name: "Japan", from: "JP" };
@@ -19,6 +22,46 @@ beforeEach(() => {
   deployment = new FakeDeployment();
 });
 afterEach(() => deployment.stop());
+
+describe("a measurement of edges with copies", () => {
+  /** Time passes only while the measurement waits. */
+  async function measured(lastFor: number, more: Partial<MeasureOptions> = {}): Promise<LatencyReport> {
+    let time = millis(0);
+    const until = async (at: Millis): Promise<void> => {
+      time = at;
+    };
+    const clock = { now: () => time, until };
+    const { cdn } = await deployment.start({ places: true, leases: { now: clock.now, lastFor } });
+    const options = { path: "/", places: [JAPAN, OHIO], clients: "placed", samples: 14, concurrency: 1 } as const;
+    return measure({ origin: cdn, ...options, clock, onProgress: () => undefined, ...more });
+  }
+
+  it("tells a visit's first request from the rest of its page", async () => {
+    const report = await measured(SHARD_LIMITS.sentValidMillis);
+    for (const { series } of report.places) {
+      expect(series.warm?.hitsFrom).toEqual({ edge: 13, confirmed: 0, region: 1 });
+      expect(series.first).toMatchObject({ count: 12, hitsFrom: { edge: 0, confirmed: 12, region: 0 } });
+      expect(series.rest).toMatchObject({ count: 12, hitsFrom: { edge: 12, confirmed: 0, region: 0 } });
+    }
+    expect(report.notes.join(" ")).not.toContain("edge");
+  });
+
+  it("says so if a longer lease has answered the first requests", async () => {
+    expect((await measured(30_000)).notes.join(" ")).toContain("24 of 24 first requests were hits at the edge");
+  });
+
+  it("says so if no lease has lasted for the rest of a page", async () => {
+    expect((await measured(0)).notes.join(" ")).toContain(
+      "24 of 24 requests for the rest of a page went to the region",
+    );
+  });
+
+  it("has no visits at a fixed rate, and says that first requests may be slower", async () => {
+    const report = await measured(30_000, { perSecond: 5 });
+    expect(Object.keys(report.places[0]?.series ?? {})).toEqual(["cold", "warm"]);
+    expect(report.notes.join(" ")).toContain("which this run did not measure");
+  });
+});
 
 describe("a measurement", () => {
   it("reports region, hits and counts for each place, cold, warm and direct", async () => {
