@@ -12,7 +12,7 @@ export const LIMITS = {
    * The shares that do not depend on it. With smaller ones, more would be invalidated than was purged, and rates would
    * be forgotten. An empty shard takes 7 KB, and a region has at most 256.
    */
-  memoryFixed: { purges: 16 * MiB, copies: 8 * MiB, edgePurges: 2 * MiB, rates: 4 * MiB, shards: 2 * MiB },
+  memoryFixed: { purges: 16 * MiB, copies: 8 * MiB, leases: 2 * MiB, rates: 4 * MiB, shards: 2 * MiB },
   /** How the rest is divided. Most is for stored responses, because they save origin requests. */
   memoryParts: { entries: 5 / 8, flights: 2 / 8, encoders: 1 / 8 },
   /** Texts that a memoized function remembers, and their length: more names than a site's visitors send, in 100 KB. */

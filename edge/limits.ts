@@ -2,7 +2,6 @@
 
 import { LIMITS } from "../config/limits.ts";
 import { KiB, MiB } from "../config/runtime/units.ts";
-import { REGION_IDS } from "../config/runtime/world/regions.ts";
 
 /** Limits for requests to regions and tiers, and for what an isolate keeps in addition to its shards' entries. */
 export const EDGE_LIMITS = {
@@ -150,23 +149,18 @@ export const EDGE_LIMITS = {
   seriesSentAlong: 12,
   /** Characters of the URL of such a response. It travels in a header, so it is shorter than at a shard. */
   reportedUrlCharacters: 256,
-  /** From this many requests a second to a region on, an isolate copies its responses: renewing the lease takes two. */
-  busyRequests: 5,
-  /** After this time, one request a second goes to the shard, to renew the copy. */
-  copyRenewedMillis: 60_000,
-  /** The most that a copy is used; its shard remembers for longer that there may be copies. */
-  copyMostMillis: 80_000,
-  /** Purges of one region since an isolate began to copy. Beyond that, older copies count as purged. */
-  edgePurges: { records: 2_048, bytes: LIMITS.memoryFixed.edgePurges / REGION_IDS.length },
-  /**
-   * How long responses from before a change may still arrive: until all shards have heard of it twice, and a second on
-   * the way.
-   */
-  changeSettlesMillis: 3_500,
-  /** Changed URLs that are remembered for that time; beyond it, nothing is copied for as long. */
-  changedUrls: 1_024,
-  /** The largest body that an edge copies: it is read whole before it is forwarded, and most pages are smaller. */
-  copyBytes: 128 * KiB,
+  /** The largest body that an edge copies. */
+  copyBytes: 2 * MiB,
+  /** Up to this size, it is read whole before it is forwarded. Most pages are smaller. */
+  copyReadBytes: 128 * KiB,
+  /** The longest that a data centre's store keeps a copy. */
+  copyStoredMillis: 86_400_000,
+  /** After a response that could not be copied, requests for its URL do not wait for the store for this time. */
+  unstoredMillis: 10_000,
+  /** The same after a change through this isolate: until no lease from before it is left. */
+  changedUnstoredMillis: 300_000,
+  /** URLs that are remembered for either. */
+  unstoredUrls: 4_096,
   /** All copies in one isolate: their share of its memory. */
   copiesBytes: LIMITS.memoryFixed.copies,
 
@@ -531,18 +525,17 @@ export const SHARD_LIMITS = {
    * because a purge is applied only when those from before it are over.
    */
   sentValidMillis: 1_000,
-  /** Slots for the URLs of which edges may have copies, by hash. If two share one, a change may wait without need. */
-  copiedUrls: 16_384,
-  /** How long a shard assumes copies of a response after it has permitted one: longer than edges use them. */
-  copiedSeconds: 90,
+  /**
+   * URLs and groups of which an isolate remembers that edges may have copies. Beyond it, the next change makes edges
+   * have all their copies confirmed.
+   */
+  copiedUrls: 32_768,
   /**
    * A URL that was changed by an unsafe method is not copied for this time, so the next change need not wait for edges.
    */
-  changedUncopiedSeconds: 60,
-  /** Changes that an edge can catch up on. One that has missed more deletes its copies. */
-  edgeChanges: 512,
-  /** Characters of their URLs and groups, with the same effect beyond it: a client chooses how long a URL is. */
-  edgeChangesCharacters: 256 * KiB,
+  changedUncopiedMillis: 60_000,
+  /** URLs that are remembered for that. */
+  changedUrls: 1_024,
   /** A hub that gave a shard no lease is waited for again after this long; until then it is asked in the background. */
   leaseRetryMillis: 1_000,
   /**

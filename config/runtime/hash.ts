@@ -1,7 +1,7 @@
 // A fast 32-bit hash of text, for placement and for short version names. It does not resist deliberate collisions,
 // which only make one shard busier, and it never decides whether two keys are equal. It uses murmur3's block step and
 // finaliser over UTF-16 code units, two per block: names that differ in one digit are distributed as evenly as
-// unrelated ones, unlike with plain FNV-1a. The values are never stored, so the algorithm may change between versions.
+// unrelated ones, unlike with plain FNV-1a. Nodes store and exchange the values, so the algorithm must stay as it is.
 
 /**
  * A permutation of 32-bit integers in which each bit of the input moves half the bits of the output (murmur3's

@@ -10,7 +10,7 @@
 // | encoders   |         8 | compression and decompression                          | text is sent plain                          |
 // | purges     |        16 | purge sets of the region's shards and of its hub       | purges of URLs become purges of their hosts |
 // | copies     |         8 | the edge's copies of responses                         | large and rarely used ones are evicted      |
-// | edgePurges |         2 | the purges by which the edge checks its copies         | older copies count as purged                |
+// | leases     |         2 | what edges judge copies by, and which were permitted   | copies need a confirmation                  |
 // | rates      |         4 | clients' rates                                         | the rate that was idle longest is dropped   |
 // | shards     |         2 | what each of 256 shards needs, even if it is empty     | the configuration is refused                |
 
@@ -22,8 +22,8 @@ export type MemoryShares = Readonly<Record<keyof typeof LIMITS.memoryFixed | key
 
 /** Divides a budget: the fixed shares come first, and the others divide the rest. */
 export function sharesOf(memoryMiB: number): MemoryShares {
-  const { purges, copies, edgePurges, rates, shards } = LIMITS.memoryFixed;
-  const rest = memoryMiB * MiB - purges - copies - edgePurges - rates - shards;
+  const { purges, copies, leases, rates, shards } = LIMITS.memoryFixed;
+  const rest = memoryMiB * MiB - purges - copies - leases - rates - shards;
   const { entries, flights, encoders } = LIMITS.memoryParts;
   return {
     entries: bytes(rest * entries),
@@ -31,7 +31,7 @@ export function sharesOf(memoryMiB: number): MemoryShares {
     encoders: bytes(rest * encoders),
     purges: bytes(purges),
     copies: bytes(copies),
-    edgePurges: bytes(edgePurges),
+    leases: bytes(leases),
     rates: bytes(rates),
     shards: bytes(shards),
   };

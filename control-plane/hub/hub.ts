@@ -29,6 +29,7 @@ import type {
   SyncResponse,
 } from "../purge/wire.ts";
 import { Acceptance, type RefusedCommand, refused } from "./acceptance.ts";
+import { ChangeLog } from "./change-log.ts";
 import type { DrainCommand, HubState, PurgeCommand, Receipt, ReceiptPage, ShardsCommand } from "./commands.ts";
 import { HUB_LIMITS } from "./limits.ts";
 import { FoldNotes } from "./log/fold-notes.ts";
@@ -69,6 +70,8 @@ export class HubCore {
   readonly #receipts: Receipts;
   readonly #folds: FoldNotes;
   readonly #ring: RingKeeper;
+  /** Changes by unsafe methods. */
+  readonly changeLog: ChangeLog;
   /** Tokens and the audit log. */
   readonly tokens: TokenRegistry;
   /** Versions of the configuration. */
@@ -95,6 +98,7 @@ export class HubCore {
       regionState: () => this.#regionState,
       acknowledged: () => this.#applied.mark(),
     });
+    this.changeLog = new ChangeLog(ports, this.#holders, () => this.#ledger.hub);
     this.#applied = new AppliedPurges({
       log: ports.log,
       holders: this.#holders,
@@ -201,7 +205,13 @@ export class HubCore {
     this.#holders.hold(request);
     const { state } = this.#ring;
     const news = this.#ledger.purges.newsSince(request.vector);
-    return { ...news, ...this.#regionState, ring: state && describe(state), leaseMillis };
+    return {
+      ...news,
+      ...this.#regionState,
+      ring: state && describe(state),
+      changes: this.changeLog.changes,
+      leaseMillis,
+    };
   }
 
   /** Another hub pushes new events, or requests them. */

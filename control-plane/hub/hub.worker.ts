@@ -133,6 +133,8 @@ export class Hub extends NodeObject {
       switch (path) {
         case "sync":
           return answer(messages.sync, body, (message) => this.#core.sync(message));
+        case "changed":
+          return answer(messages.changed, body, (message) => this.#core.changeLog.record(message));
         case "exchange":
           return answer(messages.exchange, body, async (message) => this.#core.exchange(message));
         case "await":

@@ -83,6 +83,8 @@ export const HUB_LIMITS = {
    * wake up.
    */
   countEntriesMillis: 1_000,
+  /** How long a change by an unsafe method waits for a lease holder's answer, before it waits for its lease instead. */
+  tellChangesMillis: 250,
   /** Messages in a row to a shard that makes no progress. */
   applyRounds: 4,
   /** How far the clocks of two machines may differ on which a hub runs one after the other: both are synchronised. */

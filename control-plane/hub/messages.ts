@@ -7,7 +7,7 @@ import { LIMITS } from "../../config/limits.ts";
 import { bytes, epochMillis, millis, seconds } from "../../config/runtime/units.ts";
 import { REGION_IDS } from "../../config/runtime/world/regions.ts";
 import type { ControlEvent } from "../purge/event.ts";
-import type { AwaitRequest, DryRunRequest, ExchangeRequest, SyncRequest } from "../purge/wire.ts";
+import type { AwaitRequest, ChangedRequest, DryRunRequest, ExchangeRequest, SyncRequest } from "../purge/wire.ts";
 import { AUDIT_LIMITS } from "./audit/limits.ts";
 import type {
   AuditQuery,
@@ -146,6 +146,7 @@ export const messages = {
     appliesIn: duration.optional(),
     want: vector.optional(),
   }),
+  changed: z.object({ v: v1, scopes: z.array(counter).optional() }),
   exchange: z.object({
     v: v1,
     from: hubId,
@@ -217,6 +218,7 @@ export const messages = {
   "dry-run": z.object({ v: v1, scopes }),
 } satisfies {
   sync: z.ZodType<SyncRequest>;
+  changed: z.ZodType<ChangedRequest>;
   exchange: z.ZodType<ExchangeRequest>;
   await: z.ZodType<AwaitRequest>;
   purges: z.ZodType<PurgeCommand>;

@@ -16,6 +16,13 @@ export const PURGE_LIMITS = {
    */
   matchedScopes: 1_024,
   matchingPurges: 4,
+  /**
+   * Scopes in the digest that an edge judges its copies by: more than an hour of a purge each ten seconds, in 8 KB. A
+   * copy that is older than these needs a confirmation.
+   */
+  digestScopes: 512,
+  /** The same for changes by unsafe methods. */
+  listedChanges: 256,
   /** Settle times of one scope, per hub. They differ by condition, and more of them within minutes is a mistake. */
   settlesPerScope: 16,
   /** Windows in which a shard stores no refills. Beyond that, a window over a host replaces those within it. */

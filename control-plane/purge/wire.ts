@@ -7,6 +7,7 @@ import type { Bytes, EpochMillis, Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { ActiveVersions } from "../../config/version/version.ts";
 import type { RegionSet } from "../membership/majority.ts";
+import type { RegionChanges } from "./changes.ts";
 import type { ControlEvent, MembershipEvent, Scope } from "./event.ts";
 import type { Settles } from "./settle.ts";
 import type { Dot, HubId, Vector } from "./vector.ts";
@@ -68,6 +69,8 @@ export interface SyncResponse extends PurgeNews {
   readonly ring?: RegionRing;
   /** Which version of the configuration each region uses; absent if all use the compiled one. */
   readonly versions?: ActiveVersions;
+  /** The changes that edges must know. A hub of an earlier release omits them, and edges then get no leases. */
+  readonly changes?: RegionChanges;
   /**
    * A lease: the shard may release responses for this long, counted from before its request, once it has applied this
    * answer. Absent while the hub has not heard enough other hubs recently (hub/peers/lease-permission.ts).
@@ -94,6 +97,7 @@ export interface ApplyRequest extends PurgeNews {
   readonly drained?: readonly RegionId[];
   /** Only from a hub, as in its answer to `/sync`. */
   readonly versions?: ActiveVersions;
+  readonly changes?: RegionChanges;
   /** Asks for the number of entries that this invalidates in each shard of the isolate. */
   readonly count?: true;
 }
@@ -110,6 +114,18 @@ export interface ApplyResponse {
    * If `count` was set: by shard in this isolate, the number of valid entries that were invalidated or marked stale.
    */
   readonly counts?: Readonly<Record<number, number>>;
+}
+
+/** Shard -> its hub, `POST /changed`: unsafe methods have changed what edges may have copies of. */
+export interface ChangedRequest {
+  readonly v: 1;
+  /** By `scopeHash`. Absent: anything may have changed. */
+  readonly scopes?: readonly number[] | undefined;
+}
+export interface ChangedResponse {
+  readonly v: 1;
+  /** How long edges may still answer from those copies. */
+  readonly appliesIn: Millis;
 }
 
 /**

@@ -16,7 +16,12 @@ import { type Millis, toSeconds } from "../../config/runtime/units.ts";
 
 /** How a tier obtained its response. */
 export type Outcome =
-  | { readonly kind: "hit"; readonly ttl: Millis; readonly key?: string; readonly detail?: string }
+  | {
+      readonly kind: "hit";
+      readonly ttl: Millis;
+      readonly key?: string | undefined;
+      readonly detail?: string | undefined;
+    }
   /** Served although stale; `ttl` is negative, and `detail` says what allowed it. */
   | { readonly kind: "stale"; readonly ttl: Millis; readonly key?: string; readonly detail?: string }
   | {

@@ -27,7 +27,7 @@ export class RunningEdges<Edge> {
     let others = -this.#bytesOf(edge);
     for (const each of this.#edges.values()) others += this.#bytesOf(each);
     for (const [idlest, each] of this.#edges) {
-      if (others <= LIMITS.memoryFixed.copies + LIMITS.memoryFixed.edgePurges) break;
+      if (others <= LIMITS.memoryFixed.copies + LIMITS.memoryFixed.leases) break;
       others -= this.#bytesOf(each);
       this.#edges.delete(idlest);
     }

@@ -21,16 +21,17 @@ import { askInOrder, mustArriveOnce } from "../route/ask-in-order.ts";
 import { chooseRegion, type RegionChoice } from "../route/choose-region.ts";
 import { RegionHealth } from "../route/region-health.ts";
 import { RoundTrips } from "../route/round-trips.ts";
+import { visitorOf } from "../sharing/visitor.ts";
 import { type CacheKey, type RegionReply, type TierRequest, timeOnTheWay, type UpstreamAnswer } from "../tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse, RequestContext } from "../tier/wire.ts";
-import { EdgeCache, mayUseCopies } from "./edge-cache.ts";
+import { type Copy, type CopyRequest, mayUseCopies } from "./copies/copy.ts";
+import { type CopyPorts, EdgeCache } from "./copies/edge-cache.ts";
 import { REGION_FAILURES } from "./region-failures.ts";
 
-export interface EdgeLeasePort {
-  /** Undefined if there is no response. Never rejects. */
-  readonly request: (to: ShardPlace, request: EdgeLeaseRequest) => Promise<EdgeLeaseResponse | undefined>;
-  /** Keeps the isolate running until this is done, although the client's request may end before. */
-  readonly waitUntil: (work: Promise<unknown>) => void;
+/** What an edge needs to answer from copies. */
+export interface EdgePorts extends CopyPorts {
+  /** Renews a lease. Undefined if there is no response. Never rejects. */
+  readonly renew: (to: ShardPlace, request: EdgeLeaseRequest) => Promise<EdgeLeaseResponse | undefined>;
 }
 
 /** The messages to regions. */
@@ -42,8 +43,8 @@ export interface RegionPorts {
   readonly request: (to: ShardPlace, request: TierRequest, patience: Millis) => Promise<RegionReply<UpstreamAnswer>>;
   /** Whether a shard answers at all, within `patience`. Never rejects. */
   readonly isAlive: (place: ShardPlace, patience: Millis) => Promise<boolean>;
-  /** Requests leases for the edge's copies. Absent where no lease should be requested. */
-  readonly leases?: EdgeLeasePort;
+  /** Absent for requests that are no client's, which neither use nor make copies. */
+  readonly copies?: EdgePorts | undefined;
 }
 
 export type RegionsReply =
@@ -57,14 +58,14 @@ interface RegionRequest {
   readonly keyed: CacheKey;
   readonly cache: EdgeCache;
   readonly ports: RegionPorts;
+  /** Absent if no copy takes part. `held`: one that a shard of its region may confirm. */
+  readonly copying?: { readonly request: CopyRequest; readonly held: Copy | undefined; readonly ports: EdgePorts };
 }
 
 interface RegionAskerOptions {
   /** These may be shared with other callers of regions. */
   readonly health?: RegionHealth;
   readonly rings?: KnownRings;
-  /** See `EdgeCache`. */
-  readonly busyRequests?: number | undefined;
 }
 
 /** Sends one isolate's requests to regions, and remembers which regions are lost or drained. */
@@ -72,11 +73,8 @@ export class RegionAsker {
   readonly #now: () => EpochMillis;
   readonly #health: RegionHealth;
   readonly #rings: KnownRings;
-  readonly #busyRequests: number | undefined;
   /** Copies under the latest version of the configuration: another one may have other keys, and may forbid some. */
   #copies: { readonly version: VersionId | undefined; readonly cache: EdgeCache };
-  /** For each region, the shard that grants this isolate its leases. */
-  readonly #lessors = new Map<RegionId, ShardPlace>();
   readonly #roundTrips = new RoundTrips();
   readonly #spreadKeys = new SpreadKeys();
   #drained: ReadonlySet<RegionId> = new Set();
@@ -86,12 +84,11 @@ export class RegionAsker {
   #drainedAt: EpochMillis | undefined;
 
   constructor(now: () => EpochMillis, options: RegionAskerOptions = {}) {
-    const { health = new RegionHealth(), rings = new KnownRings(), busyRequests } = options;
+    const { health = new RegionHealth(), rings = new KnownRings() } = options;
     this.#now = now;
     this.#health = health;
     this.#rings = rings;
-    this.#busyRequests = busyRequests;
-    this.#copies = { version: undefined, cache: new EdgeCache(now, busyRequests) };
+    this.#copies = { version: undefined, cache: new EdgeCache(now) };
   }
 
   /** Remembers which regions a shard reported as drained, as a hint for the next requests. */
@@ -118,35 +115,44 @@ export class RegionAsker {
 
   #cacheFor({ handledUnder }: Config): EdgeCache {
     const version = handledUnder?.version;
-    if (version !== this.#copies.version) {
-      this.#copies = { version, cache: new EdgeCache(this.#now, this.#busyRequests) };
-    }
+    if (version !== this.#copies.version) this.#copies = { version, cache: new EdgeCache(this.#now) };
     return this.#copies.cache;
   }
 
   /** The first region's response, or why there is none. `only` selects a region regardless of the client's place. */
   async ask(serving: AdmittedRequest, ports: RegionPorts, only?: RegionId): Promise<RegionsReply> {
-    const { admitted, fields, method } = serving;
-    const { config } = admitted;
-    const cache = this.#cacheFor(config);
+    const { admitted, fields } = serving;
+    const cache = this.#cacheFor(admitted.config);
     const choices = only === undefined ? this.regionsFor(admitted) : [{ region: only }];
     const [best] = choices;
     if (best === undefined) return REGION_FAILURES.noRegion;
     const keyed = keyOfAdmitted(admitted, fields);
-    const copyOf = (): RegionsReply | undefined => {
-      const answer = only === undefined ? cache.find(serving, best.region, keyed) : undefined;
-      return answer && { kind: "answer", answer, region: best.region };
-    };
-    if (ports.leases && mayUseCopies(admitted)) this.#renewLease(cache, serving, best.region, ports.leases);
-    const copy = copyOf();
-    if (copy !== undefined) return copy;
+    const { copies } = ports;
+    if (copies === undefined || only !== undefined || !mayUseCopies(admitted)) {
+      return this.#askShards({ serving, keyed, cache, ports }, choices);
+    }
+    const { region } = best;
+    const request = { ...keyed, serving, region, visitor: visitorOf(fields, admitted, admitted.route) };
+    const found = cache.inMemory(request, copies) ?? (await cache.inStore(request, copies));
+    const answer = found && cache.answer(found, request);
+    if (answer === undefined) {
+      const copying = { request, held: found?.copy, ports: copies };
+      return this.#askShards({ serving, keyed, cache, ports, copying }, choices);
+    }
+    this.#renewLease(cache, request, copies);
+    return { kind: "answer", answer, region };
+  }
+
+  async #askShards(request: RegionRequest, choices: readonly { readonly region: RegionId }[]): Promise<RegionsReply> {
+    const { serving, keyed, cache, ports } = request;
+    const { admitted, method } = serving;
     const reply = await askInOrder(
       {
         regions: choices.slice(0, EDGE_LIMITS.regionAttempts).map(({ region }) => region),
         once: mustArriveOnce(serving),
-        isAlive: (region, patience) => ports.isAlive(this.#rings.ownerOf(config, region, keyed.key), patience),
+        isAlive: (region, patience) => ports.isAlive(this.#rings.ownerOf(admitted.config, region, keyed.key), patience),
         ask: async (region, patience) => {
-          const reply = await this.#askUntilValid({ serving, keyed, cache, ports }, region, patience);
+          const reply = await this.#askUntilValid(request, region, patience);
           if (!isSafe(method)) cache.changed(region, keyed.url);
           return reply;
         },
@@ -157,38 +163,24 @@ export class RegionAsker {
       this.#learnRoundTrip(admitted, reply.region, reply.onTheWay);
       return reply;
     }
-    // If this request was to renew a copy, the copy can still be used.
-    const copied = copyOf();
-    if (copied !== undefined) return copied;
     if (reply.kind === "lost") return reply.storage ? REGION_FAILURES.storageFailed : REGION_FAILURES.allLost;
     if (reply.kind === "overloaded") return { ...REGION_FAILURES.overloaded, region: reply.region };
     return REGION_FAILURES[reply.kind];
   }
 
-  /**
-   * Renews the lease for copies in the background, if the isolate is busy enough. Any shard of the region can grant it,
-   * so the first one is chosen at random, by the request's id. Renewals go to the same shard: shards in other isolates
-   * number changes differently, and after a lease from one of them all copies would have to be deleted.
-   */
-  #renewLease(
-    cache: EdgeCache,
-    { admitted, requestId }: AdmittedRequest,
-    region: RegionId,
-    leases: EdgeLeasePort,
-  ): void {
-    const { config } = admitted;
-    const renewal = cache.renewal(config, region);
-    if (renewal === undefined) return;
-    const lessor = this.#lessors.get(region) ?? this.#rings.ownerOf(config, region, requestId);
-    this.#lessors.set(region, lessor);
-    const renewed = leases.request(lessor, renewal.message).then((response) => {
-      if (response?.validFor === undefined) this.#lessors.delete(region);
+  /** After a hit, renews the lease in the background if that is due. Any shard can grant it, so one is chosen at random. */
+  #renewLease(cache: EdgeCache, { serving, region }: CopyRequest, { renew, waitUntil }: EdgePorts): void {
+    const lease = cache.leaseOf(region);
+    if (!lease.isDue) return;
+    const { config } = serving.admitted;
+    const requestedAt = this.#now();
+    const message = { v: 1, ...lease.request(), handledUnder: config.handledUnder } as const;
+    const renewed = renew(this.#rings.ownerOf(config, region, serving.requestId), message).then((response) => {
       // A lease for copies under a version that this edge should no longer use is void.
-      if (response === undefined || response.version !== undefined) return;
-      renewal.take(response);
-      this.learnDrained(response.drained);
+      if (response?.lease !== undefined && response.version === undefined) lease.take(response.lease, requestedAt);
+      this.learnDrained(response?.drained);
     });
-    leases.waitUntil(renewed);
+    waitUntil(renewed);
   }
 
   /**
@@ -242,20 +234,23 @@ export class RegionAsker {
   }
 
   async #askRegion(request: RegionRequest, region: RegionId, patience: Millis): Promise<RegionReply<UpstreamAnswer>> {
-    const { serving, keyed, cache, ports } = request;
+    const { serving, keyed, cache, ports, copying } = request;
     const { admitted, method, fields, upload, content, arrivedAt } = serving;
     const requestAt = this.#now();
     const budget = millis(Math.max(0, LIMITS.requestBudgetMillis - (requestAt - arrivedAt)));
     const ring = this.#rings.of(admitted.config, region);
     const shard = this.#shardFor(request, region, ring, requestAt);
-    const copies = cache.canCopy(serving, region) || undefined;
+    const held = copying?.request.region === region ? copying.held : undefined;
+    const lease = copying && cache.leaseOf(region).request();
     const askedAs = shard === ring.owner(keyed.key) ? undefined : "replica";
-    const context = { ...contextOf(serving, ring.version, budget), copies, askedAs } as const;
+    const context = { ...contextOf(serving, ring.version, budget), lease, has: held?.id, askedAs } as const;
     const reply = await ports.request({ region, shard }, { method, fields, context, content, upload }, patience);
     if (reply.kind !== "answer") return reply;
     this.#rings.learn(region, reply.answer.facts?.ring);
     this.#spreadKeys.learn(region, ring, keyed.key, reply.answer.facts?.spread, requestAt);
-    const answer = await cache.take(reply.answer, serving, region, keyed);
+    const answer = copying
+      ? await cache.take(reply.answer, { ...copying.request, region }, held, copying.ports)
+      : reply.answer;
     // Its body failed while it was being copied.
     if (answer === undefined) return { kind: "refused" };
     // An upload takes time on the way, however near the region is.

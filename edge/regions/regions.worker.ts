@@ -17,11 +17,12 @@ import { knownRings } from "../ring/known-rings.worker.ts";
 import type { RegionChoice } from "../route/choose-region.ts";
 import { isHeadAnswer } from "../segments/head.ts";
 import { LargeResponse } from "../segments/large-response.ts";
+import { dataCentreStore } from "../store/cache-api-store.worker.ts";
 import type { RegionReply, TierRequest, UpstreamAnswer } from "../tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
 import { askShard } from "../upstream/ask-shard.worker.ts";
 import { isAlive, type NodeRequest } from "../upstream/reach.worker.ts";
-import { contextOf, type EdgeLeasePort, RegionAsker, type RegionPorts, type RegionsReply } from "./ask-regions.ts";
+import { contextOf, type EdgePorts, RegionAsker, type RegionPorts, type RegionsReply } from "./ask-regions.ts";
 import { heardOfVersion } from "./edge-version.worker.ts";
 import { lostRegions } from "./lost-regions.worker.ts";
 import { segmentPorts } from "./segments.worker.ts";
@@ -45,8 +46,8 @@ export interface Asking {
   readonly only?: RegionId | undefined;
   /** Returns a signal that fires when the client disconnects. A hit at the edge needs none. */
   readonly signal?: () => AbortSignal | undefined;
-  /** Permits requests for leases, which may last longer than the client's. */
-  readonly waitUntil?: EdgeLeasePort["waitUntil"];
+  /** Permits copies, whose work may last longer than the client's request. */
+  readonly waitUntil?: EdgePorts["waitUntil"];
 }
 
 /** The first region's response, or why there is none. A large object is joined from that region's segments. */
@@ -59,7 +60,11 @@ export async function askRegions(
   const ports: RegionPorts = {
     request: (to, request, patience) => ask(env, to, request, { patience, signal: signal?.(), waitUntil }),
     isAlive: ({ region, shard }, patience) => isAlive(nodesOf(env).shard(region, shard), after, patience),
-    leases: waitUntil && { request: (to, request) => leaseEdge(env, to, request, waitUntil), waitUntil },
+    copies: waitUntil && {
+      renew: (to, request) => leaseEdge(env, to, request, waitUntil),
+      store: dataCentreStore(env, { host: serving.admitted.host, dataCentre: env.MERIDIAN_DATA_CENTRE }),
+      waitUntil,
+    },
   };
   const reply = await asker.ask(serving, ports, only);
   if (reply.kind !== "answer" || !isHeadAnswer(reply.answer)) return reply;
@@ -93,11 +98,11 @@ async function leaseEdge(
   env: Environment,
   { region, shard }: ShardPlace,
   message: EdgeLeaseRequest,
-  waitUntil: EdgeLeasePort["waitUntil"],
+  waitUntil: EdgePorts["waitUntil"],
 ): Promise<EdgeLeaseResponse | undefined> {
   const sentAt = now();
   try {
-    const asked = { path: "/edge-lease", message, timeoutMillis: SHARD_LIMITS.sentValidMillis, after };
+    const asked = { path: "/lease", message, timeoutMillis: SHARD_LIMITS.sentValidMillis, after };
     const lease = await askNode<EdgeLeaseResponse>(nodesOf(env).shard(region, shard), asked);
     learnWatch(region, lease.watch);
     heardOfVersion(env, sentAt, lease.version, waitUntil);

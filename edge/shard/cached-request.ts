@@ -9,7 +9,7 @@
 // release repeats the lookup `SHARD_LIMITS.fillAttempts` times and then fails.
 
 import type { After } from "../../config/runtime/timers.ts";
-import { millis } from "../../config/runtime/units.ts";
+import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { lengthOf } from "../body/body-parts.ts";
 import { waitFor } from "../body/in-flight.ts";
@@ -24,7 +24,7 @@ import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { TierResponse, UpstreamFailure } from "../tier/tier.ts";
 import { withDemand } from "../upstream/demand.ts";
-import { type CopyPorts, withCopy } from "./answer/copy-grant.ts";
+import { type CopyPorts, confirmation, grantCopy } from "./answer/copy-grant.ts";
 import type { Relayed, Releaser } from "./answer/releaser.ts";
 import { type FillResult, withWholeBody } from "./fill/flight.ts";
 import { type Flights, type JoinedFlight, joinFailure, type Sharing } from "./fill/flights.ts";
@@ -117,21 +117,15 @@ export class CachedRequest {
 
   #look(): RequestState {
     const shardRequest = this.#request;
-    const { ports, judge, flights, releaser } = this.#parts;
+    const { judge, flights, releaser } = this.#parts;
     const { found, travel, vary } = judge.plan(shardRequest);
     this.#learned = [...new Set([...this.#learned, ...vary])];
     if (found.kind !== "entry" || !answersFromPart(shardRequest.request, found.entry))
       return this.#toFill(travel, found);
     const { entry, reuse } = found;
     switch (reuse.kind) {
-      case "fresh": {
-        const isCutOff = shardRequest.leaseState.kind === "cut-off";
-        const isMoving = shardRequest.request.context.askedAs === "earlier-owner";
-        const from = isMoving ? "earlier-owner" : found.from;
-        const detail = isCutOff ? { detail: "cut-off" } : from === "memory" ? {} : { detail: from };
-        const answer = releaser.stored(shardRequest, entry, { kind: "hit", ttl: reuse.ttl, ...detail });
-        return done(withCopy(ports, shardRequest, entry, answer));
-      }
+      case "fresh":
+        return done(this.#hit(found, reuse.ttl));
       case "stale-while-revalidate":
         flights.refresh(withDemand(impersonal(shardRequest), { uses: entry.uses, waits: false }), entry);
         return done(releaser.stored(shardRequest, entry, { kind: "stale", ttl: reuse.ttl, detail: "refreshing" }));
@@ -139,6 +133,24 @@ export class CachedRequest {
       case "unusable":
         return this.#toFill(travel, found);
     }
+  }
+
+  /** The response from a fresh entry. An edge that has it gets only a confirmation. */
+  #hit({ entry, from }: Found & { readonly kind: "entry" }, ttl: Millis): TierResponse {
+    const { ports, releaser } = this.#parts;
+    const shardRequest = this.#request;
+    const { askedAs, has } = shardRequest.request.context;
+    const copy = grantCopy(ports, shardRequest, entry);
+    // mutant: any-copy-is-confirmed, with copy !== undefined && has !== undefined
+    const isConfirmed = copy !== undefined && copy.id === has;
+    const source = askedAs === "earlier-owner" ? askedAs : from;
+    const how = source !== "memory" ? source : isConfirmed ? "confirmed" : undefined;
+    const detail = shardRequest.leaseState.kind === "cut-off" ? "cut-off" : how;
+    const answer = releaser.stored(shardRequest, entry, { kind: "hit", ttl, detail });
+    const isWhole = answer.body.kind === "bytes" && answer.body.bytes === entry.body;
+    if (copy === undefined || !(isWhole || isConfirmed)) return answer;
+    const granted = { ...answer, facts: { ...answer.facts, copyable: copy } };
+    return isConfirmed ? confirmation(granted) : granted;
   }
 
   /** Repeats the lookup, because a response could not be released. */

@@ -4,7 +4,6 @@
 import { sharesOf } from "../../config/runtime/memory-budget.ts";
 import { LABEL_VALUES } from "../../config/runtime/metrics/metric-catalogue.ts";
 import { isolateName } from "../../config/runtime/node/node-facts.worker.ts";
-import { now } from "../../config/runtime/node/timers.worker.ts";
 import { bytes } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
@@ -16,7 +15,7 @@ import { EntryStore } from "../store/entries.ts";
 import { holdCoder } from "./coding/encode.worker.ts";
 import { Instances } from "./instances.ts";
 import { Observed } from "./observed.ts";
-import { EdgeLeases } from "./purges/edge-leases.ts";
+import { CopyPermits } from "./purges/copy-permits.ts";
 import { IsolateKnowledge } from "./purges/isolate-knowledge.ts";
 import { Frequencies } from "./shelf/frequencies.ts";
 import { Predictor } from "./store/predictor.ts";
@@ -27,7 +26,7 @@ interface InIsolate {
   readonly versions: KnownVersions;
   /** The shards that have lived here: their names by index. */
   readonly shards: Map<number, string>;
-  readonly edges: EdgeLeases;
+  readonly permits: CopyPermits;
   readonly observed: Observed;
   /** How many folds of the purge set have been counted. */
   folds: PurgeSet["folds"] | undefined;
@@ -64,7 +63,7 @@ export function inIsolate(region: RegionId, compiled: Config): InIsolate {
       knowledge: new IsolateKnowledge(purges),
       versions,
       shards: new Map(),
-      edges: new EdgeLeases(isolateName()),
+      permits: new CopyPermits(),
       observed: new Observed(),
       folds: undefined,
     };
@@ -78,19 +77,18 @@ const LAST_ISOLATE = "isolate";
 
 /**
  * Call it when a shard starts. If the shard was last in another isolate, this one has missed the changes by unsafe
- * methods since it left, and whatever responses have shown. So its entries and the predictions are dropped, and edges
- * drop their copies. Purges, leases and versions stay: they come from the hub, and are valid only under a lease. A row
- * is written only for a change of isolate.
+ * methods since it left, whatever responses have shown, and which copies it has permitted. So its entries and the
+ * predictions are dropped. Purges, leases and versions stay: they come from the hub, and are valid only under a lease.
+ * A row is written only for a change of isolate.
  */
 export function dropIfMoved(name: string, stored: Pick<SyncKvStorage, "get" | "put">, shared: InIsolate): void {
   const last = stored.get<string>(LAST_ISOLATE);
   if (last === isolateName()) return;
   stored.put(LAST_ISOLATE, isolateName());
-  if (last !== undefined) shared.edges.assumeCopies(now());
+  if (last !== undefined) shared.permits.assumeCopies();
   if (![...shared.shards.values()].includes(name)) return;
   entries?.deleteWhere(name, () => true);
   predictor.clear();
-  shared.edges.missedChanges();
 }
 
 /** Counts the purges that were folded since the last call. */

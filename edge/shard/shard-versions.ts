@@ -105,6 +105,11 @@ export class ShardVersions<Parts> {
     return config && this.#partsOf(id, config);
   }
 
+  /** The configuration that an edge uses; undefined if it cannot be had now. */
+  configOf({ handledUnder }: { readonly handledUnder?: HandledUnder | undefined }): Promise<Config | undefined> {
+    return this.#config(handledUnder?.version ?? COMPILED);
+  }
+
   /** The version that the edge should use, if it is another one than that of its request. */
   newsFor({ handledUnder }: { readonly handledUnder?: HandledUnder }): VersionId | undefined {
     if (handledUnder === undefined) return undefined;

@@ -19,18 +19,12 @@ import { visitorOf } from "../sharing/visitor.ts";
 import { factsOf } from "../store/release.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { KeyedRequest, TierRequest, TierResponse, UpstreamAnswer } from "../tier/tier.ts";
-import type {
-  BehindResponse,
-  Change,
-  EdgeLeaseRequest,
-  EdgeLeaseResponse,
-  EdgesBefore,
-  ResponseOutline,
-} from "../tier/wire.ts";
+import type { BehindResponse, Change, LeaseAsked, LeaseGrant, ResponseOutline } from "../tier/wire.ts";
 import { type ChangeExtent, type ChangePorts, Changes, matchesGroup } from "../upstream/invalidation.ts";
 import { normaliseAnswers } from "../upstream/origin-answer.ts";
 import { pass } from "../upstream/passed-request.ts";
 import type { CopyPorts } from "./answer/copy-grant.ts";
+import { grantLease, isFromEdge } from "./answer/lease-grant.ts";
 import { Releaser } from "./answer/releaser.ts";
 import { CachedRequest } from "./cached-request.ts";
 import { Flights } from "./fill/flights.ts";
@@ -96,8 +90,10 @@ export class ShardCore {
     const content = request.upload === undefined ? (request.content?.byteLength ?? 0) : LIMITS.uploadHeadBytes;
     const held = SHARD_LIMITS.requestBytes + content;
     this.#ports.hold(held);
+    const arrivedAt = this.#ports.now();
     try {
-      return await this.#handle(request, signal);
+      const answer = await this.#handle(request, signal);
+      return "status" in answer ? this.#withLease(request, answer, arrivedAt) : answer;
     } finally {
       if (request.context.askedAs === "earlier-owner") this.#readAt = this.#ports.now();
       this.#ports.hold(-held);
@@ -132,6 +128,12 @@ export class ShardCore {
     if (forwarded !== undefined) return forwarded;
     if (context.cacheable !== undefined) return this.#takeReport(shardRequest, context.cacheable);
     return this.#spread(shardRequest, await this.#cached(shardRequest, signal));
+  }
+
+  /** Adds the lease for an edge, unless the owner of a forwarded request has done so. */
+  #withLease({ context }: TierRequest, answer: TierResponse, arrivedAt: EpochMillis): TierResponse {
+    if (!isFromEdge(context) || answer.facts.lease !== undefined) return answer;
+    return { ...answer, facts: { ...answer.facts, lease: grantLease(this.#ports, context.lease, arrivedAt) } };
   }
 
   /** See `OwnerPorts`. */
@@ -190,26 +192,24 @@ export class ShardCore {
   }
 
   /**
-   * Deletes everything stored that a change invalidates, and keeps current fills from storing it again. Returns what
-   * edges may still do with responses from before. Throws if the disk fails.
+   * Deletes everything stored that a change invalidates, and keeps current fills from storing it again. Returns whether
+   * another shard may have received a response from this one just before. Throws if the disk fails.
    */
-  forget(change: Change): EdgesBefore {
-    const { store, edges, now } = this.#ports;
+  forget(change: Change): { readonly isRead: boolean } {
+    const { store, now } = this.#ports;
     this.#flights.invalidate(change);
-    // Before the store, which may throw: the edges must learn of the change in any case.
-    const edgesBefore = edges.change(change, now());
     store.forget(change, (entry) => matchesGroup(change, entry));
     // mutant: replicas-unnoticed
     const isRead = Math.abs(now() - this.#readAt) <= SHARD_LIMITS.justReadMillis;
-    return isRead ? { ...edgesBefore, isRead } : edgesBefore;
+    return { isRead };
   }
 
-  /** An edge requests permission to use its copies. */
-  async leaseEdge(request: EdgeLeaseRequest): Promise<EdgeLeaseResponse> {
-    const { knowledge, edges, now } = this.#ports;
+  /** An edge that uses `config` renews its lease without a client's request. */
+  async leaseEdge(asked: LeaseAsked, config: Config): Promise<LeaseGrant | undefined> {
+    const { knowledge, now } = this.#ports;
     const arrivedAt = now();
-    await knowledge.ensure(request.vector ?? {});
-    return edges.grant(request, knowledge, { arrivedAt, now: now() });
+    await knowledge.ensure({});
+    return grantLease({ config, knowledge, now }, asked, arrivedAt);
   }
 
   #cached(shardRequest: ShardRequest, signal: CancelSignal | undefined): Promise<TierResponse> {

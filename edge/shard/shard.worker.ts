@@ -1,6 +1,6 @@
 // A shard as a Durable Object. It provides the core with a clock, timers, its hub, the next tier and the isolate's
 // store, and decodes messages. Paths: /request (a tier's request), /apply (purges from a hub or a tier), /forget (what
-// an unsafe method changed, from another shard of the region or from an edge), /edge-lease (for an edge's copies),
+// an unsafe method changed, from another shard of the region or from an edge), /lease (for an edge's copies),
 // /held (which of these segments are stored), /version (the configuration for an edge),
 // /turns (of waiting rooms), /dry-run, /inspect (what is stored for a request), /add (an edge's counts), /counts (the
 // meter collects them), /watch (somebody listens to the region's requests), /trace (responses by request id), /alive.
@@ -14,7 +14,7 @@ import { NODE_URL } from "../../config/runtime/node/ask-node.worker.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { answerFacts, isolateName } from "../../config/runtime/node/node-facts.worker.ts";
 import { NodeObject } from "../../config/runtime/node/node-object.worker.ts";
-import { configOf, nodesOf, ownRegion, parseObjectName } from "../../config/runtime/node/nodes.worker.ts";
+import { configOf, nodesOf, parseObjectName } from "../../config/runtime/node/nodes.worker.ts";
 import { now, objectTimers } from "../../config/runtime/node/timers.worker.ts";
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { SHARD_DATABASE } from "../../config/runtime/stored/databases.ts";
@@ -55,8 +55,9 @@ import {
   instances,
   predictor,
 } from "./isolate.worker.ts";
-import { askHub } from "./purges/ask-hub.worker.ts";
-import { type EdgeLeases, edgesOfAll, MAY_BE_COPIED } from "./purges/edge-leases.ts";
+import { askHub, tellHub } from "./purges/ask-hub.worker.ts";
+import type { CopyPermits } from "./purges/copy-permits.ts";
+import { CopyRecall } from "./purges/copy-recall.ts";
 import { Knowledge } from "./purges/purge-knowledge.ts";
 import { forgetInRegion, type Notified, type RegionShards } from "./request/forget-in-region.ts";
 import { underOwnRoute } from "./request/own-route.ts";
@@ -76,6 +77,7 @@ export class Shard extends NodeObject {
   readonly #entries: EntryStore;
   readonly #shared: ReturnType<typeof inIsolate>;
   readonly #knowledge: Knowledge;
+  readonly #recall: CopyRecall;
   readonly #shelf: ShelfShell | undefined;
   readonly #turns: TurnsShell;
   readonly #versions: ShardVersions<VersionHandler>;
@@ -97,16 +99,16 @@ export class Shard extends NodeObject {
     this.#index = index;
     this.#entries = entriesOfIsolate(config);
     this.#shared = inIsolate(region, config);
-    // A shard of the local run cannot leave its process.
-    if (ownRegion(env) === undefined) dropIfMoved(this.#name, ctx.storage.kv, this.#shared);
+    dropIfMoved(this.#name, ctx.storage.kv, this.#shared);
     this.#shared.shards.set(index, this.#name);
-    const { knowledge, versions: known } = this.#shared;
+    const { knowledge, permits, versions: known } = this.#shared;
     const after = this.#after;
     this.#knowledge = new Knowledge(
       (...asked) => askHub({ env, region, shard: index, after, appliesIn: this.#knowledge.appliesIn }, ...asked),
       now,
       knowledge,
     );
+    this.#recall = new CopyRecall({ permits, now, after, tellHub: (message) => tellHub(this.#sender, message) });
     const ring = new OwnRing({ config, region, shard: index }, () => knowledge.ring);
     const { hold, holdCoder } = instances.begin(this.#name);
     this.#shelf =
@@ -119,7 +121,7 @@ export class Shard extends NodeObject {
       index,
       store,
       knowledge: this.#knowledge,
-      edges: this.#shared.edges,
+      permits,
       ring,
       after,
       hold,
@@ -151,7 +153,7 @@ export class Shard extends NodeObject {
         return Response.json(this.#apply(await request.json<ApplyRequest>()));
       case "/forget":
         return Response.json(await this.#takeChange(await request.json()));
-      case "/edge-lease":
+      case "/lease":
         return Response.json(await this.#leaseEdge(await request.json()));
       case "/version":
         return Response.json(await this.#versions.tell(await request.json()));
@@ -208,8 +210,16 @@ export class Shard extends NodeObject {
   }
 
   async #leaseEdge(request: EdgeLeaseRequest): Promise<EdgeLeaseResponse> {
-    const lease = await this.#versions.any.core.leaseEdge(request);
-    return { ...lease, version: this.#versions.newsFor(request), watch: this.#shared.observed.watch(now()) };
+    const config = await this.#versions.configOf(request);
+    const lease = config && (await this.#versions.any.core.leaseEdge(request, config));
+    const { drained } = this.#knowledge;
+    return {
+      v: 1,
+      lease,
+      drained,
+      version: this.#versions.newsFor(request),
+      watch: this.#shared.observed.watch(now()),
+    };
   }
 
   #apply(news: ApplyRequest): ApplyResponse {
@@ -227,6 +237,7 @@ export class Shard extends NodeObject {
     try {
       const answer = await core.handle(tierRequest, request.signal);
       this.#shelf?.answered();
+      if (this.#knowledge.leaseLeft > 0) this.#recall.resume();
       this.#count();
       if (!("status" in answer)) return Response.json(answer, { status: 409 });
       if (answer.facts.head !== undefined && !takesHead(tierRequest.context)) return ofOtherRelease();
@@ -249,7 +260,7 @@ export class Shard extends NodeObject {
     const { urls, site = "", groups = [], route, extent = "region" } = message;
     const change = { urls, site, groups };
     if (route !== undefined) return { v: 1, failure: await this.#versions.any.core.change(change, route, extent) };
-    return { v: 1, edges: this.#forget(change) };
+    return { v: 1, edges: await this.#forget(change) };
   }
 
   /** An earlier owner is asked for what it has at hand, so it gets little time. */
@@ -267,26 +278,27 @@ export class Shard extends NodeObject {
   }
 
   /** Deletes what has changed, under whichever version it was stored. */
-  #forget({ urls, ...change }: Change): EdgesBefore {
+  #forget({ urls, ...rest }: Change): Promise<EdgesBefore> {
     const everyUrl = [...new Set(urls.flatMap((url) => [url, ...this.#shared.versions.otherUrls(url)]))];
-    const answers = this.#versions.all.map(({ core, upstream }) => {
-      upstream.closeAll();
-      return core.forget({ ...change, urls: everyUrl });
-    });
-    return edgesOfAll(answers);
+    const change = { ...rest, urls: everyUrl };
+    return this.#recall.change(change, () =>
+      this.#versions.all.map(({ core, upstream }) => {
+        upstream.closeAll();
+        return core.forget(change);
+      }),
+    );
   }
 
   /** Notifies shards of the region by index, this one directly. */
   async #notify(shards: readonly number[], change: Change): Promise<Notified> {
-    const here = this.#tryToForget(change);
     const others = shards.filter((index) => index !== this.#index);
-    const { outcome, edges } = await notifyShards(this.#sender, others, change);
-    return { outcome: here === undefined ? "failed" : outcome, edges: [here ?? MAY_BE_COPIED, ...edges] };
+    const [here, there] = await Promise.all([this.#tryToForget(change), notifyShards(this.#sender, others, change)]);
+    return here === undefined ? { ...there, outcome: "failed" } : { ...there, edges: [here, ...there.edges] };
   }
 
-  #tryToForget(change: Change): EdgesBefore | undefined {
+  async #tryToForget(change: Change): Promise<EdgesBefore | undefined> {
     try {
-      return this.#forget(change);
+      return await this.#forget(change);
     } catch (fault) {
       log("error", "a shard could not delete what a request has changed", { shard: this.#name, fault });
       return undefined;
@@ -354,7 +366,7 @@ interface CommonParts {
   readonly index: number;
   readonly store: ShardStore;
   readonly knowledge: Knowledge;
-  readonly edges: EdgeLeases;
+  readonly permits: CopyPermits;
   readonly ring: OwnRing;
   readonly after: After;
   readonly hold: Hold;
@@ -372,12 +384,12 @@ interface VersionHandler {
 
 /** The parts for a version. `mayStore`: whether a response for this URL may be stored under it. */
 function partsFor(common: CommonParts, config: Config, mayStore: (url: string) => boolean): VersionHandler {
-  const { env, region, ring, after, ask, notify, store, knowledge, edges, hold } = common;
+  const { env, region, ring, after, ask, notify, store, knowledge, permits, hold } = common;
   const upstream = new UpstreamShell(env, region, { ...common, config, tally: shardTally(region) });
   const core = new ShardCore({
     store,
     knowledge,
-    edges,
+    permits,
     hold,
     config,
     mayStore,

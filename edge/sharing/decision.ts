@@ -61,7 +61,7 @@ export function decideTravel(
   policy: Policy,
 ): Travel {
   const { wants, unkeyed, isCrossOrigin, isFill, isTrusted } = visitor;
-  if (unkeyed === "session" && (wants === "page" || wants === "events")) return alone("bypass-cookie");
+  if (isOwnPage(visitor)) return alone("bypass-cookie");
   if (stored !== undefined) {
     const objection = objectionTo(stored.response, visitor, policy);
     if (objection !== undefined) return alone(objection);
@@ -82,6 +82,10 @@ export function decideTravel(
   // mutant: no-scouts
   return unkeyed === "nothing" || isAnonymousFile || isTrusted ? FILL : SCOUT;
 }
+
+/** Whether a request is private whatever is stored. */
+export const isOwnPage = ({ unkeyed, wants }: VisitorFacts): boolean =>
+  unkeyed === "session" && (wants === "page" || wants === "events");
 
 /** Whether a shared response answers a visitor whatever is known of its URL. An edge's copies must. */
 export const suits = (response: StoredResponse, visitor: VisitorFacts, policy: Policy): boolean =>

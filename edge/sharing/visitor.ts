@@ -50,6 +50,9 @@ const kindOf = memoized((name): "usual" | "reserved" | "credential" | "unusual" 
   return CREDENTIAL.test(name) ? "credential" : "unusual";
 });
 
+/** Whether a field, named in lower case, seems to say who its client is. */
+export const isCredential = (name: string): boolean => CREDENTIAL.test(name);
+
 type VisitorContext = Pick<RequestContext, "url" | "content" | "fill">;
 
 /** The facts about a request on a cached route. */

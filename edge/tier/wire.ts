@@ -7,8 +7,9 @@ import type { TailWatch } from "../../config/runtime/metrics/tail.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { HandledUnder, VersionContent, VersionId } from "../../config/version/version.ts";
+import type { ChangeCount, RegionChanges } from "../../control-plane/purge/changes.ts";
+import type { PurgeDigest } from "../../control-plane/purge/digest.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
-import type { PurgeNews } from "../../control-plane/purge/wire.ts";
 import type { Terms } from "../http/terms.ts";
 
 export const CONTEXT_FIELD = "meridian-internal-context";
@@ -92,8 +93,10 @@ export interface RequestContext {
   readonly budgetMillis: Millis;
   /** Regions that have already handled this request, which prevents loops. */
   readonly visited: readonly RegionId[];
-  /** The edge has a lease and room for copies. */
-  readonly copies?: true;
+  /** The edge keeps copies, and wants a lease for them. */
+  readonly lease?: LeaseAsked;
+  /** The `id` of its copy for this request. If the shard would answer with the same, it only confirms that. */
+  readonly has?: string;
   /**
    * The version of the configuration under which the edge admitted it, and every tier handles it. Absent: the compiled
    * one.
@@ -133,11 +136,36 @@ export interface Answered {
   readonly by: "edge" | "shard" | "shield" | "origin" | "none";
 }
 
+/** Purges and changes by unsafe methods, up to some point. */
+export interface CopyStamp {
+  readonly vector: Vector;
+  readonly changes: ChangeCount;
+}
+
+export interface LeaseAsked {
+  /** What the edge's earlier leases have brought; absent if it had none. */
+  readonly known?: CopyStamp | undefined;
+}
+
+/** Permits an edge to answer from its copies of a region's responses. */
+export interface LeaseGrant {
+  /** For how long, counted from before its request. */
+  readonly validFor: Millis;
+  /** What it must judge them by. Each part follows, unless the edge has it. */
+  readonly requires: CopyStamp;
+  readonly purges?: PurgeDigest | undefined;
+  readonly changes?: RegionChanges | undefined;
+}
+
 /** Permits the edge to copy a response, with what the edge must know for that. */
 export interface CopyGrant {
   /** Request fields that select variants of its key, sorted. */
   readonly vary: readonly string[];
   readonly terms: Terms;
+  /** Names the shard's entry. */
+  readonly id: string;
+  /** None of these has invalidated it. */
+  readonly stamp: CopyStamp;
 }
 
 export interface ResponseFacts {
@@ -158,7 +186,10 @@ export interface ResponseFacts {
    */
   readonly validFor?: Millis;
   /** The edge may copy this response, and use the copy while it has a lease. */
-  readonly copy?: CopyGrant;
+  readonly copyable?: CopyGrant | undefined;
+  /** This is no response: the copy that the edge has is the right one. */
+  readonly confirmed?: true;
+  readonly lease?: LeaseGrant | undefined;
   /**
    * Request fields by which the answering tier selected it, sorted. A tier that stores the response must select by them
    * as well.
@@ -207,42 +238,16 @@ export interface EdgesBefore {
   readonly isRead?: true;
   /** Whether this isolate may have permitted copies of what changed. */
   readonly copied: boolean;
-  /** How long the leases last that this isolate has granted to edges. */
+  /** How long edges may still use them. */
   readonly leasedFor: Millis;
 }
 
-/** Which changes by unsafe methods an edge has taken over: the first `count` that this isolate's shards learned of. */
-export interface ChangesSeen {
-  readonly isolate: string;
-  readonly count: number;
-}
-
-/**
- * Edge -> any shard of a region, `POST /edge-lease`: requests permission to use its copies of the region's responses.
- */
-export interface EdgeLeaseRequest {
+/** Edge -> any shard of a region, `POST /lease`: renews the lease of an edge that has no other request to send. */
+export interface EdgeLeaseRequest extends LeaseAsked {
   readonly v: 1;
-  /** The purges that the edge knows; absent if it never had a lease. */
-  readonly vector?: Vector;
-  readonly changes?: ChangesSeen;
-  readonly handledUnder?: HandledUnder;
+  readonly handledUnder?: HandledUnder | undefined;
 }
-export interface EdgeLeaseResponse {
-  readonly v: 1;
-  /** The purges that the edge lacks; for its first lease, only the `vector` up to which it needs none. */
-  readonly news?: PurgeNews;
-  readonly vector?: Vector;
-  readonly changes: ChangesSeen;
-  /** The changes that the edge lacks; absent if they are not known any more, so that it must delete all copies. */
-  readonly changed?: readonly Change[];
-  readonly drained: readonly RegionId[];
-  /** As in a response's facts. The edge's copies are void then. */
-  readonly version?: VersionId;
-  /** How long the edge may use copies, counted from before its request. Absent without a lease. */
-  readonly validFor?: Millis;
-  /** As in a response's facts. */
-  readonly watch?: TailWatch;
-}
+export interface EdgeLeaseResponse extends Pick<ResponseFacts, "v" | "lease" | "drained" | "version" | "watch"> {}
 
 /** Edge -> any shard, `POST /version`: which version of the configuration should the edge use? */
 export interface VersionAsked {

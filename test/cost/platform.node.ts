@@ -46,7 +46,7 @@ type Waits = (change: 1 | -1) => void;
 export const FREE: Waits = () => undefined;
 
 /** Requests to shards that are not for a client's response. */
-const KIND_OF_PATH: Readonly<Record<string, Kind>> = { "/counts": "meter", "/edge-lease": "lease" };
+const KIND_OF_PATH: Readonly<Record<string, Kind>> = { "/counts": "meter", "/lease": "lease" };
 
 const CLASSES = { shard: "Shard", hub: "Hub", meter: "Meter" } as const;
 

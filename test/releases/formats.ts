@@ -24,6 +24,8 @@ import type {
   ApplyResponse,
   AwaitRequest,
   AwaitResponse,
+  ChangedRequest,
+  ChangedResponse,
   DryRunRequest,
   DryRunResponse,
   ExchangeRequest,
@@ -61,14 +63,16 @@ interface Messages extends AccessMessages, rollout.RolloutMessages {
   "/request answer 409": BehindResponse;
   "/forget": ChangeReport;
   "/forget answer": ChangeReply;
-  "/edge-lease": EdgeLeaseRequest;
-  "/edge-lease answer": EdgeLeaseResponse;
+  "/lease": EdgeLeaseRequest;
+  "/lease answer": EdgeLeaseResponse;
   "/inspect answer": Inspection;
   "/watch": TailWatch;
   "/trace answer": TracedResponse;
 
   "/sync": SyncRequest;
   "/sync answer": SyncResponse;
+  "/changed": ChangedRequest;
+  "/changed answer": ChangedResponse;
   "/apply": ApplyRequest;
   "/apply answer": ApplyResponse;
   "/dry-run": DryRunRequest;
@@ -118,7 +122,15 @@ const membership = {
 const purgeNews = { v: 1, vector: numbers, "since?": numbers, records: ["purge record"] } as const;
 const ring = { weights: ["number"], "before?": ["number"], shards: "number", "isChanging?": true } as const;
 const change = { urls: [text], site: text, groups: [text] } as const;
-const changesSeen = { isolate: text, count: "number" } as const;
+const changeCount = { hub: text, count: "number" } as const;
+const regionChanges = { ...changeCount, scopes: ["number"] } as const;
+const copyStamp = { vector: numbers, changes: changeCount } as const;
+const leaseGrant = {
+  validFor: "milliseconds",
+  requires: copyStamp,
+  "purges?": { vector: numbers, floor: numbers, dots: { "[text]": ["number"] } },
+  "changes?": regionChanges,
+} as const;
 const segmentSet = {
   total: "number",
   size: "number",
@@ -224,7 +236,8 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     requestId: text,
     budgetMillis: "milliseconds",
     visited: ["region"],
-    "copies?": true,
+    "lease?": { "known?": copyStamp },
+    "has?": text,
     "handledUnder?": rollout.handledUnder,
     "residency?": ["region"],
     "askedAs?": { owner: "", "earlier-owner": "", replica: "" },
@@ -260,7 +273,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "seen?": numbers,
     "bornAt?": "instant",
     "validFor?": "milliseconds",
-    "copy?": {
+    "copyable?": {
       vary: [text],
       terms: {
         bornAt: "instant",
@@ -270,7 +283,11 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
         mustRevalidate: "boolean",
         alwaysRevalidate: "boolean",
       },
+      id: text,
+      stamp: copyStamp,
     },
+    "confirmed?": true,
+    "lease?": leaseGrant,
     "selectedBy?": [text],
     "withheld?": [text],
     "vector?": numbers,
@@ -297,18 +314,8 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "failure?": text,
     "edges?": { copied: "boolean", leasedFor: "milliseconds", "isRead?": true },
   },
-  "/edge-lease": { v: 1, "vector?": numbers, "changes?": changesSeen, "handledUnder?": rollout.handledUnder },
-  "/edge-lease answer": {
-    v: 1,
-    "news?": purgeNews,
-    "vector?": numbers,
-    changes: changesSeen,
-    "changed?": [change],
-    drained: ["region"],
-    "version?": text,
-    "validFor?": "milliseconds",
-    "watch?": watch,
-  },
+  "/lease": { v: 1, "known?": copyStamp, "handledUnder?": rollout.handledUnder },
+  "/lease answer": { v: 1, "lease?": leaseGrant, "drained?": ["region"], "version?": text, "watch?": watch },
   "/inspect answer": {
     v: 1,
     trust: { full: "", serve: "", ask: "", refuse: "" },
@@ -357,9 +364,18 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     drained: ["region"],
     "ring?": ring,
     "versions?": rollout.versions,
+    "changes?": regionChanges,
     "leaseMillis?": "milliseconds",
   },
-  "/apply": { ...purgeNews, "drained?": ["region"], "versions?": rollout.versions, "count?": true },
+  "/changed": { v: 1, "scopes?": ["number"] },
+  "/changed answer": { v: 1, appliesIn: "milliseconds" },
+  "/apply": {
+    ...purgeNews,
+    "drained?": ["region"],
+    "versions?": rollout.versions,
+    "changes?": regionChanges,
+    "count?": true,
+  },
   "/apply answer": {
     v: 1,
     isolate: text,

@@ -79,7 +79,7 @@ export class EdgeNode {
     this.#life = new Life(site.region, `edge:${site.region}`);
     this.#version = new EdgeVersion(site, this.#life);
     this.#chance = site.around.chances.of(`spread ${site.region}`);
-    this.#asker = new RegionAsker(site.now, { busyRequests: 1 });
+    this.#asker = new RegionAsker(site.now);
   }
 
   /** Sends a client's request. The returned object is updated with the result. */
@@ -131,7 +131,7 @@ export class EdgeNode {
     } as const;
     const served = await this.#asker.ask(serving, {
       ...this.#ports,
-      leases: { request: (to, request) => this.#askForLease(to, request), waitUntil: () => undefined },
+      copies: { renew: (to, request) => this.#askForLease(to, request), waitUntil: () => undefined },
     });
     if (served.kind === "refused") {
       if (client.outcome === "left") return;
@@ -236,13 +236,7 @@ export class EdgeNode {
 
   async #askForLease({ region, shard }: ShardPlace, request: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined> {
     const target = this.#around.shard(region, shard).leaseEdge(request);
-    const reached = await this.site.reach(
-      this.#life,
-      "edge-lease",
-      target,
-      SHARD_LIMITS.sentValidMillis,
-      () => undefined,
-    );
+    const reached = await this.site.reach(this.#life, "lease", target, SHARD_LIMITS.sentValidMillis, () => undefined);
     return reached.kind === "response" ? reached.value : undefined;
   }
 

@@ -11,7 +11,14 @@ import { answers, messages } from "../../control-plane/hub/messages.ts";
 import type { HubMemory, HubPorts, Timer } from "../../control-plane/hub/ports.ts";
 import type { ControlEvent } from "../../control-plane/purge/event.ts";
 import type { Dot } from "../../control-plane/purge/vector.ts";
-import type { ApplyRequest, ApplyResponse, SyncRequest, SyncResponse } from "../../control-plane/purge/wire.ts";
+import type {
+  ApplyRequest,
+  ApplyResponse,
+  ChangedRequest,
+  ChangedResponse,
+  SyncRequest,
+  SyncResponse,
+} from "../../control-plane/purge/wire.ts";
 import { MemoryLog } from "../control-plane/hub/memory-log.ts";
 import { Life, type Target } from "./links.ts";
 import { copy, type Site } from "./site.ts";
@@ -204,6 +211,11 @@ export class HubNode {
   sync(request: SyncRequest): Target<SyncResponse> {
     const message = messages.sync.parse(copy(request)) as SyncRequest;
     return this.target(async (hub) => copy(await hub.sync(message)), `${this.site.region} hub`);
+  }
+
+  changed(request: ChangedRequest): Target<ChangedResponse> {
+    const message = messages.changed.parse(copy(request));
+    return this.target(async (hub) => copy(await hub.changeLog.record(message)), `${this.site.region} hub`);
   }
 
   #ports(life: Life): HubPorts {

@@ -17,7 +17,7 @@ import { SHARD_LIMITS } from "../../edge/limits.ts";
 import { RegionAsker } from "../../edge/regions/ask-regions.ts";
 import { admit } from "../../edge/request/admit.ts";
 import { canonicalUrls } from "../../edge/request/cache-key.ts";
-import { EdgeLeases } from "../../edge/shard/purges/edge-leases.ts";
+import { CopyPermits } from "../../edge/shard/purges/copy-permits.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
@@ -105,7 +105,7 @@ class LeaseRace implements Case {
       config: CONFIG,
       store: new ShardStore("shard:enam:0", this.#entries, knowledge),
       knowledge,
-      edges: new EdgeLeases("isolate"),
+      permits: new CopyPermits(),
       upstream: () => this.#askOrigin(),
       now: this.#now,
       after: (delay, act) => this.#time.at(delay, act),
@@ -113,7 +113,7 @@ class LeaseRace implements Case {
       invalidate: async () => "done",
       purgeEverywhere: async () => "failed",
     });
-    this.#edge = new RegionAsker(this.#now, { busyRequests: 1 });
+    this.#edge = new RegionAsker(this.#now);
   }
 
   readonly #now = () => epochMillis(EPOCH + this.#time.now);
@@ -125,11 +125,7 @@ class LeaseRace implements Case {
     await this.#time.run(BEGINS);
     // A hub that has just heard the others, and a shard without a lease.
     if (this.#plan.cutOff) await this.#hubOf(NEAR).sync({ v: 1, shard: 0, isolate: "a", vector: {} });
-    // The first request gets the edge its lease, the second one a copy.
-    for (let index = 0; this.#plan.copied && index < 2; index++) {
-      await this.#request(-1);
-      await settle();
-    }
+    if (this.#plan.copied) await this.#request(-1).then(settle);
     this.#isSetUp = true;
     this.#isDeaf = true;
     for (let index = 0; index < this.#plan.requests; index++) this.#open.add(index);
@@ -200,12 +196,12 @@ class LeaseRace implements Case {
     const ports = {
       request: (_to: unknown, request: TierRequest) => this.#relay(request),
       isAlive: async () => true,
-      leases: {
-        request: (_to: unknown, request: EdgeLeaseRequest) => this.#leaseEdge(request),
+      copies: {
+        renew: (_to: unknown, request: EdgeLeaseRequest) => this.#leaseEdge(request),
         waitUntil: () => undefined,
       },
     };
-    const served = await this.#edge.ask(serving, ports, index < 0 ? NEAR : undefined);
+    const served = await this.#edge.ask(serving, ports);
     this.#open.delete(index);
     if (served.kind === "refused" || served.answer.status !== 200) return;
     const { body } = served.answer;
@@ -217,7 +213,7 @@ class LeaseRace implements Case {
   }
 
   async #leaseEdge(request: EdgeLeaseRequest): Promise<EdgeLeaseResponse> {
-    const answer = await this.#shard.leaseEdge(request);
+    const answer = { v: 1, lease: await this.#shard.leaseEdge(request, CONFIG) } as const;
     if (this.#plan.copied) await this.#takesTime("relay");
     return answer;
   }

@@ -12,7 +12,7 @@ import { covers, type Dot, join, type Vector } from "../../control-plane/purge/v
 import type { Body } from "../../edge/body/source.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { canonicalUrls } from "../../edge/request/cache-key.ts";
-import { EdgeLeases } from "../../edge/shard/purges/edge-leases.ts";
+import { CopyPermits } from "../../edge/shard/purges/copy-permits.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
@@ -314,7 +314,7 @@ class Tier {
       config: CONFIG,
       store: new ShardStore(`shard:${region}:0`, this.#entries, this.knowledge),
       knowledge: this.knowledge,
-      edges: new EdgeLeases(name),
+      permits: new CopyPermits(),
       upstream: async (request) =>
         this.#first ?? (name === "shard" ? world.asks(request.vector, () => asker.ask(request)) : asker.ask(request)),
       now,

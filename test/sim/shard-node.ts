@@ -9,7 +9,14 @@ import type { VersionId } from "../../config/version/version.ts";
 import type { KnownVersion } from "../../control-plane/hub/rollout/messages.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
-import type { ApplyRequest, ApplyResponse, SyncRequest, SyncResponse } from "../../control-plane/purge/wire.ts";
+import type {
+  ApplyRequest,
+  ApplyResponse,
+  ChangedRequest,
+  ChangedResponse,
+  SyncRequest,
+  SyncResponse,
+} from "../../control-plane/purge/wire.ts";
 import { ObjectMemory } from "../../edge/body/flight-memory.ts";
 import type { Body } from "../../edge/body/source.ts";
 import { Fields } from "../../edge/http/fields.ts";
@@ -18,7 +25,8 @@ import { KnownVersions } from "../../edge/regions/known-versions.ts";
 import type { ShardPlace } from "../../edge/ring/known-rings.ts";
 import { OwnRing } from "../../edge/ring/own-ring.ts";
 import { Negotiation } from "../../edge/shard/coding/negotiation.ts";
-import { EdgeLeases, edgesOfAll } from "../../edge/shard/purges/edge-leases.ts";
+import { CopyPermits } from "../../edge/shard/purges/copy-permits.ts";
+import { CopyRecall } from "../../edge/shard/purges/copy-recall.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
 import { forgetInRegion, type Notified } from "../../edge/shard/request/forget-in-region.ts";
@@ -56,7 +64,7 @@ export interface Isolate {
   readonly predictor: Predictor;
   /** Names it to the hub. */
   readonly name: string;
-  readonly edges: EdgeLeases;
+  readonly permits: CopyPermits;
   knowledge: IsolateKnowledge | undefined;
   versions: KnownVersions | undefined;
 }
@@ -69,7 +77,7 @@ export const newIsolate = (capacity: number): Isolate => {
     entries: new EntryStore(bytes(capacity)),
     predictor: new Predictor(),
     name,
-    edges: new EdgeLeases(name),
+    permits: new CopyPermits(),
     knowledge: undefined,
     versions: undefined,
   };
@@ -89,6 +97,7 @@ export interface ShardSurroundings {
   isolate(region: RegionId, shard: number): Isolate;
   shard(region: RegionId, index: number): ShardNode;
   sync(region: RegionId, request: SyncRequest): Target<SyncResponse>;
+  changed(region: RegionId, request: ChangedRequest): Target<ChangedResponse>;
 }
 
 export class ShardNode {
@@ -98,6 +107,8 @@ export class ShardNode {
   /** It outlives instances and isolates. */
   readonly #disk: Disk;
   #instance: Instance | undefined;
+  /** The isolate of its last instance. */
+  #isolate: Isolate | undefined;
 
   constructor(site: Site, index: number, around: ShardSurroundings) {
     this.site = site;
@@ -108,6 +119,10 @@ export class ShardNode {
 
   /** Its instance, created on demand. */
   get instance(): Instance {
+    const isolate = this.#around.isolate(this.site.region, this.index);
+    // Like `dropIfMoved` in `edge/shard/isolate.worker.ts`.
+    if (this.#isolate !== undefined && this.#isolate !== isolate) isolate.permits.assumeCopies();
+    this.#isolate = isolate;
     this.#instance ??= new Instance(this.site, this.index, this.#around, this.#disk);
     return this.#instance;
   }
@@ -133,7 +148,11 @@ export class ShardNode {
 
   leaseEdge(request: EdgeLeaseRequest): Target<EdgeLeaseResponse> {
     const message = copy(request);
-    return this.#target(async ({ core }) => copy(await core.leaseEdge(message)));
+    return this.#target(async ({ core, versions, knowledge }) => {
+      const config = await versions.configOf(message);
+      const lease = config && (await core.leaseEdge(message, config));
+      return copy({ v: 1, lease, drained: knowledge.drained });
+    });
   }
 
   apply(request: ApplyRequest): Target<ApplyResponse> {
@@ -164,7 +183,7 @@ export class ShardNode {
   /** Another shard passes on a change. */
   forget(change: Change): Target<EdgesBefore> {
     const message = copy(change);
-    return this.#target(async (instance) => copy(instance.forget(message)));
+    return this.#target(async (instance) => copy(await instance.forget(message)));
   }
 
   #target<T>(act: (instance: Instance) => Promise<T>): Target<T> {
@@ -191,8 +210,9 @@ export class Instance {
   readonly #site: Site;
   readonly #around: ShardSurroundings;
   readonly #isolate: Isolate;
-  /** The facts of responses that came from the owners of their keys. */
-  readonly #forwarded = new WeakSet<ResponseFacts>();
+  readonly #recall: CopyRecall;
+  /** How responses were answered that came from the owners of their keys. */
+  readonly #forwarded = new WeakSet<ResponseFacts["answered"]>();
 
   constructor(site: Site, index: number, around: ShardSurroundings, disk: Disk) {
     const { region, now } = site;
@@ -225,6 +245,13 @@ export class Instance {
       now,
       isolate.knowledge,
     );
+    this.#recall = new CopyRecall({
+      permits: isolate.permits,
+      now,
+      after: site.after(this.life),
+      tellHub: (request) =>
+        site.within(this.life, "changed", around.changed(region, request), SHARD_LIMITS.forgetTimeoutMillis),
+    });
     this.shelf = new Shelf(disk, bytes(SHELF_BYTES), { now, hold: () => undefined, frequencies: new Frequencies() });
     this.versions = new ShardVersions({
       compiled: config,
@@ -250,7 +277,7 @@ export class Instance {
     const site = this.#site;
     const around = this.#around;
     const { region, now } = site;
-    const { entries, edges } = this.#isolate;
+    const { entries, permits } = this.#isolate;
     const store = new ShardStore(this.life.name, entries, this.knowledge, this.shelf);
     const after = site.after(this.life);
     // No response is text, so nothing is encoded. The negotiation is still part of the chain, as in production.
@@ -281,7 +308,7 @@ export class Instance {
     const core = new ShardCore({
       predictor: this.#isolate.predictor,
       store,
-      edges,
+      permits,
       hold: this.memory.hold,
       mayStore,
       others: { ring, ask: (shard, request) => this.#askOther(shard, request) },
@@ -318,24 +345,26 @@ export class Instance {
     const left = fetches.waits(this, object, request.context.requestId);
     const answer = await core.handle(request);
     left();
+    if (this.knowledge.leaseLeft > 0) this.#recall.resume();
     if (this.shelf.isDue) this.shelf.write();
     if (!("status" in answer)) return answer;
     // The owner has released it, for the time that it says. This shard is only on the way.
-    if (this.#forwarded.has(answer.facts)) return answer;
+    if (this.#forwarded.has(answer.facts.answered)) return answer;
     const watched = releases.released(arrival, answer);
     return { ...answer, fields: Fields.from(answer.fields), facts: copy(answer.facts), body: watched };
   }
 
   /** Like the shell. */
-  forget(change: Change): EdgesBefore {
+  forget(change: Change): Promise<EdgesBefore> {
     const { versions } = this;
     for (const url of change.urls) this.#around.fetches.changed(this, objectAt(new URL(url).pathname));
     const urls = [...new Set(change.urls.flatMap((url) => [url, ...(this.#isolate.versions?.otherUrls(url) ?? [])]))];
-    const answers = versions.all.map(({ core, negotiation }) => {
-      negotiation.closeAll();
-      return core.forget({ ...change, urls });
-    });
-    return edgesOfAll(answers);
+    return this.#recall.change({ ...change, urls }, () =>
+      versions.all.map(({ core, negotiation }) => {
+        negotiation.closeAll();
+        return core.forget({ ...change, urls });
+      }),
+    );
   }
 
   async #askOther(shard: number, request: TierRequest): Promise<ShardReply> {
@@ -344,23 +373,21 @@ export class Instance {
     const budget = Math.min(context.budgetMillis, most);
     const reply = await this.#askShard({ region: this.life.region, shard }, request, budget);
     const facts = reply.kind === "answer" ? reply.answer.facts : undefined;
-    if (context.askedAs === "owner" && facts !== undefined) this.#forwarded.add(facts);
+    if (context.askedAs === "owner" && facts !== undefined) this.#forwarded.add(facts.answered);
     return reply;
   }
 
   /** Imitates `send-change.worker.ts`. */
   async #notify(own: number, shards: readonly number[], change: Change): Promise<Notified> {
-    const edges = [this.forget(change)];
-    const others = await Promise.allSettled(
-      shards
-        .filter((shard) => shard !== own)
-        .map((shard) => {
-          const target = this.#around.shard(this.life.region, shard).forget(change);
-          return this.#site.within(this.life, "forget", target, SHARD_LIMITS.forgetTimeoutMillis);
-        }),
+    const notified = await Promise.allSettled(
+      [...new Set([own, ...shards])].map((shard) => {
+        if (shard === own) return this.forget(change);
+        const target = this.#around.shard(this.life.region, shard).forget(change);
+        return this.#site.within(this.life, "forget", target, SHARD_LIMITS.forgetTimeoutMillis);
+      }),
     );
-    for (const other of others) if (other.status === "fulfilled") edges.push(other.value);
-    return { outcome: edges.length === shards.length ? "done" : "failed", edges };
+    const edges = notified.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+    return { outcome: edges.length === notified.length ? "done" : "failed", edges };
   }
 
   async #askShield(place: ShardPlace, request: UpstreamRequest, patience: Millis): Promise<ShardReply> {

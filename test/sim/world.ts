@@ -190,6 +190,7 @@ class World {
       },
       shard,
       sync: (of: RegionId, request: Parameters<HubNode["sync"]>[0]) => this.#region(of).hub.sync(request),
+      changed: (of: RegionId, request: Parameters<HubNode["changed"]>[0]) => this.#region(of).hub.changed(request),
     };
     const edge = new EdgeNode(site(clocks.edge), {
       spread: this.#plan.spread,

@@ -47,10 +47,19 @@ export interface Checkpoint extends Pick<LogBase, "standing" | "records"> {
  * - `repairs`: how many repairs in a row left some hub behind
  * - `leasesUntil`: an instant by this hub's clock after which none of its leases is valid
  * - `earlierLeasesUntil`: the same for leases that were granted by the majority of an earlier set of regions
+ * - `changes`: the latest changes by unsafe methods (change-log.ts)
  * - `ring`: the region's ring (region-ring.ts)
  * - `version`, `trial`: the configuration that the region uses or tries (control-plane/hub/rollout/)
  */
-export type Remembered = "joined" | "repairs" | "leasesUntil" | "earlierLeasesUntil" | "ring" | "version" | "trial";
+export type Remembered =
+  | "joined"
+  | "repairs"
+  | "leasesUntil"
+  | "earlierLeasesUntil"
+  | "changes"
+  | "ring"
+  | "version"
+  | "trial";
 
 /** Every method is synchronous, so consecutive calls are never interleaved with others. */
 export interface EventLog {

@@ -40,6 +40,13 @@ interface Holder {
   drains: number;
 }
 
+/** An isolate's lease, and the shard through which it is reached. */
+export interface HeldLease {
+  readonly isolate: string;
+  readonly shard: number;
+  readonly until: EpochMillis;
+}
+
 /** The parts of the hub that `LeaseHolders` uses. */
 export interface LeaseHoldersContext {
   readonly log: Pick<EventLog, "recall" | "remember">;
@@ -98,6 +105,13 @@ export class LeaseHolders {
   /** Shards that synced recently, by index. */
   list(): readonly number[] {
     return this.#shardsOf([...this.#live().values()].filter(({ isIdle }) => !isIdle));
+  }
+
+  /** The leases that may be valid, besides those of an earlier instance. */
+  get leases(): readonly HeldLease[] {
+    return [...this.#live()]
+      .filter(([, { isIdle }]) => !isIdle)
+      .map(([isolate, { shard, syncedAt }]) => ({ isolate, shard, until: addMillis(syncedAt, LEASES_EXPIRE_AFTER) }));
   }
 
   /** Sends newly logged purges to every holder and every idle shard. */

@@ -1,38 +1,61 @@
-// Which responses an edge may copy: whole, fresh, small ones from the store, if they are requested repeatedly. The edge
-// checks its copies against the purges that it learns of after this one (regions/edge-lease.ts), so the copy carries
-// all that are known here.
+// What a shard lets an edge keep: copies of its fresh hits. A copy is stamped with the purges and changes that it has
+// survived here, so the edge only has to judge it by later ones (regions/copies/edge-lease.ts). An edge that has the
+// entry already gets that stamp without the bytes. **Decided**: fills are not copied. Many objects are requested once.
 
+import { shortHash } from "../../../config/runtime/hash.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { join } from "../../../control-plane/purge/vector.ts";
+import { NO_BODY } from "../../body/source.ts";
+import { Fields } from "../../http/fields.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { TierResponse } from "../../tier/tier.ts";
-import type { EdgeLeases } from "../purges/edge-leases.ts";
+import type { CopyGrant } from "../../tier/wire.ts";
+import type { CopyPermits } from "../purges/copy-permits.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
+import { isFromEdge } from "./lease-grant.ts";
 
 export interface CopyPorts {
   readonly store: ShardStore;
   readonly knowledge: Knowledge;
-  readonly edges: EdgeLeases;
+  readonly permits: CopyPermits;
   readonly now: () => EpochMillis;
 }
 
-/** The response from `entry`. If the edge may copy it, it includes what the edge must know. */
-export function withCopy(
-  { store, knowledge, edges, now }: CopyPorts,
+/** What the request's edge must know to keep a fresh entry; undefined if it may not. */
+export function grantCopy(
+  { store, knowledge, permits, now }: CopyPorts,
   { request, leaseState, key }: ShardRequest,
   entry: Entry,
-  answer: TierResponse,
-): TierResponse {
-  if (request.context.copies !== true || leaseState.kind !== "leased" || knowledge.leaseLeft <= 0) return answer;
-  const { body } = answer;
-  const isWhole = body.kind === "bytes" && body.bytes === entry.body && body.bytes.byteLength <= EDGE_LIMITS.copyBytes;
-  if (!isWhole || entry.uses < 2) return answer;
-  const { purges } = knowledge;
-  if (purges.verdict(entry.target, entry.seen) !== "alive" || !edges.permitCopy(entry.target.url, now())) return answer;
-  const copy = { vary: store.varyOf(key) ?? [], terms: entry.response.terms };
-  // No purge that is known here invalidates the response, so the copy may carry all of them (stamp.ts).
-  return { ...answer, facts: { ...answer.facts, copy, seen: join(entry.seen, purges.vector) } };
+): CopyGrant | undefined {
+  const { changes, vector } = knowledge;
+  if (!isFromEdge(request.context) || leaseState.kind !== "leased" || changes === undefined) return undefined;
+  const isWhole = entry.body !== undefined && entry.part === undefined;
+  if (!isWhole || entry.body.byteLength > EDGE_LIMITS.copyBytes || !permits.permit(entry, now())) return undefined;
+  // No purge that is known here invalidates the entry, so the copy may carry all of them (stamp.ts).
+  const stamp = { vector: join(entry.seen, vector), changes: { hub: changes.hub, count: changes.count } };
+  return { vary: store.varyOf(key) ?? [], terms: entry.response.terms, id: idOf(entry), stamp };
+}
+
+/** A response as the mere confirmation that the edge's copy is the same. */
+export const confirmation = ({ facts }: TierResponse): TierResponse => ({
+  status: 204,
+  fields: new Fields(),
+  body: NO_BODY,
+  facts: { ...facts, confirmed: true },
+});
+
+const ids = new WeakMap<Entry, string>();
+
+/** A name for one fetch or revalidation of one variant. A row of the shelf has the name that its entry had. */
+function idOf(entry: Entry): string {
+  const known = ids.get(entry);
+  if (known !== undefined) return known;
+  const { response, seen, storedAt, body } = entry;
+  const { status, fields, terms } = response;
+  const id = shortHash(JSON.stringify([status, [...fields], terms, seen, storedAt, body?.byteLength]));
+  ids.set(entry, id);
+  return id;
 }

@@ -1,4 +1,4 @@
-// Asks the region's hub for the purges that a shard lacks, and for a lease.
+// A shard's messages to its hub: it asks for the purges that it lacks and for a lease, and recalls edges' copies.
 
 import { askNode } from "../../../config/runtime/node/ask-node.worker.ts";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
@@ -9,7 +9,7 @@ import type { After } from "../../../config/runtime/timers.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
-import type { SyncRequest, SyncResponse } from "../../../control-plane/purge/wire.ts";
+import type { ChangedRequest, ChangedResponse, SyncRequest, SyncResponse } from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import { shardTally } from "../../observe/tally.worker.ts";
 
@@ -20,6 +20,18 @@ interface AskingOfHub {
   readonly after: After;
   readonly appliesIn: Millis;
 }
+
+/** Rejects if the hub does not answer in time. */
+export const tellHub = (
+  { env, region, after }: Pick<AskingOfHub, "env" | "region" | "after">,
+  message: ChangedRequest,
+): Promise<ChangedResponse> =>
+  askNode(nodesOf(env).hub(region), {
+    path: "/changed",
+    message,
+    timeoutMillis: SHARD_LIMITS.forgetTimeoutMillis,
+    after,
+  });
 
 /** Rejects if the hub does not answer in time. */
 export async function askHub(

@@ -4,15 +4,23 @@
 // waiting.
 
 import { LIMITS } from "../../../config/limits.ts";
+import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { Config } from "../../../config/schema/schema.ts";
 import type { ActiveVersions } from "../../../config/version/version.ts";
+import type { RegionChanges } from "../../../control-plane/purge/changes.ts";
+import { DigestWriter, type PurgeDigest } from "../../../control-plane/purge/digest.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
-import { coversAll, type Vector } from "../../../control-plane/purge/vector.ts";
+import { coversAll, type HubId, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews, RegionRing, SyncResponse } from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
+import { canonicalUrls } from "../../request/cache-key.ts";
 
-type RegionDescription = Pick<SyncResponse, "ring" | "versions">;
+type RegionDescription = Pick<SyncResponse, "ring" | "versions" | "changes">;
+
+/** Messages of a hub that has lost its log may arrive among those of its successor. */
+const HUB_LOGS = 4;
 
 export class IsolateKnowledge {
   readonly purges: PurgeSet;
@@ -21,6 +29,12 @@ export class IsolateKnowledge {
   /** Among which shards the region's keys are divided, by the hub's last answer. The same object until that changes. */
   ring: RegionRing | undefined;
   #versions: ActiveVersions = {};
+  /** The latest changes of each log of the hub, and the log that it has by its last answer. */
+  readonly #changes = new Map<HubId, RegionChanges>();
+  #hub: HubId | undefined;
+  /** A purged URL has other spellings under each version of the configuration. */
+  readonly #digests = new WeakMap<Config["routes"], DigestWriter>();
+  readonly #digestScopes: number | undefined;
   #describedAt = epochMillis(0);
   /** When the lease expires; undefined if there never was one. */
   leasedUntil: EpochMillis | undefined;
@@ -40,8 +54,10 @@ export class IsolateKnowledge {
   /** When the latest successful request to the hub was sent: every purge that the hub knew then is known here. */
   newsAt: EpochMillis | undefined;
 
-  constructor(purges: PurgeSet) {
+  /** `digestScopes`: fewer than usual in tests. */
+  constructor(purges: PurgeSet, digestScopes?: number) {
     this.purges = purges;
+    this.#digestScopes = digestScopes;
   }
 
   /** How long the lease still lasts; 0 without one, and by a clock that was set back to before it was requested. */
@@ -67,12 +83,32 @@ export class IsolateKnowledge {
     return merged;
   }
 
+  /** The changes by unsafe methods that edges must know; undefined if the hub has not said. */
+  get changes(): RegionChanges | undefined {
+    return this.#hub === undefined ? undefined : this.#changes.get(this.#hub);
+  }
+
+  /** Takes over the hub's changes, unless later ones are known. */
+  mergeChanges(changes: RegionChanges): void {
+    if (changes.count <= (this.#changes.get(changes.hub)?.count ?? -1)) return;
+    setLatest(this.#changes, changes.hub, changes, HUB_LOGS);
+    // mutant: changes-before-the-edges
+    this.#olderUntil = this.#sentUntil;
+  }
+
+  /** The purges as edges get them that use this configuration. */
+  digestUnder({ routes }: Config): PurgeDigest {
+    const writer = this.#digests.get(routes) ?? new DigestWriter(canonicalUrls(routes), this.#digestScopes);
+    this.#digests.set(routes, writer);
+    return writer.of(this.purges);
+  }
+
   /** A response is sent to the tier below, which may release it until `until`. */
   sent(until: EpochMillis): void {
     this.#sentUntil = epochMillis(Math.max(this.#sentUntil, until));
   }
 
-  /** How long tiers below may still release responses from before the latest purge. Until then, it is not applied. */
+  /** How long tiers below may still release responses from before the latest purge or change. Until then, it is not applied. */
   appliesIn(now: EpochMillis): Millis {
     // More than a response is ever valid for means that the clock was set back.
     return millis(Math.min(SHARD_LIMITS.sentValidMillis, Math.max(0, this.#olderUntil - now)));
@@ -82,9 +118,10 @@ export class IsolateKnowledge {
    * Takes over the ring and the versions in the answer to a request sent at `requestedAt`, unless a later one was
    * answered before.
    */
-  describe({ ring, versions = {} }: RegionDescription, requestedAt: EpochMillis, now: EpochMillis): void {
+  describe({ ring, versions = {}, changes }: RegionDescription, requestedAt: EpochMillis, now: EpochMillis): void {
     if (requestedAt < this.#describedAt && this.#describedAt <= now) return;
     this.#describedAt = requestedAt;
+    this.#hub = changes?.hub;
     if (ring !== undefined && JSON.stringify(ring) !== JSON.stringify(this.ring)) this.ring = ring;
     this.useVersions(versions);
   }

@@ -8,7 +8,10 @@ import { LIMITS } from "../../../config/limits.ts";
 import { isOverloaded } from "../../../config/runtime/object-fault.ts";
 import { addMillis, between, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { Config } from "../../../config/schema/schema.ts";
 import type { ActiveVersions } from "../../../config/version/version.ts";
+import type { RegionChanges } from "../../../control-plane/purge/changes.ts";
+import type { PurgeDigest } from "../../../control-plane/purge/digest.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { coversAll, EMPTY_VECTOR, join, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { ApplyRequest, PurgeNews, RegionRing, SyncResponse } from "../../../control-plane/purge/wire.ts";
@@ -66,6 +69,16 @@ export class Knowledge {
   /** Which version of the configuration each region uses; the same object until that changes. */
   get versions(): ActiveVersions {
     return this.#shared.versions;
+  }
+
+  /** The changes by unsafe methods that edges must know; undefined if the hub has not said. */
+  get changes(): RegionChanges | undefined {
+    return this.#shared.changes;
+  }
+
+  /** The purges as edges get them that use this configuration. */
+  digestUnder(config: Config): PurgeDigest {
+    return this.#shared.digestUnder(config);
   }
 
   /** How long the lease still lasts; 0 without one. */
@@ -128,6 +141,7 @@ export class Knowledge {
     // A hub that lacks events which are known here may not know the latest decision either.
     const isCurrent = coversAll(news.vector, this.vector);
     const { gap } = this.#shared.merge(news, this.#now());
+    if (news.changes !== undefined) this.#shared.mergeChanges(news.changes);
     if (news.drained !== undefined) this.#shared.drained = news.drained;
     if (news.versions !== undefined && isCurrent) this.#shared.useVersions(news.versions);
     return gap ? "gap" : "whole";

@@ -5,9 +5,9 @@
 
 import { LIMITS } from "../../../config/limits.ts";
 import type { After } from "../../../config/runtime/timers.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
 import type { OwnRing } from "../../ring/own-ring.ts";
 import type { Change, EdgesBefore } from "../../tier/wire.ts";
-import { waitForEdges } from "../purges/edge-leases.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 
 /** Whether all shards have confirmed a change, and what edges may still do with responses from before. */
@@ -39,6 +39,13 @@ export async function forgetInRegion(
   const wait = waitForEdges(rounds.flatMap(({ edges }) => edges));
   if (wait > 0) await new Promise<void>((resolve) => after(wait, resolve));
   return isDone ? "done" : "failed";
+}
+
+/** How long a change must wait until no edge answers from before it. */
+function waitForEdges(answers: readonly EdgesBefore[]): Millis {
+  // A shard of an earlier release names its leases whether it has permitted copies or not.
+  if (!answers.some(({ copied }) => copied)) return millis(0);
+  return millis(Math.max(...answers.map(({ leasedFor }) => leasedFor)));
 }
 
 /** Whether a shard may have given an older response to one that had already heard of the change. */

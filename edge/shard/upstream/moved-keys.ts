@@ -52,7 +52,7 @@ async function askEarlierOwner(
   request: UpstreamRequest,
 ): Promise<UpstreamAnswer | undefined> {
   const { method, fields, content, keyed, vector } = request;
-  const { copies: _edges, ...context } = request.context;
+  const { lease: _lease, has: _has, ...context } = request.context;
   const isConfirmation = fields.has("if-none-match") || fields.has("if-modified-since");
   if (context.passes || method !== "GET" || isConfirmation) return undefined;
   const key = ownedKey(keyed.key, context.segment);

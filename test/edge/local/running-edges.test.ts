@@ -5,7 +5,7 @@ import { LIMITS } from "../../../config/limits.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { RunningEdges } from "../../../edge/local/running-edges.ts";
 
-const SHARE = LIMITS.memoryFixed.copies + LIMITS.memoryFixed.edgePurges;
+const SHARE = LIMITS.memoryFixed.copies + LIMITS.memoryFixed.leases;
 
 function running(): (code: string) => { bytes: number } {
   const edges = new RunningEdges<{ bytes: number }>(({ bytes }) => bytes);

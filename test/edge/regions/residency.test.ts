@@ -56,7 +56,7 @@ test("a request reaches no region outside its route's residency, and gets a 503 
       const { config } = checked;
       let now: EpochMillis = epochMillis(1_000_000);
       const health = new RegionHealth();
-      const edge = new RegionAsker(() => now, { health, busyRequests: 1 });
+      const edge = new RegionAsker(() => now, { health });
       const reached = new Set<RegionId>();
       for (const { states, drained, from, method, later } of steps) {
         now = epochMillis(now + later);
@@ -81,8 +81,8 @@ test("a request reaches no region outside its route's residency, and gets a 503 
         const reply = await edge.ask(serving, {
           isAlive,
           request: ask,
-          leases: {
-            request: async ({ region }) => void reached.add(region),
+          copies: {
+            renew: async ({ region }) => void reached.add(region),
             waitUntil: () => undefined,
           },
         });

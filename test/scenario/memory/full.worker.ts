@@ -1,15 +1,14 @@
 // The deployed script with paths that fill what requests cannot fill within seconds: rates of many clients, and the
-// edge's copies with the purges for them.
+// edge's copies with the permits for them.
 
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 import { bytes, epochMillis, millis } from "../../../config/runtime/units.ts";
-import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
-import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { actionPorts } from "../../../edge/action/ports.worker.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { EDGE_LIMITS } from "../../../edge/limits.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
+import { CopyPermits } from "../../../edge/shard/purges/copy-permits.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
 import type { Entry } from "../../../edge/store/entry.ts";
 import edge from "../../../edge/worker.ts";
@@ -18,8 +17,10 @@ export { Hub, Meter, Shard } from "../../../edge/worker.ts";
 
 const copies = new EntryStore(bytes(EDGE_LIMITS.copiesBytes));
 
+const permits = new CopyPermits();
+
 function fillCopies(): void {
-  for (let number = 0; number < 10_000; number += 1) {
+  for (let number = 0; number < SHARD_LIMITS.copiedUrls; number += 1) {
     const url = `https://copies.example/${number}`;
     const terms = {
       bornAt: epochMillis(0),
@@ -39,19 +40,8 @@ function fillCopies(): void {
       checkedVersion: -1,
       uses: 0,
     };
+    permits.permit(entry, epochMillis(0));
     copies.put({ shard: "weur", key: url, url, vary: [], variant: "" }, entry);
-  }
-}
-
-const edgePurges = REGION_IDS.map(() => new PurgeSet(undefined, EDGE_LIMITS.edgePurges));
-
-function fillEdgePurges(): void {
-  for (const purges of edgePurges) {
-    for (let counter = 1; counter <= 2 * EDGE_LIMITS.edgePurges.records; counter += 1) {
-      const scope = { kind: "url", url: `https://copies.example/${counter}` } as const;
-      const vector = { "weur.1": counter };
-      purges.merge({ v: 1, vector, records: [{ scope, soft: {}, hard: vector }] });
-    }
   }
 }
 
@@ -70,7 +60,6 @@ export default {
     if (pathname === "/flights") return new Response(`${flightMemory.held}`);
     if (pathname !== "/fill") return edge.fetch(request, env, ctx);
     fillCopies();
-    fillEdgePurges();
     fillRates(env);
     return new Response("filled\n");
   },

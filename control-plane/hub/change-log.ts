@@ -1,0 +1,61 @@
+// Numbers the region's changes by unsafe methods that concern edges' copies (purge/changes.ts). Every later lease comes
+// with them, so the shard that reports one only has to wait for the earlier leases. The hub shortens that wait by
+// telling their holders at once. Changes stay in their region, and are not part of the log of events.
+
+import { type Millis, millis } from "../../config/runtime/units.ts";
+import { type RegionChanges, withChanged } from "../purge/changes.ts";
+import { EMPTY_VECTOR, type HubId } from "../purge/vector.ts";
+import type { ChangedRequest, ChangedResponse } from "../purge/wire.ts";
+import { HUB_LIMITS } from "./limits.ts";
+import type { HubPorts } from "./ports.ts";
+import type { HeldLease, LeaseHolders } from "./receipts/lease-holders.ts";
+
+export class ChangeLog {
+  readonly #ports: HubPorts;
+  readonly #holders: LeaseHolders;
+  readonly #hub: () => HubId;
+  #changes: RegionChanges | undefined;
+
+  /** `hub`: the name of the hub's present log. */
+  constructor(ports: HubPorts, holders: LeaseHolders, hub: () => HubId) {
+    this.#ports = ports;
+    this.#holders = holders;
+    this.#hub = hub;
+    const stored = ports.log.recall("changes");
+    this.#changes = stored === undefined ? undefined : (JSON.parse(stored) as RegionChanges);
+  }
+
+  get changes(): RegionChanges {
+    const hub = this.#hub();
+    return this.#changes?.hub === hub ? this.#changes : { hub, count: 0, scopes: [] };
+  }
+
+  /** Numbers changes, and says for how long edges may still answer without them. */
+  async record({ scopes }: ChangedRequest): Promise<ChangedResponse> {
+    const changes = withChanged(this.changes, scopes ?? "everything");
+    // mutant: changes-in-memory
+    this.#ports.log.remember("changes", JSON.stringify(changes));
+    this.#changes = changes;
+    const patience = this.#ports.timer(millis(HUB_LIMITS.tellChangesMillis));
+    const ends = await Promise.all(
+      this.#holders.leases.map((lease) =>
+        Promise.race([this.#tell(lease, changes), patience.done.then(() => lease.until)]),
+      ),
+    );
+    patience.cancel();
+    return { v: 1, appliesIn: this.#timeUntil(Math.max(this.#holders.earlierLeasesUntil, ...ends)) };
+  }
+
+  /** Tells a holder. Returns until when its edges may answer without the changes. */
+  async #tell({ isolate, shard, until }: HeldLease, changes: RegionChanges): Promise<number> {
+    const message = { v: 1, vector: EMPTY_VECTOR, records: [], changes } as const;
+    const answer = await this.#ports.shards.apply(shard, message).catch(() => undefined);
+    // mutant: changes-told-to-another-isolate, with answer === undefined
+    if (answer?.isolate !== isolate) return until;
+    return answer.appliesIn ? this.#ports.now() + answer.appliesIn + HUB_LIMITS.sentMarginMillis : 0;
+  }
+
+  #timeUntil(instant: number): Millis {
+    return millis(Math.max(0, Math.ceil(instant - this.#ports.now())));
+  }
+}

@@ -1,0 +1,111 @@
+// The latest purges of a purge set, small enough to travel with a response. Scopes become hashes, soft purges count like
+// hard ones, and older purges like a purge of everything. So a digest may match more than was purged, never less.
+// That costs an edge only a confirmation by the shard, which has the whole set.
+
+import { hash32 } from "../../config/runtime/hash.ts";
+import type { Scope } from "./event.ts";
+import { PURGE_LIMITS } from "./limits.ts";
+import type { PurgeSet } from "./purge-set.ts";
+import { type PurgeTarget, probesOf } from "./purge-target.ts";
+import { coversAll, EMPTY_VECTOR, type HubId, join, type Vector } from "./vector.ts";
+import type { PurgeRecord } from "./wire.ts";
+
+export interface PurgeDigest {
+  /** It has all purges up to here. */
+  readonly vector: Vector;
+  /** The purges that are not listed are among these. */
+  readonly floor: Vector;
+  /** For each hub, pairs of a scope's hash and the counter of its latest purge. */
+  readonly dots: Readonly<Record<HubId, readonly number[]>>;
+}
+
+type HashedKind = Exclude<Scope["kind"], "everything">;
+
+const SEEDS: Readonly<Record<HashedKind, number>> = { url: 1, prefix: 2, host: 3, tag: 4 };
+
+/** The hash of a probe (purge-target.ts). With 29 bits it has nine digits, and takes no memory of its own in V8. */
+export const scopeHash = (kind: HashedKind, probe: string): number => hash32(probe, SEEDS[kind]) >>> 3;
+
+/** The hashes of all scopes that match a response. */
+export const scopeHashesOf = ({ url, tags, prefixes, hosts }: PurgeTarget): number[] => [
+  scopeHash("url", url),
+  ...tags.map((tag) => scopeHash("tag", tag)),
+  ...prefixes.map((prefix) => scopeHash("prefix", prefix)),
+  ...hosts.map((host) => scopeHash("host", host)),
+];
+
+/** Keeps the digest of a growing purge set. Each purge is hashed once. */
+export class DigestWriter {
+  readonly #canonicalUrls: (url: string) => readonly string[];
+  readonly #most: number;
+  /** By the hash of a scope, the least recently purged first. */
+  readonly #dots = new Map<number, Vector>();
+  #floor = EMPTY_VECTOR;
+  #digest: PurgeDigest = { vector: EMPTY_VECTOR, floor: EMPTY_VECTOR, dots: {} };
+
+  /** `canonicalUrls`: as for a `PurgeSet`. `most`: how many scopes it lists. */
+  constructor(canonicalUrls: (url: string) => readonly string[], most: number = PURGE_LIMITS.digestScopes) {
+    this.#canonicalUrls = canonicalUrls;
+    this.#most = most;
+  }
+
+  of(purges: PurgeSet): PurgeDigest {
+    if (coversAll(this.#digest.vector, purges.vector)) return this.#digest;
+    const { records, vector } = purges.newsSince(this.#digest.vector);
+    const latestLast = records.toSorted((one, other) => (one.at ?? 0) - (other.at ?? 0));
+    for (const record of latestLast.slice(0, -this.#most)) this.#unlist(dotsOf(record));
+    for (const record of latestLast.slice(-this.#most)) this.#list(record);
+    for (const [oldest, dots] of this.#dots) {
+      if (this.#dots.size <= this.#most) break;
+      this.#dots.delete(oldest);
+      this.#unlist(dots);
+    }
+    this.#digest = { vector, floor: this.#floor, dots: byHub(this.#dots) };
+    return this.#digest;
+  }
+
+  #list(record: PurgeRecord): void {
+    const { scope } = record;
+    if (scope.kind === "everything") {
+      this.#unlist(dotsOf(record));
+      return;
+    }
+    for (const probe of probesOf(scope, this.#canonicalUrls)) {
+      const hash = scopeHash(scope.kind, probe);
+      const before = this.#dots.get(hash) ?? EMPTY_VECTOR;
+      this.#dots.delete(hash);
+      this.#dots.set(hash, join(before, dotsOf(record)));
+    }
+  }
+
+  #unlist(dots: Vector): void {
+    // mutant: digest-without-a-floor
+    this.#floor = join(this.#floor, dots);
+  }
+}
+
+const dotsOf = ({ hard, soft }: PurgeRecord): Vector => join(hard, soft);
+
+function byHub(byScope: ReadonlyMap<number, Vector>): PurgeDigest["dots"] {
+  const pairs: Record<HubId, number[]> = {};
+  for (const [hash, dots] of byScope) {
+    for (const [hub, counter] of Object.entries(dots)) {
+      pairs[hub] ??= [];
+      pairs[hub].push(hash, counter);
+    }
+  }
+  return pairs;
+}
+
+/** Whether a purge beyond `seen` may match a response with these scopes. */
+export function mayBePurged({ vector, floor, dots }: PurgeDigest, seen: Vector, scopes: readonly number[]): boolean {
+  if (coversAll(seen, vector)) return false;
+  if (!coversAll(seen, floor)) return true;
+  return Object.entries(dots).some(([hub, pairs]) => {
+    const known = seen[hub] ?? 0;
+    for (let index = 0; index < pairs.length; index += 2) {
+      if ((pairs[index + 1] as number) > known && scopes.includes(pairs[index] as number)) return true;
+    }
+    return false;
+  });
+}

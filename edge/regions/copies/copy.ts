@@ -1,0 +1,59 @@
+// A response that an edge keeps, and the request for which it looks for one.
+
+import type { EpochMillis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { ChangeCount } from "../../../control-plane/purge/changes.ts";
+import { scopeHashesOf } from "../../../control-plane/purge/digest.ts";
+import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import type { Fields } from "../../http/fields.ts";
+import { tagsOf } from "../../http/tags.ts";
+import type { StoredResponse } from "../../http/terms.ts";
+import { variantKey } from "../../http/vary.ts";
+import type { Admitted, AdmittedRequest } from "../../request/admit.ts";
+import { withoutCredentials } from "../../request/keyed-fields.ts";
+import type { VisitorFacts } from "../../sharing/visitor.ts";
+import type { Entry } from "../../store/entry.ts";
+import type { CacheKey } from "../../tier/tier.ts";
+import type { CopyGrant } from "../../tier/wire.ts";
+
+/** `seen` and `changes` are its stamp. */
+export interface Copy extends Entry, Pick<CopyGrant, "id" | "vary"> {
+  readonly body: Uint8Array;
+  readonly changes: ChangeCount;
+  /** The hashes of its `target`. */
+  readonly scopes: readonly number[];
+}
+
+/** A request that a copy of its region's response could answer. */
+export interface CopyRequest extends CacheKey {
+  readonly serving: AdmittedRequest;
+  readonly region: RegionId;
+  readonly visitor: VisitorFacts;
+}
+
+/** Whether a copy could answer a request. An edge may be anywhere, so nothing under `residency` is copied. */
+export const mayUseCopies = ({ passage, route }: Admitted): boolean =>
+  passage === "cached" && route.edgeCache === "auto" && route.residency === undefined;
+
+export function copyOf(
+  url: string,
+  { status, fields, body }: Pick<StoredResponse, "status" | "fields"> & Pick<Copy, "body">,
+  { id, vary, terms, stamp }: CopyGrant,
+  storedAt: EpochMillis,
+): Copy {
+  const target = purgeTarget(url, tagsOf(fields));
+  const judged = { target, scopes: scopeHashesOf(target), seen: stamp.vector, changes: stamp.changes };
+  const response = { status, fields, terms };
+  return { kind: "entry", id, vary, response, body, ...judged, storedAt, checkedVersion: -1, uses: 0 };
+}
+
+/** A request's variant among responses that vary by `names`. */
+export const variantOf = (request: CopyRequest, names: readonly string[]): string =>
+  variantKey(names, selectingFields(request, names));
+
+/** A request's fields as its shard selects by them: without credentials, unless the route trusts them. */
+function selectingFields({ serving, visitor }: CopyRequest, names: readonly string[]): Fields {
+  const { admitted, fields } = serving;
+  const variesByClient = names.includes("cookie") || names.includes("authorization");
+  return variesByClient && !visitor.isTrusted ? withoutCredentials(fields, admitted.route, admitted.url) : fields;
+}

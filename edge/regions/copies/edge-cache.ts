@@ -1,0 +1,185 @@
+// What an edge answers by itself: copies of shards' hits, in this isolate's memory and in its data centre's store. A copy
+// answers while this isolate has a lease from its region (edge-lease.ts), no purge or change may have invalidated it,
+// and it is fresh. Otherwise its shard is asked to confirm it. The shard decides what may be copied
+// (shard/answer/copy-grant.ts); the HTTP code of all tiers decides whether a copy answers a request.
+
+import { hash32 } from "../../../config/runtime/hash.ts";
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import { bytes, type EpochMillis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { coversAll } from "../../../control-plane/purge/vector.ts";
+import { cacheStatusMember } from "../../http/cache-status.ts";
+import { decideReuse } from "../../http/reuse.ts";
+import { policyOf, ttlOf } from "../../http/terms.ts";
+import { EDGE_LIMITS } from "../../limits.ts";
+import { isOwnPage, suits } from "../../sharing/decision.ts";
+import type { DataCentreStore } from "../../store/data-centre-store.ts";
+import { EntryStore } from "../../store/entries.ts";
+import { answerFrom } from "../../store/release.ts";
+import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { CopyGrant, ResponseFacts } from "../../tier/wire.ts";
+import { copiedBody } from "./copied-body.ts";
+import { type Copy, type CopyRequest, copyOf, variantOf } from "./copy.ts";
+import { EdgeLease } from "./edge-lease.ts";
+import { deleteShared, readShared, writeShared } from "./shared-copies.ts";
+
+/** What one request may use besides the isolate's memory. */
+export interface CopyPorts {
+  /** Absent where there is none. */
+  readonly store?: DataCentreStore | undefined;
+  /** Keeps the isolate running until this is done, although the client's request may end before. */
+  readonly waitUntil: (work: Promise<unknown>) => void;
+}
+
+/** A fresh copy that suits a request. It may have been invalidated. */
+export interface FoundCopy {
+  readonly copy: Copy;
+  readonly from: "memory" | "store";
+}
+
+export class EdgeCache {
+  readonly #now: () => EpochMillis;
+  readonly #copies = new EntryStore<Copy>(bytes(EDGE_LIMITS.copiesBytes));
+  readonly #leases = new Map<RegionId, EdgeLease>();
+  /** By the hash of a URL, until when the store is not asked for it: it probably has nothing, or something outdated. */
+  readonly #unstored = new Map<number, number>();
+  /** By the same hash, when a request through this isolate has last changed it. */
+  readonly #changedAt = new Map<number, EpochMillis>();
+
+  constructor(now: () => EpochMillis) {
+    this.#now = now;
+  }
+
+  leaseOf(region: RegionId): EdgeLease {
+    const lease = this.#leases.get(region) ?? new EdgeLease(this.#now);
+    this.#leases.set(region, lease);
+    return lease;
+  }
+
+  /** The copy for a request in memory. */
+  inMemory(request: CopyRequest, ports: CopyPorts): FoundCopy | undefined {
+    const { region, key } = request;
+    const names = this.#copies.varyOf(region, key);
+    const copy = names && this.#copies.get(region, key, variantOf(request, names));
+    return copy && this.#fits(copy, request, ports) ? { copy, from: "memory" } : undefined;
+  }
+
+  /** The copy for a request in the data centre's store. It is kept in memory from then on. */
+  async inStore(request: CopyRequest, ports: CopyPorts): Promise<FoundCopy | undefined> {
+    const askedAt = this.#now();
+    const isUnstored = (this.#unstored.get(hash32(request.url)) ?? 0) > askedAt;
+    if (ports.store === undefined || isUnstored || isOwnPage(request.visitor)) return undefined;
+    const copy = await readShared(ports.store, request, this.#now);
+    if (copy === undefined || !this.#fits(copy, request, ports)) return undefined;
+    return this.#remember(copy, request, askedAt) ? { copy, from: "store" } : undefined;
+  }
+
+  /** The response from a copy that was found in this turn of the event loop; undefined if its shard has to be asked. */
+  answer({ copy, from }: FoundCopy, request: CopyRequest): UpstreamAnswer | undefined {
+    const { serving, region, key } = request;
+    const { demanded, route } = serving.admitted;
+    const lease = this.leaseOf(region);
+    const vector = lease.news?.purges.vector;
+    if (vector === undefined || !coversAll(vector, demanded) || !lease.isAlive(copy)) return undefined;
+    const now = this.#now();
+    const { terms } = copy.response;
+    const details = { key: route.showKey ? key : undefined, detail: from === "store" ? from : undefined };
+    const facts: ResponseFacts = {
+      v: 1,
+      answered: { outcome: "hit", by: "edge" },
+      cacheStatus: [cacheStatusMember("meridian-edge", { kind: "hit", ttl: ttlOf(terms, now), ...details })],
+      seen: copy.seen,
+      bornAt: terms.bornAt,
+      vector,
+      timings: {},
+    };
+    return { kind: "answer", ...contentOf(copy, request), facts, requestAt: now, responseAt: now, timings: {} };
+  }
+
+  /**
+   * Takes over what a shard's response brings, and returns the response for the client. `held`: the copy that the shard
+   * was asked to confirm. Undefined if the body failed.
+   */
+  async take(
+    answer: UpstreamAnswer,
+    request: CopyRequest,
+    held: Copy | undefined,
+    ports: CopyPorts,
+  ): Promise<UpstreamAnswer | undefined> {
+    const { facts, requestAt, status, fields } = answer;
+    // Leases and copies under a version that this edge should no longer use are void.
+    const { lease, copyable: grant } = facts === undefined || facts.version !== undefined ? {} : facts;
+    if (lease !== undefined) this.leaseOf(request.region).take(lease, requestAt);
+    if (facts?.confirmed && held !== undefined) {
+      if (grant !== undefined) this.#confirm(held, grant, request, requestAt, ports);
+      return { ...answer, ...contentOf(held, request) };
+    }
+    const isShared = facts?.seen !== undefined && facts.personal === undefined;
+    if (grant === undefined && held === undefined) this.#avoidStore(request.url, EDGE_LIMITS.unstoredMillis);
+    else if (held !== undefined && isShared) this.#drop(held, request, grant === undefined ? ports : undefined);
+    if (grant === undefined) return answer;
+    const body = await copiedBody(answer.body, (whole) => {
+      const copy = copyOf(request.url, { status, fields, body: whole }, grant, this.#now());
+      if (this.#remember(copy, request, requestAt)) this.#share(copy, request, ports);
+    });
+    return body && { ...answer, body };
+  }
+
+  /** After an unsafe request, stops using copies of a URL, so that its sender sees the change under any lease. */
+  changed(region: RegionId, url: string): void {
+    this.#copies.deleteUrl(region, url);
+    this.#avoidStore(url, EDGE_LIMITS.changedUnstoredMillis);
+    setLatest(this.#changedAt, hash32(url), this.#now(), EDGE_LIMITS.unstoredUrls);
+  }
+
+  /** Whether HTTP lets a copy answer a request. One that is stale, or that a client has reloaded, is dropped. */
+  #fits(copy: Copy, request: CopyRequest, ports: CopyPorts): boolean {
+    const { serving, visitor } = request;
+    const { route, config } = serving.admitted;
+    const policy = policyOf(route, config.maxRetentionSeconds);
+    if (!suits(copy.response, visitor, policy)) return false;
+    const reuse = decideReuse(copy.response, serving, this.#now(), { verdict: "alive", mayServeStale: false, policy });
+    if (reuse.kind === "fresh") return true;
+    // After a reload, the client would otherwise get the older response again.
+    this.#drop(copy, request, reuse.kind === "revalidate" && reuse.reason === "request" ? ports : undefined);
+    return false;
+  }
+
+  #confirm(held: Copy, grant: CopyGrant, request: CopyRequest, askedAt: EpochMillis, ports: CopyPorts): void {
+    const wasAlive = this.leaseOf(request.region).isAlive(held);
+    const copy = { ...held, seen: grant.stamp.vector, changes: grant.stamp.changes, checkedVersion: -1 };
+    // Other isolates need the new stamp only if the old one is of no use.
+    if (this.#remember(copy, request, askedAt) && !wasAlive) this.#share(copy, request, ports);
+  }
+
+  /** Keeps a copy that was requested at `askedAt` in memory. False if it may be from before a change. */
+  #remember(copy: Copy, request: CopyRequest, askedAt: EpochMillis): boolean {
+    const { region, key, url } = request;
+    const changedAt = this.#changedAt.get(hash32(url)) ?? 0;
+    if (changedAt >= askedAt && changedAt <= this.#now()) return false;
+    this.#copies.put({ shard: region, key, url, vary: copy.vary, variant: variantOf(request, copy.vary) }, copy);
+    return true;
+  }
+
+  #share(copy: Copy, request: CopyRequest, { store, waitUntil }: CopyPorts): void {
+    if (store !== undefined) waitUntil(writeShared(store, request, copy, this.#now()));
+  }
+
+  /** Drops a copy from memory and, with `ports`, from the store. */
+  #drop(copy: Copy, request: CopyRequest, ports: CopyPorts | undefined): void {
+    this.#copies.delete(request.region, request.key, variantOf(request, copy.vary));
+    if (ports?.store === undefined) return;
+    this.#avoidStore(request.url, EDGE_LIMITS.unstoredMillis);
+    ports.waitUntil(deleteShared(ports.store, request, copy));
+  }
+
+  #avoidStore(url: string, duration: number): void {
+    const hash = hash32(url);
+    const until = Math.max(this.#unstored.get(hash) ?? 0, this.#now() + duration);
+    setLatest(this.#unstored, hash, until, EDGE_LIMITS.unstoredUrls);
+  }
+}
+
+/** A copy's status, fields and body, with the request's conditions and range applied. */
+const contentOf = ({ response, body }: Copy, { serving }: CopyRequest): ReturnType<typeof answerFrom> =>
+  answerFrom(serving, response, { kind: "bytes", bytes: body });

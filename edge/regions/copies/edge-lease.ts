@@ -1,0 +1,89 @@
+// This isolate's permission to answer from copies of a region's responses. Every response of a shard brings a lease,
+// which counts from before the request, with the latest purges and changes. A copy is judged by these at every use,
+// whoever made it and however long ago. While copies answer all requests, the lease is renewed in the background.
+
+import { addMillis, type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
+import { includesChanges, mayHaveChanged, type RegionChanges } from "../../../control-plane/purge/changes.ts";
+import { mayBePurged, type PurgeDigest } from "../../../control-plane/purge/digest.ts";
+import { coversAll } from "../../../control-plane/purge/vector.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
+import type { CopyStamp, LeaseAsked, LeaseGrant } from "../../tier/wire.ts";
+import type { Copy } from "./copy.ts";
+
+/** What leases have brought. */
+export interface LeaseNews {
+  readonly purges: PurgeDigest;
+  readonly changes: RegionChanges;
+  /** Another one for each other state of the two. */
+  readonly version: number;
+}
+
+export class EdgeLease {
+  readonly #now: () => EpochMillis;
+  #news: LeaseNews | undefined;
+  #until = epochMillis(0);
+  /** When the lease in use was requested. */
+  #leasedAt = epochMillis(0);
+  /** When the latest request was sent that may bring a lease soon. */
+  #requestedAt = epochMillis(0);
+
+  constructor(now: () => EpochMillis) {
+    this.#now = now;
+  }
+
+  /** What copies are judged by, while the lease is valid; void by a clock that was set back. */
+  get news(): LeaseNews | undefined {
+    const now = this.#now();
+    // mutant: edge-lease-for-ever
+    return now < this.#until && now >= this.#leasedAt ? this.#news : undefined;
+  }
+
+  /** Whether half of a lease has passed since one was last requested. */
+  get isDue(): boolean {
+    return Math.abs(this.#now() - this.#requestedAt) >= SHARD_LIMITS.sentValidMillis / 2;
+  }
+
+  /** What a request that is sent now says about this edge. */
+  request(): LeaseAsked {
+    this.#requestedAt = this.#now();
+    return { known: this.#news && stampOf(this.#news) };
+  }
+
+  /** Takes over the lease in the answer to a request that was sent at `requestedAt`. */
+  take(grant: LeaseGrant, requestedAt: EpochMillis): void {
+    const before = this.#news;
+    const { vector, changes: count } = grant.requires;
+    const purges = before && coversAll(before.purges.vector, vector) ? before.purges : grant.purges;
+    const changes = before && includesChanges(before.changes, count) ? before.changes : grant.changes;
+    // What this edge knew when it asked has been replaced since.
+    if (purges === undefined || changes === undefined) return;
+    // mutant: edge-lease-from-the-answer, with addMillis(this.#now(), grant.validFor)
+    const until = addMillis(requestedAt, grant.validFor);
+    // The earlier lease holds only with all that it brought.
+    const mayKeep =
+      this.news !== undefined &&
+      coversAll(purges.vector, this.news.purges.vector) &&
+      includesChanges(changes, this.news.changes);
+    if (!mayKeep || until > this.#until) [this.#until, this.#leasedAt] = [until, requestedAt];
+    if (purges === before?.purges && changes === before.changes) return;
+    this.#news = { purges, changes, version: (before?.version ?? 0) + 1 };
+  }
+
+  /** Whether no purge or change that is known here may have invalidated a copy. */
+  isAlive(copy: Copy): boolean {
+    if (this.#news === undefined) return false;
+    const { purges, changes, version } = this.#news;
+    if (copy.checkedVersion === version) return true;
+    // mutant: edges-ignore-purges
+    if (mayBePurged(purges, copy.seen, copy.scopes)) return false;
+    // mutant: edges-ignore-changes
+    if (mayHaveChanged(changes, copy.changes, copy.scopes)) return false;
+    copy.checkedVersion = version;
+    return true;
+  }
+}
+
+const stampOf = ({ purges, changes }: LeaseNews): CopyStamp => ({
+  vector: purges.vector,
+  changes: { hub: changes.hub, count: changes.count },
+});

@@ -1,0 +1,80 @@
+// Copies as records of the data centre's store, from which all its isolates answer. A record has the copy's stamp, so it
+// is judged like a copy in memory, and nothing depends on a deletion. The store cannot list a key's variants. So a
+// request first reads the record for its coding, which is the copy or names the other fields that select one.
+
+import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
+import { COMPILED } from "../../../config/version/version.ts";
+import { Fields } from "../../http/fields.ts";
+import { ttlOf } from "../../http/terms.ts";
+import { EDGE_LIMITS } from "../../limits.ts";
+import { keyCookieField } from "../../request/keyed-fields.ts";
+import { isCredential } from "../../sharing/visitor.ts";
+import type { DataCentreStore } from "../../store/data-centre-store.ts";
+import type { CopyGrant } from "../../tier/wire.ts";
+import { type Copy, type CopyRequest, copyOf, variantOf } from "./copy.ts";
+
+/** The head of a record. Only edges of one deployment read it, so it has no version. */
+type RecordHead =
+  | { readonly kind: "variants"; readonly vary: readonly string[] }
+  | {
+      readonly kind: "copy";
+      readonly status: number;
+      readonly fields: readonly (readonly [string, string])[];
+      readonly grant: CopyGrant;
+    };
+
+const BY_CODING = ["accept-encoding"];
+
+/** The copy that the store has for a request, however old. */
+export async function readShared(
+  store: DataCentreStore,
+  request: CopyRequest,
+  now: () => EpochMillis,
+  vary: readonly string[] = BY_CODING,
+): Promise<Copy | undefined> {
+  if (isPersonal(request, vary)) return undefined;
+  const record = await store.get(nameOf(request, vary));
+  if (record === undefined) return undefined;
+  const head = JSON.parse(record.head) as RecordHead;
+  if (head.kind === "variants") return readShared(store, request, now, head.vary);
+  const { status, fields, grant } = head;
+  return copyOf(request.url, { status, fields: Fields.from(fields), body: record.body }, grant, now());
+}
+
+/** Lets the data centre's other isolates have a copy, unless it is personal. */
+export async function writeShared(
+  store: DataCentreStore,
+  request: CopyRequest,
+  { id, vary, response, body, seen, changes }: Copy,
+  now: EpochMillis,
+): Promise<void> {
+  const { status, fields, terms } = response;
+  if (isPersonal(request, vary) || fields.has("set-cookie")) return;
+  const keptFor = millis(Math.min(ttlOf(terms, now), EDGE_LIMITS.copyStoredMillis));
+  const put = (names: readonly string[], head: RecordHead, bytes: Uint8Array): Promise<void> =>
+    store.put(nameOf(request, names), { head: JSON.stringify(head), body: bytes }, keptFor);
+  const grant = { id, vary, terms, stamp: { vector: seen, changes } };
+  const head = { kind: "copy", status, fields: [...fields], grant } as const;
+  if (vary.every((name) => BY_CODING.includes(name))) return put(BY_CODING, head, body);
+  await Promise.all([put(vary, head, body), put(BY_CODING, { kind: "variants", vary }, new Uint8Array())]);
+}
+
+/** Asks the store to drop a copy that a newer response has replaced. */
+export const deleteShared = (store: DataCentreStore, request: CopyRequest, { vary }: Copy): Promise<void> =>
+  store.delete(nameOf(request, vary.every((name) => BY_CODING.includes(name)) ? BY_CODING : vary));
+
+/** Another version of the configuration may forbid a copy, or may have missed changes of it. */
+function nameOf(request: CopyRequest, vary: readonly string[]): string {
+  const { serving, region, key } = request;
+  const version = serving.admitted.config.handledUnder?.version ?? COMPILED;
+  return [version, region, key, variantOf(request, vary)].join("\n");
+}
+
+/** Whether the request's key or variant has a cookie or a credential, so that the response may be one person's. */
+function isPersonal({ serving, visitor }: CopyRequest, vary: readonly string[]): boolean {
+  const { admitted, fields } = serving;
+  const { route } = admitted;
+  if (keyCookieField(fields, route) !== undefined || (visitor.isTrusted && vary.includes("cookie"))) return true;
+  const selecting = [...route.key.headers.map((name) => name.toLowerCase()), ...vary];
+  return selecting.some((name) => isCredential(name) && fields.has(name));
+}

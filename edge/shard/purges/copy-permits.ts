@@ -1,0 +1,90 @@
+// Of which URLs and groups edges may have copies, as far as the region's shards in this isolate have permitted them.
+// Only a change to one of these has to be recalled from the edges (copy-recall.ts), so most unsafe requests wait for
+// nothing. An isolate that cannot know, because a shard has come from another one or the list was too long, recalls
+// everything at its next change, once.
+
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import { groupsIn } from "../../../config/runtime/tag-fields.ts";
+import type { EpochMillis } from "../../../config/runtime/units.ts";
+import type { Changed } from "../../../control-plane/purge/changes.ts";
+import { scopeHash } from "../../../control-plane/purge/digest.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
+import type { Entry } from "../../store/entry.ts";
+import type { Change } from "../../tier/wire.ts";
+
+/** What has changed while it may have had copies, up to a moment of this isolate. */
+export interface Recall {
+  readonly changed: Changed;
+  readonly upTo: number;
+}
+
+/** Stands for the copies that are not listed. No scope has this hash. */
+const UNLISTED = -1;
+
+export class CopyPermits {
+  /** Counts permits and changes, to tell which came first. */
+  #moment = 0;
+  /** By the hash of a URL or group, the moment of its latest permit. */
+  readonly #permitted = new Map<number, number>();
+  /** The same for changes whose copies have not been recalled yet. */
+  readonly #owed = new Map<number, number>();
+  /** When URLs have last changed. */
+  readonly #changedAt = new Map<number, EpochMillis>();
+
+  /** Whether edges may copy an entry. What has just changed probably changes again, and would wait for edges. */
+  permit({ target, response }: Entry, now: EpochMillis): boolean {
+    const changedAt = this.#changedAt.get(scopeHash("url", target.url));
+    if (changedAt !== undefined && Math.abs(now - changedAt) < SHARD_LIMITS.changedUncopiedMillis) return false;
+    if (this.#permitted.size >= SHARD_LIMITS.copiedUrls) this.assumeCopies();
+    this.#moment += 1;
+    const groups = groupsIn(response.fields.get("cache-groups"));
+    for (const scope of scopesOf({ urls: [target.url], groups })) this.#permitted.set(scope, this.#moment);
+    return true;
+  }
+
+  /** Edges may have copies of anything. */
+  assumeCopies(): void {
+    this.#moment += 1;
+    this.#permitted.clear();
+    this.#permitted.set(UNLISTED, this.#moment);
+  }
+
+  /** A change by an unsafe method. Returns whether edges may have copies of what it invalidates. */
+  change(change: Pick<Change, "urls" | "groups">, now: EpochMillis): boolean {
+    for (const url of change.urls) setLatest(this.#changedAt, scopeHash("url", url), now, SHARD_LIMITS.changedUrls);
+    // mutant: only-own-permits, with false
+    const isUnlisted = this.#permitted.has(UNLISTED);
+    const copied = isUnlisted ? [UNLISTED] : scopesOf(change).filter((scope) => this.#permitted.has(scope));
+    this.#moment += 1;
+    for (const scope of copied) this.#owed.set(scope, this.#moment);
+    return copied.length > 0;
+  }
+
+  /** What the hub has yet to hear of; undefined if nothing. */
+  get owed(): Recall | undefined {
+    if (this.#owed.size === 0) return undefined;
+    return { changed: this.#owed.has(UNLISTED) ? "everything" : [...this.#owed.keys()], upTo: this.#moment };
+  }
+
+  /** The hub has numbered these changes. */
+  numbered(recall: Recall): void {
+    dropUpTo(this.#owed, recall);
+  }
+
+  /** No edge uses a copy from before these changes any more. */
+  recalled(recall: Recall): void {
+    dropUpTo(this.#permitted, recall);
+  }
+}
+
+/** Groups are tags to an edge. */
+const scopesOf = ({ urls, groups }: Pick<Change, "urls" | "groups">): number[] => [
+  ...urls.map((url) => scopeHash("url", url)),
+  ...groups.map((group) => scopeHash("tag", group.toLowerCase())),
+];
+
+function dropUpTo(moments: Map<number, number>, { changed, upTo }: Recall): void {
+  for (const scope of changed === "everything" ? [...moments.keys()] : changed) {
+    if ((moments.get(scope) ?? 0) <= upTo) moments.delete(scope);
+  }
+}

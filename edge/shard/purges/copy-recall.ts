@@ -1,0 +1,77 @@
+// Recalls edges' copies of what an unsafe method has changed. The shard that permitted them has the change numbered by
+// its hub, from where every later lease brings it to the edges. One message is under way at a time, and the changes of
+// that time share the next, so that clients cannot overload the hub.
+
+import type { After } from "../../../config/runtime/timers.ts";
+import { type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import type { ChangedRequest, ChangedResponse } from "../../../control-plane/purge/wire.ts";
+import type { Change, EdgesBefore } from "../../tier/wire.ts";
+import type { CopyPermits } from "./copy-permits.ts";
+
+export interface RecallPorts {
+  readonly permits: CopyPermits;
+  readonly now: () => EpochMillis;
+  readonly after: After;
+  /** Rejects if the hub does not answer in time. */
+  readonly tellHub: (request: ChangedRequest) => Promise<ChangedResponse>;
+}
+
+export class CopyRecall {
+  readonly #ports: RecallPorts;
+  /** The latest message, sent or not. */
+  #latest: Promise<unknown> = Promise.resolve();
+  /** The message that has not been sent yet. */
+  #next: Promise<Millis | undefined> | undefined;
+  #messages = 0;
+
+  constructor(ports: RecallPorts) {
+    this.#ports = ports;
+  }
+
+  /**
+   * Applies a change: `forget` deletes the shard's own entries, under each version of the configuration. Returns what
+   * edges may still do with responses from before. Rejects if `forget` throws, or if the hub does not answer.
+   */
+  async change(change: Change, forget: () => readonly { readonly isRead: boolean }[]): Promise<EdgesBefore> {
+    const { permits, now } = this.#ports;
+    const copied = permits.change(change, now());
+    // Before the store, which may throw: the edges must learn of the change in any case.
+    const sent = copied ? this.#sendSoon() : millis(0);
+    const isRead = forget().some((answer) => answer.isRead) || undefined;
+    const leasedFor = await sent;
+    if (leasedFor === undefined) throw new Error("the hub did not confirm that edges' copies are recalled");
+    return { copied, leasedFor, isRead };
+  }
+
+  /** Repeats recalls that have failed. Call it under a lease, which shows that the hub answers. */
+  resume(): void {
+    if (this.#messages === 0 && this.#ports.permits.owed !== undefined) void this.#sendSoon();
+  }
+
+  #sendSoon(): Promise<Millis | undefined> {
+    if (this.#next !== undefined) return this.#next;
+    this.#messages += 1;
+    this.#next = this.#latest.then(() => {
+      this.#next = undefined;
+      return this.#send().finally(() => {
+        this.#messages -= 1;
+      });
+    });
+    this.#latest = this.#next;
+    return this.#next;
+  }
+
+  async #send(): Promise<Millis | undefined> {
+    const { permits, after, tellHub } = this.#ports;
+    // Another shard of the isolate may have sent them. Only the hub knows how long to wait.
+    const recall = permits.owed ?? { changed: [], upTo: 0 };
+    const scopes = recall.changed === "everything" ? undefined : recall.changed;
+    const answer = await tellHub({ v: 1, scopes }).catch(() => undefined);
+    if (answer === undefined) return undefined;
+    permits.numbered(recall);
+    // Until then, a second change has to wait for the same copies.
+    // mutant: recalled-at-once, with permits.recalled(recall);
+    after(answer.appliesIn, () => permits.recalled(recall));
+    return answer.appliesIn;
+  }
+}

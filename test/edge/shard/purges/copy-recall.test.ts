@@ -1,0 +1,131 @@
+// Changes by unsafe methods, and the copies that edges have of what they change.
+
+import { describe, expect, test } from "vitest";
+import { PURGE_LIMITS } from "../../../../control-plane/purge/limits.ts";
+import { SHARD_LIMITS } from "../../../../edge/limits.ts";
+import { EdgeWorld } from "../../../fixtures/edge-world.ts";
+
+const LEASE = SHARD_LIMITS.sentValidMillis;
+const OTHER = { urls: ["http://site.test/other"] };
+
+async function withCopy(fields: Record<string, string> = {}): Promise<EdgeWorld> {
+  const world = new EdgeWorld();
+  world.dataCentre.ignoresDeletions = true;
+  await world.copied(fields);
+  return world;
+}
+
+/** A new isolate, which has a lease and finds the page in the store. */
+async function elsewhere(world: EdgeWorld): Promise<void> {
+  await world.pass(LEASE);
+  world.newIsolate();
+  await world.leased();
+}
+
+describe("a change by an unsafe method", () => {
+  test("through the same isolate takes effect there at once", async () => {
+    const world = await withCopy();
+    const changing = world.visit({}, { method: "POST" });
+    (await world.only()).answer(204, {});
+    await changing;
+    expect(await world.fetched()).toBe("origin 200 new");
+  });
+
+  test.each([
+    ["its URL", {}],
+    ["its group", { urls: [], groups: ["Shoes"] }],
+  ])("of %s waits for the leases from before, and reaches a copy in the store", async (_what, change) => {
+    const world = await withCopy({ "cache-groups": '"Shoes"' });
+    expect(await world.change(change)).toMatchObject({ copied: true, leasedFor: LEASE });
+    await elsewhere(world);
+    expect(await world.fetched()).toBe("origin 200 new");
+  });
+
+  test("of a resource without copies waits for nothing, and leaves the hub and the copies alone", async () => {
+    const world = await withCopy();
+    expect(await world.change(OTHER)).toMatchObject({ copied: false, leasedFor: 0 });
+    await elsewhere(world);
+    expect([await world.visit(), world.recalls]).toEqual(["edge 200 old", 0]);
+  });
+
+  test("waits with an earlier one for the same copies, and not after they are gone", async () => {
+    const world = await withCopy();
+    await world.change();
+    await world.pass(400);
+    expect(await world.change()).toMatchObject({ copied: true, leasedFor: LEASE - 400 });
+    await world.pass(LEASE);
+    await world.copied();
+    expect(await world.visit()).toBe("shard 200 old");
+    expect(await world.change()).toMatchObject({ copied: false });
+  });
+
+  test("keeps its resource from being copied for a minute only", async () => {
+    const world = await withCopy();
+    await world.change();
+    await world.pass(SHARD_LIMITS.changedUncopiedMillis);
+    await world.copied({}, "new");
+    expect(await world.visit()).toBe("edge 200 new");
+  });
+
+  test("is not undone by a response that was sent before it", async () => {
+    const world = new EdgeWorld();
+    await world.fetched("old");
+    const { promise, resolve } = Promise.withResolvers<void>();
+    world.slow = promise;
+    const late = world.visit();
+    await world.settle();
+    world.slow = undefined;
+    await world.change();
+    await world.leased();
+    resolve();
+    expect(await late).toBe("shard 200 old");
+    expect(await world.fetched()).toBe("origin 200 new");
+  });
+
+  test("that is no longer listed still reaches a copy", async () => {
+    const world = await withCopy();
+    await world.change();
+    const { count, ...rest } = world.changes;
+    world.changes = {
+      ...rest,
+      count: count + PURGE_LIMITS.listedChanges,
+      scopes: Array(PURGE_LIMITS.listedChanges).fill(7),
+    };
+    await world.pass(LEASE);
+    await elsewhere(world);
+    expect(await world.fetched()).toBe("origin 200 new");
+  });
+
+  test("has all copies confirmed, once, if another isolate may have permitted some", async () => {
+    const world = await withCopy();
+    world.permits.assumeCopies();
+    expect(await world.change(OTHER)).toMatchObject({ copied: true });
+    await elsewhere(world);
+    expect(await world.visit()).toBe("shard 200 old");
+    expect(await world.change(OTHER)).toMatchObject({ copied: false });
+    expect(await world.change()).toMatchObject({ copied: true });
+  });
+
+  test("fails without the hub, and its copies are recalled when the hub is back", async () => {
+    const world = await withCopy();
+    world.hubReachable = false;
+    await expect(world.change()).rejects.toThrow("hub");
+    world.hubReachable = true;
+    world.recall.resume();
+    await world.settle();
+    await elsewhere(world);
+    expect(await world.fetched()).toBe("origin 200 new");
+  });
+
+  test("shares its message to the hub with all that arrive while another is under way", async () => {
+    const world = await withCopy();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    world.hubAnswers = promise;
+    const changes = [world.change()];
+    await world.settle();
+    for (let count = 0; count < 100; count += 1) changes.push(world.change());
+    resolve();
+    await Promise.all(changes);
+    expect(world.recalls).toBe(2);
+  });
+});
