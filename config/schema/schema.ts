@@ -169,8 +169,8 @@ export const routeSchema = z.strictObject({
    */
   whenCutOff: z.enum(["serve", "revalidate", "refuse"]).default("serve"),
   /**
-   * Whether busy edges answer frequent requests themselves, from copies of small stored responses. A purge is
-   * `complete` once it has reached them, too. Routes with `residency` have no copies, because an edge may be anywhere.
+   * Whether the visitor's data centre answers from copies of stored responses. A purge is `complete` once it has
+   * reached them, too. Routes with `residency` have no copies, because an edge may be anywhere.
    */
   edgeCache: z.enum(["auto", "never"]).default("auto"),
   /** @deprecated Write `edgeCache`: `true` is read as `auto`, and `false` as `never`. */

@@ -1,6 +1,6 @@
 // A client's request at the edge: it is admitted, sent to the owner of its key in the best region (or the next, if that
 // region is lost), and its response is explained. The route's own actions run before and after (docs/routes.md). The
-// edge stores only copies, under a lease (regions/edge-cache.ts). Its memory of lost and drained regions is a hint: if
+// edge stores only copies, under a lease (regions/copies/). Its memory of lost and drained regions is a hint: if
 // it is wrong, responses take longer but still arrive.
 
 import { LIMITS } from "../../config/limits.ts";
