@@ -199,7 +199,11 @@ export class HubCore {
    */
   async sync(request: SyncRequest): Promise<SyncResponse> {
     await this.#catchUp(join(request.vector, request.want ?? {}), millis(HUB_LIMITS.wantTimeoutMillis));
-    const leaseMillis = (await this.#mayLease()) ? millis(LIMITS.leaseMillis) : undefined;
+    const permit = request.atOnce === true ? this.#peers.leasePermission.atOnce() : "decided";
+    const lease = millis(LIMITS.leaseMillis);
+    const leaseMillis = permit === "decided" && (await this.#mayLease()) ? lease : undefined;
+    const pending =
+      permit === "decided" ? undefined : { provisionalMillis: permit === "provisional" ? lease : undefined };
     // Only the region's current hub may grant a lease, and this one may have been replaced while it waited.
     this.#ports.log.touch();
     this.#holders.hold(request);
@@ -211,6 +215,7 @@ export class HubCore {
       ring: state && describe(state),
       changes: this.changeLog.changes,
       leaseMillis,
+      pending,
     };
   }
 

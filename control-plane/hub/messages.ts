@@ -145,6 +145,7 @@ export const messages = {
     vector,
     appliesIn: duration.optional(),
     want: vector.optional(),
+    atOnce: z.literal(true).optional(),
   }),
   changed: z.object({ v: v1, scopes: z.array(counter).optional() }),
   exchange: z.object({

@@ -58,6 +58,8 @@ export interface SyncRequest {
    * its peers.
    */
   readonly want?: Vector;
+  /** The hub should answer with `pending` instead of waiting until it has heard other hubs. */
+  readonly atOnce?: true;
 }
 export interface SyncResponse extends PurgeNews {
   /** Regions that take no clients. */
@@ -76,6 +78,11 @@ export interface SyncResponse extends PurgeNews {
    * answer. Absent while the hub has not heard enough other hubs recently (hub/peers/lease-permission.ts).
    */
   readonly leaseMillis?: Millis;
+  /**
+   * The hub is querying other hubs, so a request without `atOnce` will probably get a lease. `provisionalMillis` is a
+   * lease for routes with `whenCutOff: "serve"` only.
+   */
+  readonly pending?: { readonly provisionalMillis?: Millis };
 }
 
 /** How a region's keys are divided among its shards, by its hub (hub/region-ring.ts). */

@@ -4,6 +4,9 @@
 //       └────> fill ──> done   the fetched response may be released, or the edge is referred to the origin
 //                └────> look | fill     a new lookup is needed, or a response of the client's own
 //
+// After a pause the lease may still be pending. A fill begins without it. Whatever would release a stored response goes
+// to the state `lease` instead, and from there to a new lookup.
+//
 // Knowledge of purges, leases and variants may change during every wait, so each earlier decision is checked again
 // afterwards. Where that matters, the interleaving is written at the check. A request that never gets a response it may
 // release repeats the lookup `SHARD_LIMITS.fillAttempts` times and then fails.
@@ -35,8 +38,12 @@ import { answersFromPart, howToFill } from "./fill/part-wanted.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import { type Found, forwardReason, usesOf } from "./request/lookup-result.ts";
 import { impersonal, type ShardRequest, timeLeft } from "./request/shard-request.ts";
+import type { Hit } from "./store/shard-store.ts";
 
-type RequestState = { readonly at: "look" } | FillState | { readonly at: "done"; readonly answer: TierResponse };
+type RequestState =
+  | { readonly at: "look" | "lease" }
+  | FillState
+  | { readonly at: "done"; readonly answer: TierResponse };
 
 interface FillState {
   readonly at: "fill";
@@ -77,6 +84,7 @@ export interface CacheParts {
 }
 
 const LOOK: RequestState = { at: "look" };
+const LEASE: RequestState = { at: "lease" };
 const done = (answer: TierResponse): RequestState => ({ at: "done", answer });
 
 export class CachedRequest {
@@ -90,6 +98,8 @@ export class CachedRequest {
   /** How often a large object changed during this request. */
   readonly #changed: number;
   #attemptsLeft: number = SHARD_LIMITS.fillAttempts;
+  /** Where the lookup before the lease found the response, which has been in memory since. */
+  #foundIn: Hit["from"] | undefined;
 
   /** After `signal` fires the response has no reader. */
   constructor(parts: CacheParts, shardRequest: ShardRequest, signal: CancelSignal | undefined) {
@@ -105,6 +115,10 @@ export class CachedRequest {
       switch (state.at) {
         case "look":
           state = this.#look();
+          break;
+        case "lease":
+          this.#request = await this.#parts.judge.withLease(this.#request);
+          state = LOOK;
           break;
         case "fill":
           state = await this.#fill(state);
@@ -123,6 +137,11 @@ export class CachedRequest {
     if (found.kind !== "entry" || !answersFromPart(shardRequest.request, found.entry))
       return this.#toFill(travel, found);
     const { entry, reuse } = found;
+    // mutant: hits-while-the-lease-is-pending
+    if (this.#isPending && (reuse.kind === "fresh" || reuse.kind === "stale-while-revalidate")) {
+      this.#foundIn = found.from;
+      return LEASE;
+    }
     switch (reuse.kind) {
       case "fresh":
         return done(this.#hit(found, reuse.ttl));
@@ -143,7 +162,7 @@ export class CachedRequest {
     const copy = grantCopy(ports, shardRequest, entry);
     // mutant: any-copy-is-confirmed, with copy !== undefined && has !== undefined
     const isConfirmed = copy !== undefined && copy.id === has;
-    const source = askedAs === "earlier-owner" ? askedAs : from;
+    const source = askedAs === "earlier-owner" ? askedAs : (this.#foundIn ?? from);
     const how = source !== "memory" ? source : isConfirmed ? "confirmed" : undefined;
     const detail = shardRequest.leaseState.kind === "cut-off" ? "cut-off" : how;
     const answer = releaser.stored(shardRequest, entry, { kind: "hit", ttl, detail });
@@ -151,6 +170,10 @@ export class CachedRequest {
     if (copy === undefined || !(isWhole || isConfirmed)) return answer;
     const granted = { ...answer, facts: { ...answer.facts, copyable: copy } };
     return isConfirmed ? confirmation(granted) : granted;
+  }
+
+  get #isPending(): boolean {
+    return this.#request.leaseState.kind === "pending";
   }
 
   /** Repeats the lookup, because a response could not be released. */
@@ -188,17 +211,14 @@ export class CachedRequest {
     }
     const left = timeLeft(shardRequest, ports.now());
     // After several lookups the client may have given up, so nothing new is begun for it.
-    if (left === 0) return this.#mayServeStale(found) ? this.#stale(found.entry, "late") : this.#fail(FAILURES.tooLate);
+    if (left === 0) return this.#staleOrFail(found, FAILURES.tooLate, "late");
     const joined = flights.joinOrBegin(withDemand(shardRequest, { uses: usesOf(found), waits: true }), {
       confirm: judge.entryToConfirm(shardRequest, found),
       sharing,
       learned: this.#learned,
       how: howToFill(shardRequest, found, sharing === "shared" ? "shared" : "alone", this.#changed),
     });
-    if (joined === undefined) {
-      const failure = joinFailure(shardRequest);
-      return this.#mayServeStale(found) ? this.#stale(found.entry, failure.code) : this.#fail(failure);
-    }
+    if (joined === undefined) return this.#staleOrFail(found, joinFailure(shardRequest));
     const mayLeaveEarly = joined.flight.shared && left > SHARD_LIMITS.staleAfterMillis && this.#mayServeStale(found);
     if (mayLeaveEarly && (await this.#isSlow(joined)) && this.#mayServeStale(found)) {
       // The fill continues as if its first request still waited. Otherwise a slow page would never be refreshed.
@@ -340,6 +360,12 @@ export class CachedRequest {
     return (
       usableOnErrorUntil !== undefined && usableOnErrorUntil > ports.now() && judge.entryVerdict(found.entry) !== "hard"
     );
+  }
+
+  /** The answer to a request that gets no fill. */
+  #staleOrFail(found: Found, failure: UpstreamFailure, detail: string = failure.code): RequestState {
+    if (!this.#mayServeStale(found)) return this.#fail(failure);
+    return this.#isPending ? LEASE : this.#stale(found.entry, detail);
   }
 
   #stale(entry: Entry, detail: string): RequestState {

@@ -19,7 +19,7 @@ import type { TierRequest } from "../tier/tier.ts";
 import type { FillResult } from "./fill/flight.ts";
 import { answersFromPart } from "./fill/part-wanted.ts";
 import { isProvenByConfirmation, type Trust, trustOf } from "./purges/cut-off.ts";
-import type { Knowledge } from "./purges/purge-knowledge.ts";
+import type { Knowledge, LeaseUse } from "./purges/purge-knowledge.ts";
 import { stampFor } from "./purges/stamp.ts";
 import type { Found } from "./request/lookup-result.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
@@ -51,9 +51,10 @@ export class Judge {
   /** Renews the lease if it has expired during a fill: every first byte needs a live lease. */
   async withLease(shardRequest: ShardRequest): Promise<ShardRequest> {
     const { knowledge } = this.#ports;
+    const { leaseState, route, request } = shardRequest;
     // mutant: lease-guards-hits-only
-    if (shardRequest.leaseState.kind === "leased" && knowledge.leaseLeft > 0) return shardRequest;
-    return { ...shardRequest, leaseState: await knowledge.ensure(shardRequest.request.context.vector) };
+    if (leaseState.kind === "leased" && knowledge.leaseLeftFor(route) > 0) return shardRequest;
+    return { ...shardRequest, leaseState: await knowledge.ensure(request.context.vector, route) };
   }
 
   /** How far the stored responses can be trusted for this request. */
@@ -176,9 +177,9 @@ export class Judge {
    * For how long the receiver may release a response that is released now. It counts from before the receiver sent its
    * request, so earlier than `arrivedAt`. The limit is the end of the lease, or `until` if there is none.
    */
-  validFor(arrivedAt: EpochMillis, until?: EpochMillis): Millis | undefined {
+  validFor(arrivedAt: EpochMillis, until?: EpochMillis, route?: LeaseUse): Millis | undefined {
     const { knowledge, now } = this.#ports;
-    const valid = knowledge.send(until);
+    const valid = knowledge.send(until, route);
     return valid === undefined ? undefined : millis(Math.max(0, between(arrivedAt, now()) + valid));
   }
 

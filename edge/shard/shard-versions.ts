@@ -41,6 +41,9 @@ interface ShardVersionsContext<Parts> {
   clear(): void;
 }
 
+/** Versions are pushed to every hub, so its answer is enough, and nothing waits until it has heard the others. */
+const ANY_LEASE = { whenCutOff: "serve" } as const;
+
 /** Under this name a shard remembers the versions in use. */
 const TAKEN_OVER = "versions";
 
@@ -94,7 +97,7 @@ export class ShardVersions<Parts> {
   /** The version for a request; undefined if this shard must not answer it, or lacks the version. */
   async for({ context }: TierRequest): Promise<VersionParts<Parts> | undefined> {
     const { knowledge, region } = this.#context;
-    if (knowledge.leaseLeft === 0) await knowledge.ensure(context.vector);
+    if (knowledge.leaseLeft === 0) await knowledge.consult(context.vector, ANY_LEASE);
     if (this.#adopted !== knowledge.versions && !(await this.takeOver())) return undefined;
     const id = context.handledUnder?.version ?? COMPILED;
     const known = this.#made.get(id);
@@ -158,7 +161,7 @@ export class ShardVersions<Parts> {
   /** Tells an edge which version it should use, with its content if the edge has another one. */
   async tell({ handledUnder }: VersionAsked): Promise<VersionTold> {
     const { knowledge } = this.#context;
-    await knowledge.ensure({});
+    await knowledge.consult({}, ANY_LEASE);
     const version = versionIn(knowledge.versions, handledUnder.region);
     if (version === handledUnder.version) return { v: 1, version };
     const content = (await this.#version(version))?.content;

@@ -106,7 +106,11 @@ export class ShardCore {
     const arrival = { request, arrivedAt: now() };
     const route = routeNamed(config, context.route);
     if (route === undefined) return this.#releaser.failed(arrival, FAILURES.unknownRoute);
-    const leaseState = await knowledge.ensure(context.vector);
+    // A route that refuses must know its lease before it contacts the origin, and a segment is usually stored.
+    const needsLease = route.whenCutOff === "refuse" || context.segment !== undefined;
+    const leaseState = await (needsLease
+      ? knowledge.ensure(context.vector, route)
+      : knowledge.consult(context.vector, route));
     if (leaseState.kind === "behind") {
       if (context.tier === "shield") return { v: 1, vector: knowledge.vector };
       return this.#releaser.failed(arrival, FAILURES.unknownPurge);
@@ -118,7 +122,7 @@ export class ShardCore {
     if (context.segment !== undefined) {
       const answer = await this.#large.answer(shardRequest, context.segment);
       return segmentResponse(answer, request, knowledge.purges, (outcome, upstream) =>
-        this.#releaser.releasing(arrival, outcome, upstream && { answer: upstream }),
+        this.#releaser.releasing(shardRequest, outcome, upstream && { answer: upstream }),
       );
     }
     if (context.passes) return this.#pass(shardRequest, signal);

@@ -358,6 +358,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     vector: numbers,
     "appliesIn?": "milliseconds",
     "want?": numbers,
+    "atOnce?": true,
   },
   "/sync answer": {
     ...purgeNews,
@@ -366,6 +367,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "versions?": rollout.versions,
     "changes?": regionChanges,
     "leaseMillis?": "milliseconds",
+    "pending?": { "provisionalMillis?": "milliseconds" },
   },
   "/changed": { v: 1, "scopes?": ["number"] },
   "/changed answer": { v: 1, appliesIn: "milliseconds" },

@@ -9,6 +9,7 @@ import type { Scope } from "../../control-plane/purge/event.ts";
 import { Chance } from "./chance.ts";
 import { crowds, outages } from "./crowds.ts";
 import { PARTITIONS } from "./partitions.ts";
+import { quiet, quietAndCutOff } from "./pauses.ts";
 import { type Clock, MOST_DRIFT, mixed, type Plan, SAFETY_MILLIS, type Step } from "./plan.ts";
 import { idle, ringChanges } from "./ring-changes.ts";
 import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf, several } from "./steps.ts";
@@ -28,6 +29,8 @@ export const FAMILIES = [
   "lost-log",
   "two-logs",
   "lost-report",
+  "quiet",
+  "quiet-cut",
   "slow-origin",
   "partitions",
   "other-regions",
@@ -62,7 +65,8 @@ export const FAMILIES = [
  * and purge them. `idle-rings`: the situation of `rings` in which shards without requests are told of changes.
  * `versions`: as in `rings`, while the configuration changes which objects are cached. `stays-complete`: some regions
  * are lost after a purge was reported as complete, and the others are asked for its state. `crowds`: many visitors
- * request one page at once. `outages`: the same, while the origin answers with errors.
+ * request one page at once. `outages`: the same, while the origin answers with errors. `quiet`, `quiet-cut`: a
+ * region's first requests after a pause (pauses.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
@@ -376,6 +380,8 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
     };
   },
 
+  quiet: (chance) => quiet(chance, common(0, chance).links),
+  "quiet-cut": quietAndCutOff,
   ...PARTITIONS,
   rings: (chance) => ringChanges(chance),
   "idle-rings": (chance) => ringChanges(chance, [idle]),

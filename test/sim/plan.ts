@@ -136,6 +136,8 @@ export interface Plan {
   readonly lasts: number;
   /** No fault may cause a client to get an error. */
   readonly answersAll: boolean;
+  /** Only hubs are cut off from each other, so receipts also wait for responses that say `cut-off`. */
+  readonly isCutOffCovered?: boolean;
   /** No message, node or stored response is lost (checks/sharing.ts). */
   readonly isCalm?: boolean;
   /** The most origin requests in the safety phase: in all, or without those that edges send themselves. */

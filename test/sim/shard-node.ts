@@ -226,7 +226,7 @@ export class Instance {
     isolate.versions ??= new KnownVersions(config, () => isolate.knowledge?.purges.respell());
     isolate.knowledge ??= new IsolateKnowledge(new PurgeSet(isolate.versions.canonicalUrls, limits));
     this.knowledge = new Knowledge(
-      async (vector, want) => {
+      async (vector, want, when) => {
         const message = {
           v: 1,
           shard: index,
@@ -234,12 +234,13 @@ export class Instance {
           vector,
           appliesIn: this.knowledge.appliesIn,
           ...(want === undefined ? {} : { want }),
+          ...when,
         } as const;
         const news = site.within(this.life, "sync", around.sync(region, message), SHARD_LIMITS.syncTimeoutMillis);
         const unleased = (): void => {
           this.unleasedAt = site.around.scheduler.now;
         };
-        news.then(({ leaseMillis }) => leaseMillis === undefined && unleased(), unleased);
+        news.then(({ leaseMillis, pending }) => (leaseMillis ?? pending) === undefined && unleased(), unleased);
         return news;
       },
       now,

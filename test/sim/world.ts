@@ -104,7 +104,8 @@ class World {
     const otherCache = new OriginCache(fromOrigin, this.#time);
     this.#read = plan.otherCache ? (fetch, request) => otherCache.read(fetch, request) : fromOrigin;
     this.#platformCache = new OriginCache(this.#read, this.#time);
-    const site = { servesWhenCutOff: plan.whenCutOff === "serve", otherCache: plan.otherCache };
+    const servesWhenCutOff = plan.whenCutOff === "serve" && plan.isCutOffCovered !== true;
+    const site = { servesWhenCutOff, otherCache: plan.otherCache };
     this.#releases = new ReleaseChecks(this.#findings, this.#time, this.#origin, this.#purges, this.#hubs, site);
     this.#fetches = new FetchChecks(this.#findings, this.#time);
     this.#sharing = new SharingChecks(this.#findings, this.#time, this.#origin, plan);

@@ -44,6 +44,7 @@ export interface Checkpoint extends Pick<LogBase, "standing" | "records"> {
 /**
  * Small facts that survive a restart:
  * - `joined`: the set of regions with which the hub has joined
+ * - `heard`: when this hub last heard enough others to grant leases (peers/lease-permission.ts)
  * - `repairs`: how many repairs in a row left some hub behind
  * - `leasesUntil`: an instant by this hub's clock after which none of its leases is valid
  * - `earlierLeasesUntil`: the same for leases that were granted by the majority of an earlier set of regions
@@ -53,6 +54,7 @@ export interface Checkpoint extends Pick<LogBase, "standing" | "records"> {
  */
 export type Remembered =
   | "joined"
+  | "heard"
   | "repairs"
   | "leasesUntil"
   | "earlierLeasesUntil"

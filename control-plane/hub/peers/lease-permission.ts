@@ -2,13 +2,16 @@
 // included, that one of them belongs to every majority (membership/majority.ts). A purge is complete only once a
 // majority has it, so this hub has it too, or its leases from before have expired. Hearings are renewed in the
 // background after half their time, by traffic: without lease requests and monitoring there are no queries.
+// After a pause, older hearings still permit provisional leases, for routes that serve while cut off: receipts wait
+// `cutOffServeMillis` longer for such routes anyway (receipts/lease-times.ts).
 
 import { LIMITS } from "../../../config/limits.ts";
-import { between, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { majorityOf, quorumOf, type RegionSet, regionSet } from "../../membership/majority.ts";
 import type { ExchangeResponse } from "../../purge/wire.ts";
 import { HUB_LIMITS } from "../limits.ts";
+import type { EventLog } from "../log/log.ts";
 import type { HubPlace } from "../ports.ts";
 import type { Joining } from "./joining.ts";
 import { isFailing, isUntried, type PeerLink, unansweredSince } from "./peer-link.ts";
@@ -22,6 +25,9 @@ export interface PeerExchange {
 }
 
 const HEARING = millis(LIMITS.hearingMillis);
+const PROVISIONAL_HEARING = millis(LIMITS.hearingMillis + LIMITS.cutOffServeMillis);
+
+type Facts = Pick<EventLog, "recall" | "remember">;
 
 export class LeasePermission {
   readonly #joining: Joining;
@@ -29,14 +35,16 @@ export class LeasePermission {
   readonly #others: readonly RegionId[];
   readonly #exchange: PeerExchange;
   readonly #hearing = new Hearing();
+  readonly #logged: LoggedHearing;
   /** Regions whose hubs are being queried. */
   readonly #queried = new Set<RegionId>();
 
-  constructor(joining: Joining, { region, regions }: HubPlace, exchange: PeerExchange) {
+  constructor(joining: Joining, log: Facts, { region, regions }: HubPlace, exchange: PeerExchange) {
     this.#joining = joining;
     this.#regions = regionSet(regions);
     this.#others = regions.filter((other) => other !== region);
     this.#exchange = exchange;
+    this.#logged = new LoggedHearing(log, this.#regions);
   }
 
   /** A hub answered a query sent at `askedAt`, and this hub has all events that the answer named. */
@@ -48,11 +56,15 @@ export class LeasePermission {
     if (response.joining !== undefined) return;
     // mutant: hearing-from-the-answer, with this.#hearing.heard(response.region, this.#exchange.now());
     this.#hearing.heard(response.region, askedAt);
+    const since = this.#hearing.since(quorumOf(this.#others.length + 1) - 1);
+    // Until enough answers to this round of queries have arrived, the instant is that of an earlier round.
+    if (since !== undefined && askedAt - since < HEARING / 2) this.#logged.note(since);
   }
 
   /** The log was abandoned, and its hearings with it. */
   forget(): void {
     this.#hearing.forget();
+    this.#logged.forget();
   }
 
   /** Since when a region's hub has not answered this one (peer-link.ts). */
@@ -75,13 +87,21 @@ export class LeasePermission {
    * which bounds the wait, for the nearest ones.
    */
   async mayLease(until: (holds: () => boolean) => Promise<unknown>): Promise<boolean> {
-    if (!this.#joining.isDone || !this.#isQuorum((region) => this.#isHeard(region, millis(HEARING / 2)))) this.query();
-    // Hubs that have just failed to answer are not waited for.
-    const mayAnswer = (region: RegionId): boolean => this.#queried.has(region) && !this.#isFailing(region);
-    const isDecided = (): boolean =>
-      this.#isLive() || !this.#isQuorum((region) => this.#isHeard(region) || mayAnswer(region));
-    if (!this.#isLive()) await until(isDecided);
+    this.#renew();
+    if (!this.#isLive()) await until(() => this.#isDecided());
     return this.#isLive();
+  }
+
+  /**
+   * What a shard gets that does not want to wait for other hubs, which are queried meanwhile. `decided`: `mayLease`
+   * need not wait, or this hub has not joined, so its purges are of no use yet.
+   */
+  atOnce(): "decided" | "provisional" | "hearing" {
+    this.#renew();
+    if (!this.#joining.isDone || this.#isDecided()) return "decided";
+    // mutant: provisional-for-ever
+    const isRecent = this.#hasHeardEnough(PROVISIONAL_HEARING);
+    return isRecent ? "provisional" : "hearing";
   }
 
   /**
@@ -109,10 +129,27 @@ export class LeasePermission {
     }
   }
 
+  /** A lease is requested: renews hearings that are in their second half. */
+  #renew(): void {
+    this.#logged.want();
+    if (!this.#joining.isDone || !this.#hasHeardEnough(millis(HEARING / 2))) this.query();
+  }
+
+  /** Whether waiting would change nothing. Hubs that have just failed to answer are not waited for. */
+  #isDecided(): boolean {
+    const mayAnswer = (region: RegionId): boolean => this.#queried.has(region) && !this.#isFailing(region);
+    return this.#isLive() || !this.#isQuorum((region) => this.#isHeard(region) || mayAnswer(region));
+  }
+
   #isLive(): boolean {
     // mutant: leases-before-joining
     const hasJoined = this.#joining.isDone;
-    return hasJoined && this.#isQuorum((region) => this.#isHeard(region));
+    return hasJoined && this.#hasHeardEnough(HEARING);
+  }
+
+  #hasHeardEnough(within: Millis): boolean {
+    const isLogged = isWithin(this.#logged.earlierAt, this.#exchange.now(), within);
+    return isLogged || this.#isQuorum((region) => this.#isHeard(region, within));
   }
 
   /** Whether this hub and those others of which `counts` is true belong to every majority. */
@@ -151,9 +188,60 @@ class Hearing {
 
   /** Whether a region's hub was heard by a query sent at most `within` before `now`. */
   isHeard(region: RegionId, now: EpochMillis, within: Millis): boolean {
-    const askedAt = this.#askedAt.get(region);
-    // A clock that was set back voids the hearing instead of extending it.
-    // mutant: hearing-for-ever
-    return askedAt !== undefined && now >= askedAt && now - askedAt <= within;
+    return isWithin(this.#askedAt.get(region), now, within);
+  }
+
+  /** The latest instant since which `count` hubs were heard; undefined if fewer were, or if none is needed. */
+  since(count: number): EpochMillis | undefined {
+    return [...this.#askedAt.values()].sort((one, other) => other - one)[count - 1];
+  }
+}
+
+function isWithin(askedAt: EpochMillis | undefined, now: EpochMillis, within: Millis): boolean {
+  // A clock that was set back voids the hearing instead of extending it.
+  // mutant: hearing-for-ever
+  return askedAt !== undefined && now >= askedAt && now - askedAt <= within;
+}
+
+// The platform evicts a hub after ten idle seconds, so the log keeps when enough hubs were last heard. A hearing is a
+// statement about the log: it is written after the events that it stands for, and is lost with them. So it holds for
+// every later instance, in any isolate. It costs a row in half a hearing at most, and only while leases are requested.
+
+class LoggedHearing {
+  readonly #log: Facts;
+  readonly #regions: RegionSet;
+  #loggedAt: EpochMillis | undefined;
+  #isWanted = false;
+  /** When an earlier instance heard enough hubs, at the earliest: it may have had another clock. */
+  earlierAt: EpochMillis | undefined;
+
+  constructor(log: Facts, regions: RegionSet) {
+    this.#log = log;
+    this.#regions = regions;
+    const logged = JSON.parse(log.recall("heard") ?? "{}") as { regions?: RegionSet; at: EpochMillis };
+    // Enough hubs of other regions may be too few of these.
+    if (logged.regions !== regions) return;
+    this.#loggedAt = logged.at;
+    // mutant: logged-hearing-is-new, with epochMillis(logged.at + HEARING)
+    this.earlierAt = epochMillis(logged.at - HUB_LIMITS.restartSkewMillis);
+  }
+
+  /** A lease is requested, so the next hearing is worth a row. */
+  want(): void {
+    this.#isWanted = true;
+  }
+
+  /** Enough hubs have been heard by queries sent at `at` or later. */
+  note(at: EpochMillis): void {
+    if (!this.#isWanted || (this.#loggedAt !== undefined && Math.abs(at - this.#loggedAt) < HEARING / 2)) return;
+    this.#log.remember("heard", JSON.stringify({ regions: this.#regions, at }));
+    this.#loggedAt = at;
+    this.#isWanted = false;
+  }
+
+  /** The log was abandoned. */
+  forget(): void {
+    this.#loggedAt = undefined;
+    this.earlierAt = undefined;
   }
 }

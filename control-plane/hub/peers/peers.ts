@@ -72,7 +72,7 @@ export class Peers {
     this.#alarm = new RepairAlarm(ports);
     this.quorum = new Quorum(ledger, this.#held, place, now);
     this.joining = new Joining(ledger, ports.log, place, now);
-    this.leasePermission = new LeasePermission(this.joining, place, {
+    this.leasePermission = new LeasePermission(this.joining, ports.log, place, {
       now,
       link: (region) => this.#link(region),
       exchangeWith: (region) => this.exchangeWith(region),

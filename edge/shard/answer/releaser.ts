@@ -16,6 +16,7 @@ import type { FillResult } from "../fill/flight.ts";
 import { bodyOf } from "../fill/part-wanted.ts";
 import { selectionFacts } from "../fill/selection.ts";
 import type { Judge, JudgePorts } from "../judge.ts";
+import type { LeaseUse } from "../purges/purge-knowledge.ts";
 import { isFromOtherCache } from "../purges/settling.ts";
 import { type ForwardReason, forwarded, withDetails } from "../request/lookup-result.ts";
 import { type ShardRequest, withoutRange } from "../request/shard-request.ts";
@@ -101,14 +102,14 @@ export class Releaser {
   }
 
   /** What every response reports about the shard at the moment of release. */
-  releasing({ request, arrivedAt }: ArrivedRequest, outcome: Outcome, from?: From): ReleaseFacts {
+  releasing({ request, arrivedAt, route }: ArrivedRequest, outcome: Outcome, from?: From): ReleaseFacts {
     const { knowledge, now, others } = this.#ports;
     const took = millis(Math.max(0, between(arrivedAt, now())));
     const below = lastOf(from?.answer.timings ?? {}, took);
     const own = millis(took - timeSpent(below));
     const timings: Timings = { ...below, [request.context.tier]: own };
     const { vector, drained } = knowledge;
-    const validFor = this.#judge.validFor(arrivedAt, from?.until);
+    const validFor = this.#judge.validFor(arrivedAt, from?.until, route);
     const ring = others?.ring.weightsUnless(request.context.ring);
     return { outcome, vector, drained, ring, upstream: from?.answer.facts, timings, validFor };
   }
@@ -157,4 +158,6 @@ function lastOf(timings: Timings, most: Millis): Timings {
 export interface ArrivedRequest {
   readonly request: TierRequest;
   readonly arrivedAt: EpochMillis;
+  /** Absent only for errors. */
+  readonly route?: LeaseUse;
 }

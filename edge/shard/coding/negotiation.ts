@@ -40,7 +40,7 @@ import { forOrigin } from "../../upstream/passed-request.ts";
 import { withheldOf } from "../fill/selection.ts";
 import { flightKeyOf } from "../request/shard-request.ts";
 import { peek, watched } from "./plain-body.ts";
-import { answerFromSibling, type CodingRequest, inCoding, inForm, type SiblingPorts } from "./siblings.ts";
+import { answerFromSibling, type CodingRequest, inCoding, inForm, type SiblingPorts, siblingOf } from "./siblings.ts";
 
 export interface NegotiationPorts extends SiblingPorts {
   readonly config: Pick<Config, "maxRetentionSeconds">;
@@ -87,7 +87,7 @@ export class Negotiation {
 
   /** The origin's response in the coding that the request prefers. */
   async ask(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
-    const { origin } = this.#ports;
+    const { origin, knowledge } = this.#ports;
     if (request.context.passes) return origin(forOrigin(request, route), route);
     if (route.compress === "off" || route.mode !== "cache") return origin(request, route);
     // A part cannot be encoded, and only the origin knows which representation it belongs to.
@@ -98,6 +98,7 @@ export class Negotiation {
     // Fields that the request does not have select nothing.
     const selecting = (request.selecting ?? []).filter((name) => request.fields.has(name));
     const id = flightKeyOf({ ...wanted, request: inForm(request, "") }, selecting);
+    if (knowledge.isPending(route) && siblingOf(this.#ports, wanted) !== undefined) await knowledge.ensure({}, route);
     return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, id);
   }
 
@@ -192,7 +193,7 @@ export class Negotiation {
    */
   #mayJoin({ url, tags, vector, requestedAt }: CodingInFlight): boolean {
     const { knowledge, now } = this.#ports;
-    if (knowledge.leaseLeft === 0 && now() - requestedAt > LIMITS.leaseMillis) return false;
+    if (knowledge.leaseLeftFor(undefined) === 0 && now() - requestedAt > LIMITS.leaseMillis) return false;
     return knowledge.purges.verdict(purgeTarget(url, tags), vector) === "alive";
   }
 

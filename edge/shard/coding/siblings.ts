@@ -22,7 +22,7 @@ import type { ShardStore } from "../store/shard-store.ts";
 
 export interface SiblingPorts {
   readonly store: ShardStore;
-  readonly knowledge: Pick<Knowledge, "purges" | "leaseLeft">;
+  readonly knowledge: Pick<Knowledge, "purges" | "leaseLeftFor" | "isPending" | "ensure">;
   readonly now: () => EpochMillis;
   /** Encodes a body; `length` in bytes, if known. Undefined when all encoders are active. */
   readonly encode: (plain: ByteSource, coding: Coding, length: number | undefined) => ByteSource | undefined;
@@ -43,7 +43,7 @@ export interface CodingRequest extends CacheKey {
 /** The response made from a stored response of the same key in any coding; undefined if none is usable. */
 export function answerFromSibling(ports: SiblingPorts, wanted: CodingRequest): UpstreamAnswer | undefined {
   // Without a lease this tier asks the origin because it must not trust its store.
-  const validFor = ports.knowledge.leaseLeft;
+  const validFor = ports.knowledge.leaseLeftFor(wanted.route);
   // mutant: the-store-as-an-origin
   const sibling = validFor > 0 ? siblingOf(ports, wanted) : undefined;
   if (sibling === undefined) return undefined;

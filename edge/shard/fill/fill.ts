@@ -115,7 +115,7 @@ async function mergeConfirmation(
   // this body.
   const { knowledge } = ports;
   // mutant: 304-by-unknown-purges
-  const isJudged = coversAll(knowledge.vector, seen) || (await knowledge.ensure(seen)).kind !== "behind";
+  const isJudged = coversAll(knowledge.vector, seen) || (await knowledge.consult(seen)).kind !== "behind";
   // mutant: no-check-after-304
   const isPurged = !isJudged || knowledge.purges.verdict(confirm.target, confirm.seen) === "hard";
   const answers = answersFor(confirm.response, answer.fields, fill.policy.notModified);

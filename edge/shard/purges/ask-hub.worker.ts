@@ -38,8 +38,9 @@ export async function askHub(
   { env, region, shard, after, appliesIn }: AskingOfHub,
   vector: Vector,
   want: Vector | undefined,
+  when: Pick<SyncRequest, "atOnce">,
 ): Promise<SyncResponse> {
-  const message: SyncRequest = { v: 1, shard, isolate: isolateName(), vector, appliesIn, want };
+  const message: SyncRequest = { v: 1, shard, isolate: isolateName(), vector, appliesIn, want, ...when };
   try {
     const asked = { path: "/sync", message, timeoutMillis: SHARD_LIMITS.syncTimeoutMillis, after };
     return await askNode<SyncResponse>(nodesOf(env).hub(region), asked);

@@ -12,12 +12,13 @@ import type { LeaseState } from "./purge-knowledge.ts";
 
 /**
  * `full`: under a lease. `serve`: stored responses may be released without one. `ask`: only what was just fetched may.
+ * A request whose lease is pending plans as if it had it, and waits for it before any release (cached-request.ts).
  */
 export type Trust = "full" | "serve" | "ask" | "refuse";
 
 /** How far the known purges can be trusted at `now`. Requests that demand newer knowledge have been refused before. */
 export function trustOf(leaseState: LeaseState, route: Pick<Route, "whenCutOff">, tier: Tier, now: EpochMillis): Trust {
-  if (leaseState.kind === "leased") return "full";
+  if (leaseState.kind === "leased" || leaseState.kind === "pending") return "full";
   if (route.whenCutOff === "refuse" || leaseState.kind === "behind") return "refuse";
   const servesStill = leaseState.since !== undefined && between(leaseState.since, now) <= LIMITS.cutOffServeMillis;
   return route.whenCutOff === "serve" && tier === "shard" && servesStill ? "serve" : "ask";

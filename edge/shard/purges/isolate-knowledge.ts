@@ -38,6 +38,8 @@ export class IsolateKnowledge {
   #describedAt = epochMillis(0);
   /** When the lease expires; undefined if there never was one. */
   leasedUntil: EpochMillis | undefined;
+  /** When the provisional lease expires, which only routes that serve while cut off may use. */
+  #provisionalUntil: EpochMillis | undefined;
   /** When the hub last refused a lease or did not answer; undefined after it granted one. */
   refusedAt: EpochMillis | undefined;
   /**
@@ -65,6 +67,11 @@ export class IsolateKnowledge {
     if (now < (this.newsAt ?? 0)) return millis(0);
     // mutant: lease-for-ever, with millis(this.leasedUntil === undefined ? 0 : 2_000)
     return millis(Math.max(0, (this.leasedUntil ?? 0) - now));
+  }
+
+  /** The same for the provisional lease. */
+  provisionalLeft(now: EpochMillis): Millis {
+    return millis(now < (this.newsAt ?? 0) ? 0 : Math.max(0, (this.#provisionalUntil ?? 0) - now));
   }
 
   /**
@@ -153,6 +160,15 @@ export class IsolateKnowledge {
     // mutant: lease-from-the-answer, with latest(this.leasedUntil, addMillis(now, lease), addMillis(now, lease))
     this.leasedUntil = latest(this.leasedUntil, addMillis(requestedAt, lease), addMillis(now, lease));
     this.refusedAt = undefined;
+  }
+
+  /**
+   * The same for a provisional lease. It uses the minute for which a route serves while cut off, so that minute does
+   * not begin again after it.
+   */
+  grantedProvisionally(requestedAt: EpochMillis, lease: Millis, now: EpochMillis): void {
+    // mutant: a-minute-after-the-provisional, with $ this.leasedUntil = addMillis(requestedAt, millis(0));
+    this.#provisionalUntil = latest(this.#provisionalUntil, addMillis(requestedAt, lease), addMillis(now, lease));
   }
 }
 

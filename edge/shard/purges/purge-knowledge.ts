@@ -3,18 +3,26 @@
 // hub was asked. A shard requests one when a request needs it and renews it in the background at half its life; pushed
 // purges do not prolong it. An idle shard requests none. A shard that gets none is cut off, and the route decides
 // (cut-off.ts). Shards of a region that share an isolate share purges and lease (isolate-knowledge.ts).
+// After a pause the hub must hear other hubs first. It then answers at once with what it has, and the shard asks again
+// in the background. Meanwhile routes that serve while cut off may have a provisional lease, and fills may begin.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { isOverloaded } from "../../../config/runtime/object-fault.ts";
 import { addMillis, between, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { Config } from "../../../config/schema/schema.ts";
+import type { Config, Route } from "../../../config/schema/schema.ts";
 import type { ActiveVersions } from "../../../config/version/version.ts";
 import type { RegionChanges } from "../../../control-plane/purge/changes.ts";
 import type { PurgeDigest } from "../../../control-plane/purge/digest.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { coversAll, EMPTY_VECTOR, join, type Vector } from "../../../control-plane/purge/vector.ts";
-import type { ApplyRequest, PurgeNews, RegionRing, SyncResponse } from "../../../control-plane/purge/wire.ts";
+import type {
+  ApplyRequest,
+  PurgeNews,
+  RegionRing,
+  SyncRequest,
+  SyncResponse,
+} from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import type { IsolateKnowledge } from "./isolate-knowledge.ts";
 
@@ -22,6 +30,8 @@ import type { IsolateKnowledge } from "./isolate-knowledge.ts";
 export type LeaseState =
   /** Under a live lease, and not behind the request. */
   | { readonly kind: "leased" }
+  /** The hub has answered, and is hearing other hubs. A fill may begin, but nothing may be released yet. */
+  | { readonly kind: "pending" }
   /**
    * No lease can be had. What is known may be outdated, but covers the request. `since`: when the last lease ended,
    * however long the shard was idle; undefined if this object never had one.
@@ -31,10 +41,19 @@ export type LeaseState =
   | { readonly kind: "behind" };
 
 /** Asks the hub for what lies beyond `vector`; `want` is a vector that the hub should first get from its peers. */
-export type AskHub = (vector: Vector, want: Vector | undefined) => Promise<SyncResponse>;
+export type AskHub = (
+  vector: Vector,
+  want: Vector | undefined,
+  when: Pick<SyncRequest, "atOnce">,
+) => Promise<SyncResponse>;
+
+/** The route for which a lease is needed. Without one, a provisional lease does not count. */
+export type LeaseUse = Pick<Route, "whenCutOff"> | undefined;
 
 export class Knowledge {
   #asking: Promise<void> | undefined;
+  /** The question that waits until the hub has heard other hubs. */
+  #pending: Promise<void> | undefined;
   /** What the next question to the hub is for, besides a lease. */
   #wanted: Vector = EMPTY_VECTOR;
   readonly #ask: AskHub;
@@ -86,14 +105,23 @@ export class Knowledge {
     return this.#shared.leaseLeft(this.#now());
   }
 
+  /** The same for a route, which may be able to use a provisional lease. */
+  leaseLeftFor(route: LeaseUse): Millis {
+    // mutant: provisional-for-every-route
+    const mayUse = route?.whenCutOff === "serve";
+    return millis(Math.max(this.leaseLeft, mayUse ? this.#shared.provisionalLeft(this.#now()) : 0));
+  }
+
   /**
    * For how long from now the tier below may release a response that is sent now: for the rest of the lease or, without
    * one, until `until`. Short, because a purge is not applied before that.
    */
-  send(until: EpochMillis | undefined): Millis | undefined {
+  send(until: EpochMillis | undefined, route?: LeaseUse): Millis | undefined {
     const now = this.#now();
+    // mutant: provisional-sent-without-end, with this.leaseLeft
+    const leased = this.leaseLeftFor(route);
     // mutant: cut-off-without-end
-    const left = this.leaseLeft > 0 ? this.leaseLeft : until === undefined ? undefined : between(now, until);
+    const left = leased > 0 ? leased : until === undefined ? undefined : between(now, until);
     if (left === undefined) return undefined;
     const valid = millis(Math.max(0, Math.min(left, SHARD_LIMITS.sentValidMillis)));
     this.#shared.sent(addMillis(now, valid));
@@ -116,21 +144,35 @@ export class Knowledge {
    * lease; waits for the hub at most `syncTimeoutMillis` (then the shell's call rejects). A hub that refused a moment
    * ago is asked in the background, so that requests do not each wait for it while a region is lost.
    */
-  async ensure(vector: Vector): Promise<LeaseState> {
+  async consult(vector: Vector, route?: LeaseUse): Promise<LeaseState> {
     const covers = coversAll(this.vector, vector);
-    if (covers && this.leaseLeft > 0) {
-      if (this.leaseLeft > LIMITS.leaseMillis / 2) return { kind: "leased" };
+    const left = this.leaseLeftFor(route);
+    if (covers && left > 0) {
+      if (left > LIMITS.leaseMillis / 2) return { kind: "leased" };
       const renewed = this.#renew(undefined);
       // A response released in the last moments of a lease would reach the edge after its end, and would be requested
       // again.
-      if (this.leaseLeft > SHARD_LIMITS.leaseShortMillis || this.#wasRefusedLately) return { kind: "leased" };
+      if (left > SHARD_LIMITS.leaseShortMillis || this.#wasRefusedLately) return { kind: "leased" };
       await renewed;
-      if (this.leaseLeft > 0) return { kind: "leased" };
+      if (this.leaseLeftFor(route) > 0) return { kind: "leased" };
     }
     if (covers && this.#wasRefusedLately) void this.#renew(undefined);
     else await this.#renew(covers ? undefined : vector);
     if (!coversAll(this.vector, vector)) return { kind: "behind" };
-    return this.leaseLeft > 0 ? { kind: "leased" } : { kind: "cut-off", since: this.#shared.leasedUntil };
+    return this.isPending(route) ? { kind: "pending" } : this.#stateFor(route);
+  }
+
+  /** Like `consult`, but waits for a lease that is pending, at most `syncTimeoutMillis` more. */
+  async ensure(vector: Vector, route?: LeaseUse): Promise<LeaseState> {
+    const state = await this.consult(vector, route);
+    if (state.kind !== "pending") return state;
+    await this.#pending;
+    return this.#stateFor(route);
+  }
+
+  /** Whether a route has no lease, but one is worth waiting for. */
+  isPending(route: LeaseUse): boolean {
+    return this.#pending !== undefined && this.leaseLeftFor(route) === 0 && !this.#wasRefusedLately;
   }
 
   /**
@@ -157,6 +199,10 @@ export class Knowledge {
     return join(this.purges.heard, vector);
   }
 
+  #stateFor(route: LeaseUse): LeaseState {
+    return this.leaseLeftFor(route) > 0 ? { kind: "leased" } : { kind: "cut-off", since: this.#shared.leasedUntil };
+  }
+
   get #wasRefusedLately(): boolean {
     const { refusedAt } = this.#shared;
     return refusedAt !== undefined && this.#now() - refusedAt < SHARD_LIMITS.leaseRetryMillis;
@@ -174,7 +220,7 @@ export class Knowledge {
    * question. Any client can demand purges that do not exist, and a question for each would keep the others waiting.
    */
   async #renew(want: Vector | undefined): Promise<void> {
-    if (this.#isHubOverloaded) return;
+    if (this.#isHubOverloaded || (want === undefined && this.#pending !== undefined)) return;
     if (want !== undefined && Object.keys(this.#wanted).length < SHARD_LIMITS.wantedHubs) {
       this.#wanted = join(this.#wanted, want);
     }
@@ -182,24 +228,29 @@ export class Knowledge {
       await this.#asking;
       if (want === undefined || coversAll(this.vector, want)) return;
     }
-    this.#asking ??= this.#askHub().finally(() => {
+    this.#asking ??= this.#askAtOnce().finally(() => {
       this.#asking = undefined;
     });
     return this.#asking;
   }
 
-  async #askHub(): Promise<void> {
+  #askAtOnce(): Promise<void> {
     const want = Object.keys(this.#wanted).length === 0 ? undefined : this.#wanted;
     this.#wanted = EMPTY_VECTOR;
+    return this.#askHub(want, { atOnce: true });
+  }
+
+  async #askHub(want: Vector | undefined, when: Pick<SyncRequest, "atOnce">): Promise<void> {
     const requestedAt = this.#now();
     const { heard } = this.purges;
     let lease: Millis | undefined;
     try {
-      const news = await this.#ask(this.vector, want);
+      const news = await this.#ask(this.vector, want, when);
       this.#shared.describe(news, requestedAt, this.#now());
       // With a gap, the answer was meant for a node that knew more: its purges are applied, but it gives no lease.
       if (this.apply(news) === "whole") {
         this.#shared.heard(requestedAt, this.#now());
+        if (news.pending !== undefined) return this.#takePending(news.pending, requestedAt);
         lease = news.leaseMillis;
         if (lease !== undefined && this.#shared.isGapLost(heard, this.#now())) this.purges.giveUpGap(this.#now());
       }
@@ -209,5 +260,13 @@ export class Knowledge {
     }
     if (lease === undefined) this.#shared.refusedAt = this.#now();
     else this.#shared.granted(requestedAt, lease, this.#now());
+  }
+
+  /** The real lease is requested even under a provisional one: a route serves for a minute only after a real one. */
+  #takePending({ provisionalMillis }: NonNullable<SyncResponse["pending"]>, requestedAt: EpochMillis): void {
+    if (provisionalMillis !== undefined) this.#shared.grantedProvisionally(requestedAt, provisionalMillis, this.#now());
+    this.#pending ??= this.#askHub(undefined, {}).finally(() => {
+      this.#pending = undefined;
+    });
   }
 }
