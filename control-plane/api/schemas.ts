@@ -213,6 +213,10 @@ const summaryFields = {
   hitRatio: z.number().min(0).max(1).nullable().meta({
     description: "Share of cacheable requests served without the origin; null without requests",
   }),
+  hitsFrom: z.strictObject({ edge: count, confirmed: count, region: count }).optional().meta({
+    description:
+      "Hits by where they were answered: in the client's data centre, there once a shard had confirmed the copy, or in a region",
+  }),
   errorRatio: z.number().min(0).max(1).nullable().meta({
     description: "Share of requests answered with 5xx, without visitors who wait in a waiting room",
   }),

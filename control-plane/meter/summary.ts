@@ -14,6 +14,9 @@ import { type Millis, millis } from "../../config/runtime/units.ts";
 
 /** The main figures of some totals. */
 export interface Summary extends Required<Omit<MeterSample, "at">> {
+  /** Of the hits, those that an edge answered alone, and those whose shard only confirmed an edge's copy. */
+  readonly edgeHits: number;
+  readonly confirmedHits: number;
   readonly originBytes: number;
   /** Responses that a cache in front of an origin gave. */
   readonly originCacheHits: number;
@@ -55,6 +58,8 @@ export function summarise(totals: Measurements): Summary {
     requests: 0,
     cacheable: 0,
     hits: 0,
+    edgeHits: 0,
+    confirmedHits: 0,
     errors: 0,
     clientBytes: 0,
     originRequests: 0,
@@ -75,7 +80,11 @@ export function summarise(totals: Measurements): Summary {
         result.requests += value;
         if (!NOT_CACHEABLE.has(series.labels.outcome ?? "")) result.cacheable += value;
         if (HITS.has(series.labels.outcome ?? "")) result.hits += value;
+        if (series.labels.outcome === "hit" && series.labels.tier === "edge") result.edgeHits += value;
         if (series.labels.status === "5xx" && series.labels.outcome !== "refused") result.errors += value;
+        break;
+      case "meridian_confirmed_hits_total":
+        result.confirmedHits += value;
         break;
       case "meridian_client_bytes_total":
         result.clientBytes += value;

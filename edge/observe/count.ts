@@ -15,6 +15,8 @@ interface RequestGroup {
   /** The shard counts the origin of their bytes itself. */
   readonly inSegments: boolean;
   requests: number;
+  /** Those whose body was the edge's own copy. */
+  confirmed: number;
   bytes: number;
 }
 
@@ -38,11 +40,12 @@ export class RequestSums {
     let group = this.#groups.get(name);
     if (group === undefined) {
       if (this.#groups.size >= EDGE_LIMITS.requestGroups) this.flush();
-      group = { like: { route, status, answered }, inSegments, requests: 0, bytes: 0 };
+      group = { like: { route, status, answered }, inSegments, requests: 0, confirmed: 0, bytes: 0 };
       this.#groups.set(name, group);
     }
     group.requests += 1;
     group.bytes += bytes;
+    if (given?.facts?.confirmed) group.confirmed += 1;
     this.#tally.observe("meridian_time_to_first_byte_seconds", { tier: answered?.by ?? "none" }, toSeconds(took));
   }
 
@@ -53,13 +56,14 @@ export class RequestSums {
   }
 }
 
-function count(tally: Tally, { like, inSegments, requests, bytes }: RequestGroup): void {
+function count(tally: Tally, { like, inSegments, requests, confirmed, bytes }: RequestGroup): void {
   const { route, status, answered } = like;
   const tier = answered?.by ?? "none";
   const outcome = answered?.outcome ?? "error";
   const statusClass = `${Math.floor(status / 100)}xx` as "2xx";
   tally.count("meridian_requests_total", { tier, outcome, status: statusClass, route }, requests);
   if (outcome === "collapsed") tally.count("meridian_coalesced_followers_total", { tier: "shard" }, requests);
+  if (confirmed > 0) tally.count("meridian_confirmed_hits_total", { route }, confirmed);
   tally.count("meridian_client_bytes_total", { route }, bytes);
   const source = inSegments ? undefined : sourceOf(outcome);
   if (source !== undefined) tally.count("meridian_body_bytes_total", { route, source }, bytes);

@@ -5,6 +5,7 @@
 // signatures, and the configuration decides how much of an address is shown.
 
 import { LIMITS } from "../../config/limits.ts";
+import type { HitSource } from "../../config/runtime/metrics/hit-source.ts";
 import type { TailLine } from "../../config/runtime/metrics/tail.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { pathStart } from "../../config/runtime/spelling/normal-url.ts";
@@ -95,6 +96,7 @@ export class RequestRecord {
       status,
       route,
       outcome: answered?.outcome ?? "error",
+      hitFrom: hitSourceOf(this.response),
       cause: this.cause(),
       client: shownClient(admitted),
       country: admitted.kind === "admitted" ? admitted.place.country : undefined,
@@ -138,6 +140,11 @@ const NO_FIELDS = new Fields();
 /** The URL in a request's cache key. */
 export const keyedUrl = ({ url, route, place }: Admitted): string =>
   cacheKey({ url, fields: NO_FIELDS, country: place.country }, route).url;
+
+function hitSourceOf({ answered, given }: RecordedResponse): HitSource | undefined {
+  if (answered?.outcome !== "hit") return undefined;
+  return answered.by === "edge" ? "edge" : given?.facts?.confirmed ? "confirmed" : "region";
+}
 
 function shownClient(admitted: Admitted | RefusedRequest): string | undefined {
   if (admitted.kind === "refused" || admitted.route.residency !== undefined) return undefined;

@@ -7,3 +7,10 @@
  */
 export const HIT_SOURCES = ["edge", "confirmed", "region"] as const;
 export type HitSource = (typeof HIT_SOURCES)[number];
+
+/** The same for people. */
+export const HIT_TEXTS: Readonly<Record<HitSource, string>> = {
+  edge: "at the edge",
+  confirmed: "the edge's copy, confirmed by its shard",
+  region: "in the region",
+};

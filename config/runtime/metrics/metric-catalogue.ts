@@ -73,6 +73,11 @@ export const METRICS = {
     labels: ["tier", "outcome", "status", "route"],
     help: "Client requests, each counted once, by the answering tier and the outcome.",
   },
+  meridian_confirmed_hits_total: {
+    kind: "counter",
+    labels: ["route"],
+    help: "Hits of shards that only confirmed an edge's copy, so that no body left the region.",
+  },
   meridian_client_bytes_total: {
     kind: "counter",
     labels: ["route"],

@@ -5,6 +5,7 @@
 //   edges --(/lines, at most once a second)--> meter --(answer to the next /tail)--> API --> listener
 
 import type { EpochMillis, Millis } from "../units.ts";
+import type { HitSource } from "./hit-source.ts";
 
 /** A request that an edge has answered. */
 export interface TailLine {
@@ -18,6 +19,8 @@ export interface TailLine {
   readonly status: number;
   /** How it was answered, as metrics name it: `hit`, `miss`, `bypass` and so on. */
   readonly outcome: string;
+  /** Where a hit was answered; absent for other outcomes. */
+  readonly hitFrom?: HitSource;
   /** Why no store answered, or why it was refused: a word of `meridian top`, or an error's code. Absent for hits. */
   readonly cause?: string;
   readonly route: string;

@@ -47,10 +47,12 @@ export function statsAnswer(regions: readonly RegionTotals[], now: EpochMillis):
 }
 
 function summary(totals: Measurements): Omit<StatsAnswer["total"], "series"> {
-  const { cacheable, hits, errors, timeToFirstByte, ...counts } = summarise(totals);
+  const { cacheable, hits, edgeHits, confirmedHits, errors, timeToFirstByte, ...counts } = summarise(totals);
   return {
     ...counts,
     hitRatio: ratio(hits, cacheable),
+    // An edge sends a few series at a time, so the confirmations may arrive before their hits.
+    hitsFrom: { edge: edgeHits, confirmed: confirmedHits, region: Math.max(0, hits - edgeHits - confirmedHits) },
     errorRatio: ratio(errors, counts.requests),
     timeToFirstByteMillis: quantilesOf(timeToFirstByte),
   };

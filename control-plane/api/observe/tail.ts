@@ -5,6 +5,7 @@
 import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
 import { explainCause } from "../../../config/runtime/causes.ts";
+import { HIT_SOURCES } from "../../../config/runtime/metrics/hit-source.ts";
 import { LABEL_VALUES } from "../../../config/runtime/metrics/metric-catalogue.ts";
 import type { TailAnswer, TailFilter, TailPosition, TailRequest } from "../../../config/runtime/metrics/tail.ts";
 import { parseJson } from "../../../config/runtime/parse-json.ts";
@@ -139,6 +140,8 @@ export const tailLineSchema = z
       status: z.int(),
       /** `hit`, `miss`, `bypass` and so on, as in the metrics. */
       outcome: z.string(),
+      /** Where a hit was answered: at the edge, at the edge once its shard had confirmed the copy, or in the region. */
+      hitFrom: z.enum(HIT_SOURCES).optional(),
       /** Why no store answered, or why it was refused; in words. */
       cause: z.string().optional(),
       route: z.string(),

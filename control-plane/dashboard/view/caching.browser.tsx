@@ -1,7 +1,8 @@
-// Why requests miss the cache and what to do about it, once for each cause, and then the URLs, routes and tags with the
-// most misses. Names come from clients and origins: they are shown as text and never as markup.
+// Why requests miss the cache and what to do about it, once for each cause, where hits are answered, and then the URLs,
+// routes and tags with the most misses. Names come from clients and origins: they are shown as text and never as markup.
 
 import type { JSX } from "preact";
+import { HIT_SOURCES, HIT_TEXTS, type HitSource } from "../../../config/runtime/metrics/hit-source.ts";
 import { formatCount, formatRatio } from "../format.ts";
 import { DASHBOARD_LIMITS } from "../limits.ts";
 import type { TopLists } from "../model.ts";
@@ -25,7 +26,7 @@ const HIT_RATIO: PageColumn<TopRow> = {
 const CAUSES: PageColumn<TopRow> = { name: "Why it misses", kind: "wide", cell: causes };
 
 /** The view. */
-export function cachingView({ answers: { tops } }: PageState): readonly JSX.Element[] {
+export function cachingView({ answers: { tops }, sample }: PageState): readonly JSX.Element[] {
   const list = (
     id: keyof Omit<TopLists, "missing">,
     title: string,
@@ -67,6 +68,7 @@ export function cachingView({ answers: { tops } }: PageState): readonly JSX.Elem
   const missing = tops?.kind === "value" ? tops.value.missing : [];
   return [
     advice,
+    hitsPanel(sample?.total.hitsFrom),
     list(
       "missed",
       "Most misses",
@@ -87,6 +89,30 @@ export function cachingView({ answers: { tops } }: PageState): readonly JSX.Elem
       { ...CAUSES, name: "Why" },
     ),
   ];
+}
+
+const WAITS_FOR: Readonly<Record<HitSource, string>> = {
+  edge: "its own data centre",
+  confirmed: "a round trip to the region",
+  region: "a round trip to the region, and the body from there",
+};
+
+function hitsPanel(hitsFrom: Readonly<Record<HitSource, number>> = { edge: 0, confirmed: 0, region: 0 }): JSX.Element {
+  const hits = hitsFrom.edge + hitsFrom.confirmed + hitsFrom.region;
+  const title = "Where hits are answered";
+  const rows = table<HitSource>({
+    label: title,
+    rows: hits === 0 ? [] : HIT_SOURCES,
+    keyOf: (source) => source,
+    empty: "No hits yet.",
+    columns: [
+      { name: "Answered", kind: "wide", cell: (source) => HIT_TEXTS[source] },
+      { name: "Hits", kind: "number", cell: (source) => formatCount(hitsFrom[source]) },
+      { name: "Share", kind: "number", cell: (source) => formatRatio(hitsFrom[source] / hits) },
+      { name: "The client waits for", kind: "wide", cell: (source) => WAITS_FOR[source] },
+    ],
+  });
+  return panel("hit-sources", title, rows, "Since the regions began to count.");
 }
 
 /**

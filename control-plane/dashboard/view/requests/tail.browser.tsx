@@ -2,6 +2,7 @@
 // listens.
 
 import type { JSX } from "preact";
+import { HIT_TEXTS } from "../../../../config/runtime/metrics/hit-source.ts";
 import type { PageControls } from "../../controls.ts";
 import { formatClock, formatCount, formatMillis } from "../../format.ts";
 import { instantOf } from "../../model.ts";
@@ -65,7 +66,7 @@ export function tailPanel({ tail }: PageState, controls: PageControls): JSX.Elem
               cell: ({ method, host, path }) => <span class="id">{`${method} ${host}${path}`}</span>,
             },
             { name: "First byte", kind: "number", cell: ({ tookMillis }) => formatMillis(tookMillis) },
-            { name: "Why", kind: "wide", cell: ({ cause = "" }) => cause },
+            { name: "Why", kind: "wide", cell: ({ cause = "", hitFrom }) => (hitFrom ? HIT_TEXTS[hitFrom] : cause) },
             { name: "From", cell: ({ country = "" }) => country },
           ],
         })}

@@ -4,6 +4,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
+import { HIT_TEXTS } from "../../../../config/runtime/metrics/hit-source.ts";
 import { millis } from "../../../../config/runtime/units.ts";
 import type { TailEvent } from "../../../api/observe/tail.ts";
 import { ROUTES } from "../../../api/routes.ts";
@@ -46,8 +47,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .addHelpText(
       "after",
       `
-Lists are separated by commas. Each line: time (UTC), region, status, outcome, time to the response's header, method, URL, client.
-Under load a random sample is shown, and how many requests are not. With --json, each line has a "kind": request, listening,
+Lists are separated by commas. Each line: time (UTC), region, status, outcome, time to the response's header, method, URL, client,
+and where a hit was answered or why there was none. Under load a random sample is shown, and how many requests are not. With --json, each line has a "kind": request, listening,
 omitted or region.
 
 Examples:
@@ -134,7 +135,7 @@ function tailText(event: TailEvent, { colours }: Pick<Terminal, "colours">): str
 }
 
 function requestText(request: ShownRequest, colours: Terminal["colours"]): string {
-  const { at, region, status, outcome, tookMillis, method, host, path, client, country, cause } = request;
+  const { at, region, status, outcome, tookMillis, method, host, path, client, country, cause, hitFrom } = request;
   const code = status >= 500 ? colours.red(`${status}`) : status >= 400 ? colours.yellow(`${status}`) : `${status}`;
   const isStored = ["hit", "stale", "revalidated"].includes(outcome);
   return [
@@ -146,7 +147,7 @@ function requestText(request: ShownRequest, colours: Terminal["colours"]): strin
     method.padEnd(4),
     `${host}${path}`,
     colours.dim([client, country].filter((part) => part !== undefined).join(" ")),
-    cause ?? "",
+    cause ?? (hitFrom === undefined ? "" : HIT_TEXTS[hitFrom]),
   ]
     .join("  ")
     .trimEnd();

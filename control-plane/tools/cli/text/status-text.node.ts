@@ -69,7 +69,7 @@ export function statusText({ regions, stats, purges, local = [] }: Status, now: 
   lines.push(...findingLines(regions, now, terminal), ...localLines(local, terminal));
   lines.push(...findingLines({ reports: traffic?.regions }, now, terminal));
   lines.push(traffic ? totalText(traffic.total) : `No numbers: ${describeFailure(stats as CommandFailure).join(" ")}`);
-  lines.push(agreementText(regions.regions), "");
+  lines.push(...(traffic ? hitLines(traffic.total) : []), agreementText(regions.regions), "");
   lines.push(
     "kind" in purges ? `No purges: ${describeFailure(purges).join(" ")}` : receiptListText(purges, now, terminal),
   );
@@ -131,6 +131,17 @@ const totalText = (total: z.output<typeof statsSchema>["total"]): string =>
   `${formatCount(total.requests)} requests in total, ${formatShare(total.hitRatio)} of the cacheable ones served without the origin; ` +
   `the origin answered ${formatCount(total.originRequests)} and failed ${formatCount(total.originFailures)}.` +
   (total.originFailovers === 0 ? "" : ` For ${formatCount(total.originFailovers)}, another origin answered.`);
+
+/** Where hits were answered; no line without any. */
+function hitLines({ hitsFrom }: z.output<typeof statsSchema>["total"]): string[] {
+  const { edge = 0, confirmed = 0, region = 0 } = hitsFrom ?? {};
+  const hits = edge + confirmed + region;
+  if (hits === 0) return [];
+  return [
+    `Of the hits, ${formatShare(edge / hits)} came from an edge alone, ${formatShare(confirmed / hits)} from an edge's copy ` +
+      `that a shard confirmed, and ${formatShare(region / hits)} from a region.`,
+  ];
+}
 
 function stateText(region: ListedRegion, { colours }: Terminal): string {
   const drained = region.drained ? ", drained" : "";

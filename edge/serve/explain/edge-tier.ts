@@ -1,0 +1,49 @@
+// Says whether edges may keep a copy of a response, and what the next request in the client's data centre would get.
+// An edge has no address, so none is asked: this follows from the route, and from what the region's shard has stored.
+
+import type { EdgeTier, NotCopied } from "../../../config/runtime/explanation.ts";
+import { MiB } from "../../../config/runtime/units.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
+import type { Admitted } from "../../request/admit.ts";
+import type { InspectedRegion } from "./next-response.ts";
+
+const NOT_COPIED: Readonly<Record<NotCopied, string>> = {
+  uncached: "no cache takes part in this request",
+  route: 'the route has edgeCache: "never"',
+  residency: "the route has a residency, and an edge may be anywhere",
+  private: "the response belongs to one client",
+  "cut-off": "the region is cut off, and grants no leases",
+  large: `the body is larger than ${EDGE_LIMITS.copyBytes / MiB} MiB`,
+  changed: `an unsafe request has changed the URL in the last ${SHARD_LIMITS.changedUncopiedMillis / 1000} seconds`,
+};
+
+/** `report`: that of the client's first region, if it was asked. */
+export function edgeTier(admitted: Pick<Admitted, "passage" | "route">, report?: InspectedRegion): EdgeTier {
+  const because = whyNotCopied(admitted, report);
+  if (because !== undefined) return { copies: false, because, text: `No copy, because ${NOT_COPIED[because]}.` };
+  const leaseSeconds = admitted.route.edgeLeaseSeconds;
+  const use = `answers alone for up to ${leaseSeconds} s after any response of the region, and later has its copy confirmed.`;
+  if (typeof report !== "object") {
+    return { copies: true, leaseSeconds, text: `Keeps a copy of the region's fresh hits. An edge with one ${use}` };
+  }
+  const isHit = report.lookup === "fresh" && report.wholeBy === undefined;
+  const text = isHit
+    ? `Keeps a copy of the next response. An edge that has one already ${use}`
+    : "Asks the region, whose next response is no fresh hit and is not copied. A hit after that is.";
+  return { copies: true, leaseSeconds, text };
+}
+
+function whyNotCopied(
+  { passage, route }: Pick<Admitted, "passage" | "route">,
+  report: InspectedRegion | undefined,
+): NotCopied | undefined {
+  if (passage !== "cached") return "uncached";
+  if (route.residency !== undefined) return "residency";
+  if (route.edgeCache === "never") return "route";
+  if (typeof report !== "object") return undefined;
+  if (report.lookup === "unshared") return "private";
+  if (report.trust !== "full") return "cut-off";
+  const { bytes = 0 } = report.stored.find(({ matches }) => matches) ?? {};
+  if (bytes > EDGE_LIMITS.copyBytes) return "large";
+  return report.isJustChanged ? "changed" : undefined;
+}
