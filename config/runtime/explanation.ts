@@ -103,6 +103,20 @@ export interface LiveRegion {
   };
 }
 
+/** Why edges keep no copy of a response. */
+export const NOT_COPIED_BECAUSE = ["uncached", "route", "residency", "private", "cut-off", "large", "changed"] as const;
+export type NotCopied = (typeof NOT_COPIED_BECAUSE)[number];
+
+/** What the client's data centre does with a response. Without `live`, only the request and its route are judged. */
+export interface EdgeTier {
+  readonly copies: boolean;
+  readonly because?: NotCopied;
+  /** With copies: for how long they answer without a shard, at most. */
+  readonly leaseSeconds?: number;
+  /** For people. */
+  readonly text: string;
+}
+
 export interface Explanation {
   /** The normalized URL. */
   readonly url: string;
@@ -119,7 +133,7 @@ export interface Explanation {
     readonly country?: string;
     /** The source of the place. */
     readonly source: string;
-    /** The platform's data centre that most likely accepts the client's connection. Absent in the local run. */
+    /** The platform's data centre that most likely accepts the client's connection; locally, the emulated one. */
     readonly dataCentre?: string;
   };
   /**
@@ -127,6 +141,8 @@ export interface Explanation {
    * the code of a refusal, `redirect` or `preflight`.
    */
   readonly edgeAnswer?: { readonly status: number; readonly reason: string; readonly text: string };
+  /** Absent if the edge answers by itself, or if no region may serve the request. */
+  readonly edge?: EdgeTier;
   /** In the order in which they are tried. Empty if residency and drains leave none: the request would get an error. */
   readonly regions: readonly ExplainedRegion[];
   /** All other configured regions; absent if there are none. */

@@ -19,6 +19,7 @@ export const tailLine = {
   path: text,
   status: "number",
   outcome: text,
+  "hitFrom?": { edge: "", confirmed: "", region: "" },
   "cause?": text,
   route: text,
   took: "milliseconds",

@@ -144,6 +144,18 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await page.context().close();
   });
 
+  it("tell hits at the edge, confirmed copies and hits in the region apart", async () => {
+    await open();
+    await show("caching");
+    const rows = await page.locator(".hit-sources tbody tr").allInnerTexts();
+    expect(rows).toEqual([
+      expect.stringMatching(/^at the edge.*\s50/s),
+      expect.stringMatching(/confirmed by its shard.*\s1[23]/s),
+      expect.stringMatching(/^in the region.*\s3[78]/s),
+    ]);
+    await page.context().close();
+  });
+
   it("can be reached with the keyboard, and the focus is visible", async () => {
     await open();
     await page.keyboard.press("Tab");

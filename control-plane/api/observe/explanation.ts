@@ -1,6 +1,7 @@
 // The answer of `GET /v1/explain`: where and how a request would be served, and what each region has stored for it.
 
 import * as z from "zod";
+import { NOT_COPIED_BECAUSE } from "../../../config/runtime/explanation.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { EXAMPLES } from "../examples.ts";
 import { explainedShardSchema } from "./ring-schemas.ts";
@@ -71,7 +72,7 @@ export const explanationSchema = z
       source: z.string(),
       dataCentre: z.string().optional().meta({
         description:
-          "Code of the platform's data centre that most likely accepts the client's connection; absent in the local run",
+          "Code of the platform's data centre that most likely accepts the client's connection; in the local run, the emulated one",
       }),
     }),
     edgeAnswer: z
@@ -84,6 +85,17 @@ export const explanationSchema = z
       .meta({
         description:
           "What the edge answers by itself, because of the route's actions. Rate limits and waiting rooms are left out",
+      }),
+    edge: z
+      .strictObject({
+        copies: z.boolean(),
+        because: z.enum(NOT_COPIED_BECAUSE).optional().meta({ description: "Why it keeps no copy" }),
+        leaseSeconds: count.optional().meta({ description: "For how long a copy answers without a shard, at most" }),
+        text: z.string(),
+      })
+      .optional()
+      .meta({
+        description: "Whether the client's data centre keeps a copy. With `live=true`, the stored response counts too",
       }),
     regions: z.array(
       z.strictObject({

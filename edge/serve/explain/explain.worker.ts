@@ -9,6 +9,7 @@ import type { Environment } from "../../../config/runtime/node/environment.worke
 import { nodesOf, ownRegion } from "../../../config/runtime/node/nodes.worker.ts";
 import { after, now } from "../../../config/runtime/node/timers.worker.ts";
 import { pathStart } from "../../../config/runtime/spelling/normal-url.ts";
+import { nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
 import { greatCircle } from "../../../config/runtime/world/distance.ts";
 import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
 import { regionPlace, regionsOf } from "../../../config/runtime/world/places.ts";
@@ -34,6 +35,7 @@ import { ringWith } from "../../ring/ring.ts";
 import { shieldRegions } from "../../route/shields.ts";
 import { originOrder } from "../../upstream/origin-order.ts";
 import { countingNobody, edgeAnswer } from "./edge-answer.ts";
+import { edgeTier } from "./edge-tier.ts";
 import { storedInRegions } from "./stored.worker.ts";
 
 /** The explanation, or the query parameter that is invalid. */
@@ -92,6 +94,7 @@ export async function explain(
   const path = admitted.url.slice(pathStart(admitted.url));
   const rewritten = originPath(route, path);
   const serving = { ...settled, requestId: newRequestId(), arrivedAt: now() };
+  const stored = query.live === true ? await storedInRegions(env, serving, key, { shield, edgeAnswer }) : undefined;
   return {
     kind: "explained",
     explanation: {
@@ -105,9 +108,10 @@ export async function explain(
         coordinates: place.coordinates,
         source: place.source,
         country: place.country,
-        dataCentre: place.dataCentre?.code,
+        dataCentre: (place.dataCentre ?? nearestDataCentre(place.coordinates)).code,
       },
       edgeAnswer,
+      edge: edgeAnswer === undefined ? first && edgeTier(admitted, stored?.reports.get(first.region)) : undefined,
       regions: choices.map(({ region, reason, roundTrip, source }) => ({
         region,
         reason,
@@ -128,7 +132,7 @@ export async function explain(
       origin,
       originPath: rewritten === path ? undefined : rewritten,
       otherOrigins: otherOrigins.length > 0 ? otherOrigins : undefined,
-      live: query.live === true ? await storedInRegions(env, serving, key, { shield, edgeAnswer }) : undefined,
+      live: stored?.live,
       rules: { ttl: route.ttl, key: route.key, whenCutOff: route.whenCutOff, residency: route.residency },
     },
   };

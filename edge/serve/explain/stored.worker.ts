@@ -10,6 +10,7 @@ import { nodesOf } from "../../../config/runtime/node/nodes.worker.ts";
 import { after, within } from "../../../config/runtime/node/timers.worker.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { contextOf } from "../../regions/ask-regions.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
 import type { ShardPlace } from "../../ring/known-rings.ts";
@@ -18,13 +19,16 @@ import type { Inspection } from "../../shard/inspect.ts";
 import { toNodeInit } from "../../tier/message.worker.ts";
 import { type Beyond, type InspectedRegion, nextResponse } from "./next-response.ts";
 
-/** Every region's report, in the order of `regionsOf`. `shield`: the region through which fills reach the origin. */
+/**
+ * What every region has, in the order of `regionsOf`, and the shards' own reports. `shield`: the region through which
+ * fills reach the origin.
+ */
 export async function storedInRegions(
   env: Environment,
   serving: AdmittedRequest,
   key: string,
   { shield, edgeAnswer }: Pick<Beyond, "shield" | "edgeAnswer">,
-): Promise<LiveRegion[]> {
+): Promise<{ readonly live: LiveRegion[]; readonly reports: ReadonlyMap<RegionId, InspectedRegion> }> {
   const { config, route } = serving.admitted;
   const { residency } = route;
   const reports = await Promise.all(
@@ -40,7 +44,7 @@ export async function storedInRegions(
   const wholeAtShield = typeof atShield === "object" ? atShield.wholeBy : undefined;
   const beyond = { edgeAnswer, isCached, shield, isAtShield, wholeAtShield };
   const drained = reports.flatMap(({ report }) => (typeof report === "object" ? report.drained : []));
-  return reports.map(({ region, shard, report }) => ({
+  const live = reports.map(({ region, shard, report }): LiveRegion => ({
     region,
     state: typeof report === "string" ? report : report.trust === "full" ? "alive" : "cut-off",
     drained: drained.includes(region),
@@ -48,6 +52,7 @@ export async function storedInRegions(
     stored: typeof report === "string" ? [] : report.stored,
     next: nextResponse(region, report, beyond),
   }));
+  return { live, reports: new Map(reports.map(({ region, report }) => [region, report])) };
 }
 
 async function inspect(

@@ -31,6 +31,20 @@ test("requests of every kind are counted once, with their bytes and times", () =
   expect(distributions?.["meridian_time_to_first_byte_seconds|edge"]?.sum).toBeCloseTo(0.008);
 });
 
+test("a confirmed copy is a shard's hit, and is counted and shown as confirmed", () => {
+  const tally = new Tally("test", "weur");
+  const requests = new RequestSums(tally);
+  const answered = { outcome: "hit", by: "shard" } as const;
+  const hits = [hit(), hit({ ...given({ confirmed: true }), answered }), hit({ answered })];
+  for (const request of hits) requests.add(request);
+  requests.flush();
+  expect(tally.takeDeltas()?.deltas.counters).toMatchObject({
+    "meridian_requests_total|shard|hit|2xx|pages": 2,
+    "meridian_confirmed_hits_total|pages": 1,
+  });
+  expect(hits.map(({ line }) => line.hitFrom)).toEqual(["edge", "confirmed", "region"]);
+});
+
 test("more kinds of requests than are added up at once lose no count", () => {
   const tally = new Tally("test", "weur");
   const requests = new RequestSums(tally);

@@ -62,6 +62,7 @@ function explained(found: PageExplanation): JSX.Element {
   const next = found.live?.find(({ region }) => region === nearest?.region)?.next;
   const facts = [
     ["Next answer", next?.text],
+    ["At the edge", found.edge?.text],
     ["What to do", next?.cause && explainCause(next.cause).advice],
     ["Route", mode === "bypass" ? `${route}, which bypasses the cache` : route],
     ["Regions, in order", regions.map(({ region, rttMillis }) => `${region} (${formatMillis(rttMillis)})`).join(", ")],

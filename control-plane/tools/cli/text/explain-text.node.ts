@@ -1,4 +1,4 @@
-// Formats an explanation: from the client's place to the region, the shard, the shield and the origin, then the cache
+// Formats an explanation: from the client's place to the edge, the region, the shard, the shield and the origin, then the cache
 // key and the rules that apply. It computes nothing: the edge has.
 
 import { explainCause } from "../../../../config/runtime/causes.ts";
@@ -35,6 +35,7 @@ export function explanationText(explanation: ApiExplanation, now: number, termin
   }
   // The control API leaves the shard out if no cache can answer.
   const isDirect = first !== undefined && shard === undefined;
+  if (explanation.edge !== undefined && !isDirect) steps.push(["edge", explanation.edge.text]);
   if (isDirect) {
     steps.push(["region", "none: the edge sends it straight to the origin"]);
   } else if (first) {
