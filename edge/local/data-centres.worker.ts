@@ -1,17 +1,18 @@
 // The emulated data centres of one region's process. Each is an environment in which the ordinary edge runs: it has its
 // own copies, leases and store (`perEdge`), and its bindings are as far away as their nodes and origins would be. All
-// share what an isolate knows of versions, rings and lost regions. A request without a data centre, as on a region's
-// own port, is served by an edge at the region's place.
+// share what an isolate knows of versions, rings, and lost or drained regions. A request without a data centre, as on a
+// region's own port, is served by an edge at the region's place.
 
 import { DATA_CENTRE_FIELD, type Destinations } from "../../config/runtime/node/emulated-edges.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import type { Node } from "../../config/runtime/node/ports.worker.ts";
 import { type DataCentre, dataCentre } from "../../config/runtime/world/data-centres.ts";
 import { roundTrip } from "../../config/runtime/world/distance.ts";
+import { bytesOfCopies } from "../regions/regions.worker.ts";
 import { distant, type Wait } from "./distant.worker.ts";
 import { RunningEdges } from "./running-edges.ts";
 
-const running = new RunningEdges<Environment>(() => 0);
+const running = new RunningEdges(bytesOfCopies);
 
 /** The environment of the edge that serves a request. */
 export function edgeFor(request: Request, env: Environment): Environment {

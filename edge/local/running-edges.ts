@@ -2,7 +2,6 @@
 // that was idle longest ends first. That is what the platform does to isolates: the edge's copies and leases are lost,
 // requests in progress finish, and the data centre's store remains.
 
-import { LIMITS } from "../../config/limits.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
@@ -27,7 +26,7 @@ export class RunningEdges<Edge> {
     let others = -this.#bytesOf(edge);
     for (const each of this.#edges.values()) others += this.#bytesOf(each);
     for (const [idlest, each] of this.#edges) {
-      if (others <= LIMITS.memoryFixed.copies + LIMITS.memoryFixed.leases) break;
+      if (others <= EDGE_LIMITS.copiesBytes) break;
       others -= this.#bytesOf(each);
       this.#edges.delete(idlest);
     }

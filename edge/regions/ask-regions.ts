@@ -62,10 +62,18 @@ interface RegionRequest {
   readonly copying?: { readonly request: CopyRequest; readonly held: Copy | undefined; readonly ports: EdgePorts };
 }
 
+/** The regions that accept no clients, as far as an isolate knows. */
+export interface DrainedRegions {
+  regions: ReadonlySet<RegionId>;
+  /** When a response last listed them, or when a request was last sent although all regions were drained. */
+  at?: EpochMillis;
+}
+
 interface RegionAskerOptions {
   /** These may be shared with other callers of regions. */
   readonly health?: RegionHealth;
   readonly rings?: KnownRings;
+  readonly drained?: DrainedRegions;
 }
 
 /** Sends one isolate's requests to regions, and remembers which regions are lost or drained. */
@@ -77,25 +85,26 @@ export class RegionAsker {
   #copies: { readonly version: VersionId | undefined; readonly cache: EdgeCache };
   readonly #roundTrips = new RoundTrips();
   readonly #spreadKeys = new SpreadKeys();
-  #drained: ReadonlySet<RegionId> = new Set();
-  /**
-   * When a response last listed the drained regions, or when a request was last sent although all regions were drained.
-   */
-  #drainedAt: EpochMillis | undefined;
+  readonly #drained: DrainedRegions;
 
   constructor(now: () => EpochMillis, options: RegionAskerOptions = {}) {
     const { health = new RegionHealth(), rings = new KnownRings() } = options;
     this.#now = now;
     this.#health = health;
     this.#rings = rings;
+    this.#drained = options.drained ?? { regions: new Set() };
     this.#copies = { version: undefined, cache: new EdgeCache(now) };
+  }
+
+  get bytesOfCopies(): number {
+    return this.#copies.cache.bytes;
   }
 
   /** Remembers which regions a shard reported as drained, as a hint for the next requests. */
   learnDrained(regions: readonly RegionId[] | undefined): void {
     if (regions === undefined) return;
-    this.#drained = new Set(regions);
-    this.#drainedAt = this.#now();
+    this.#drained.regions = new Set(regions);
+    this.#drained.at = this.#now();
   }
 
   /**
@@ -106,10 +115,10 @@ export class RegionAsker {
     const now = this.#now();
     const trips = place.dataCentre && this.#roundTrips.from(place.dataCentre, regionsOf(config));
     const input = { place, route, config, unhealthy: this.#health.unhealthy(now), trips };
-    const choices = chooseRegion({ ...input, drained: this.#drained });
-    const isOld = this.#drainedAt !== undefined && now - this.#drainedAt > EDGE_LIMITS.regionAvoidedMillis;
+    const choices = chooseRegion({ ...input, drained: this.#drained.regions });
+    const isOld = this.#drained.at !== undefined && now - this.#drained.at > EDGE_LIMITS.regionAvoidedMillis;
     if (choices.length > 0 || !isOld) return choices;
-    this.#drainedAt = now;
+    this.#drained.at = now;
     return chooseRegion({ ...input, drained: new Set() });
   }
 

@@ -4,6 +4,7 @@
 import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
+import { perEdge } from "../../config/runtime/node/per-edge.worker.ts";
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -22,23 +23,35 @@ import type { RegionReply, TierRequest, UpstreamAnswer } from "../tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
 import { askShard } from "../upstream/ask-shard.worker.ts";
 import { isAlive, type NodeRequest } from "../upstream/reach.worker.ts";
-import { contextOf, type EdgePorts, RegionAsker, type RegionPorts, type RegionsReply } from "./ask-regions.ts";
+import {
+  contextOf,
+  type DrainedRegions,
+  type EdgePorts,
+  RegionAsker,
+  type RegionPorts,
+  type RegionsReply,
+} from "./ask-regions.ts";
 import { heardOfVersion } from "./edge-version.worker.ts";
 import { lostRegions } from "./lost-regions.worker.ts";
 import { segmentPorts } from "./segments.worker.ts";
 
-const asker = new RegionAsker(now, { health: lostRegions, rings: knownRings });
+const drained: DrainedRegions = { regions: new Set() };
+const askerOf = perEdge(() => new RegionAsker(now, { health: lostRegions, rings: knownRings, drained }));
+
+/** The memory that an edge's copies take. */
+export const bytesOfCopies = (env: Environment): number => askerOf(env).bytesOfCopies;
 
 /** Remembers which regions a shard reported as drained, as a hint for this isolate's next requests. */
-export const learnDrained = (regions: readonly RegionId[] | undefined): void => asker.learnDrained(regions);
+export const learnDrained = (env: Environment, regions: readonly RegionId[] | undefined): void =>
+  askerOf(env).learnDrained(regions);
 
 /** The regions that may serve an admitted request, best first. */
-export const regionsFor = (admitted: Pick<Admitted, "config" | "place" | "route">): RegionChoice[] =>
-  asker.regionsFor(admitted);
+export const regionsFor = (env: Environment, admitted: Pick<Admitted, "config" | "place" | "route">): RegionChoice[] =>
+  askerOf(env).regionsFor(admitted);
 
-/** Deletes this isolate's copies of URLs that a request has changed. */
-export const forgetCopies = (regions: readonly RegionId[], urls: readonly string[]): void =>
-  asker.forgetCopies(regions, urls);
+/** Deletes this edge's copies of URLs that a request has changed. */
+export const forgetCopies = (env: Environment, regions: readonly RegionId[], urls: readonly string[]): void =>
+  askerOf(env).forgetCopies(regions, urls);
 
 /** How to ask regions. */
 export interface Asking {
@@ -66,7 +79,7 @@ export async function askRegions(
       waitUntil,
     },
   };
-  const reply = await asker.ask(serving, ports, only);
+  const reply = await askerOf(env).ask(serving, ports, only);
   if (reply.kind !== "answer" || !isHeadAnswer(reply.answer)) return reply;
   const { admitted, method, fields, changed = 0 } = serving;
   const context = contextOf(serving, knownRings.of(admitted.config, reply.region).version, millis(0));

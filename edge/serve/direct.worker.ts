@@ -64,7 +64,7 @@ export async function askDirectly(
       const notify = (region: RegionId, extent: ChangeExtent) =>
         report(env, knownRings.ownerOf(config, region, keyed.key), { ...change, route: route.name, extent });
       const failure = await reportChange({ shield, regions, extent }, notify);
-      forgetCopies(regions, change.urls);
+      forgetCopies(env, regions, change.urls);
       return failure;
     },
   });
@@ -92,7 +92,7 @@ export function requestOf(
   const origin = config.origins[route.origin];
   const [shield] = origin === undefined ? [] : shieldsByHealth(origin, config, lostRegions.unhealthy(now()));
   if (shield === undefined) throw new Error(`origin ${route.origin} is not configured`);
-  const regions = regionsFor(admitted).map(({ region }) => region);
+  const regions = regionsFor(env, admitted).map(({ region }) => region);
   const tally = edgeTally(regions[0] ?? shield);
   const keyed = keyOfAdmitted(admitted, fields);
   const context = { ...contextOf(serving, "", millis(LIMITS.requestBudgetMillis)), tier: "edge" } as const;

@@ -213,7 +213,7 @@ async function forward(request: EdgeRequest, serving: AdmittedRequest): Promise<
   }
 
   const { answer, region } = served;
-  learnDrained(answer.facts?.drained);
+  learnDrained(env, answer.facts?.drained);
   const version = answer.facts?.version;
   const given = { ...answer, region, took: between(answer.requestAt, answer.responseAt) };
   const isRepeatable = admitted.passage === "cached";

@@ -12,6 +12,7 @@ import { variantKey } from "../http/vary.ts";
 import type { Entry } from "../store/entry.ts";
 import { siblingOf } from "./coding/siblings.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
+import type { CopyPermits } from "./purges/copy-permits.ts";
 import type { Trust } from "./purges/cut-off.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
 import type { HeldVariant } from "./store/shard-store.ts";
@@ -45,10 +46,12 @@ export interface Inspection {
   readonly wholeBy?: string | undefined;
   /** Whether a fresh response is stored in some coding, from which the tier that contacts the origin makes others. */
   readonly isInAnyCoding: boolean;
+  /** Set while edges get no copy, because an unsafe request has changed the URL. */
+  readonly isJustChanged?: true | undefined;
 }
 
 export function inspect(
-  ports: JudgePorts & { readonly canonicalUrls: (url: string) => readonly string[] },
+  ports: JudgePorts & { readonly canonicalUrls: (url: string) => readonly string[]; readonly permits: CopyPermits },
   judge: Judge,
   shardRequest: ShardRequest,
 ): Inspection {
@@ -84,6 +87,7 @@ export function inspect(
     lookup: lookup ?? (stored.length > 0 ? "other-variant" : "absent"),
     wholeBy,
     isInAnyCoding: siblingOf(ports, { ...shardRequest, coding: undefined }) !== undefined,
+    isJustChanged: ports.permits.isJustChanged(shardRequest.url, now()) || undefined,
   };
 }
 

@@ -347,6 +347,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     },
     "wholeBy?": "text",
     isInAnyCoding: "boolean",
+    "isJustChanged?": true,
   },
   "/watch": watch,
   "/trace answer": tracedResponse,

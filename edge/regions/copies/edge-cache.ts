@@ -50,6 +50,11 @@ export class EdgeCache {
     this.#now = now;
   }
 
+  /** The memory of its copies, and about that of the URLs which it remembers. */
+  get bytes(): number {
+    return this.#copies.held.bytes + 64 * (this.#unstored.size + this.#changedAt.size);
+  }
+
   leaseOf(region: RegionId): EdgeLease {
     const lease = this.#leases.get(region) ?? new EdgeLease(this.#now);
     this.#leases.set(region, lease);

@@ -76,8 +76,8 @@ export async function explain(
   if (own === undefined) return { kind: "invalid", parameter: "url", detail: `route ${route.name} has no origin` };
   const states = new Map(regionsOf(config).map((region) => [region, hubState(env, region)]));
   // What this isolate knows of drains may be old: it learns of them from responses to clients.
-  learnDrained((await firstOf([...states.values()]))?.drained);
-  const choices = regionsFor(admitted);
+  learnDrained(env, (await firstOf([...states.values()]))?.drained);
+  const choices = regionsFor(env, admitted);
   const { key } = keyOfAdmitted(admitted, fields);
   const [first] = choices;
   const [shield] = shieldRegions(own, config, route.residency);

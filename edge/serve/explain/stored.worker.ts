@@ -44,14 +44,16 @@ export async function storedInRegions(
   const wholeAtShield = typeof atShield === "object" ? atShield.wholeBy : undefined;
   const beyond = { edgeAnswer, isCached, shield, isAtShield, wholeAtShield };
   const drained = reports.flatMap(({ report }) => (typeof report === "object" ? report.drained : []));
-  const live = reports.map(({ region, shard, report }): LiveRegion => ({
-    region,
-    state: typeof report === "string" ? report : report.trust === "full" ? "alive" : "cut-off",
-    drained: drained.includes(region),
-    shard,
-    stored: typeof report === "string" ? [] : report.stored,
-    next: nextResponse(region, report, beyond),
-  }));
+  const live = reports.map(
+    ({ region, shard, report }): LiveRegion => ({
+      region,
+      state: typeof report === "string" ? report : report.trust === "full" ? "alive" : "cut-off",
+      drained: drained.includes(region),
+      shard,
+      stored: typeof report === "string" ? [] : report.stored,
+      next: nextResponse(region, report, beyond),
+    }),
+  );
   return { live, reports: new Map(reports.map(({ region, report }) => [region, report])) };
 }
 

@@ -31,10 +31,15 @@ export class CopyPermits {
   /** When URLs have last changed. */
   readonly #changedAt = new Map<number, EpochMillis>();
 
-  /** Whether edges may copy an entry. What has just changed probably changes again, and would wait for edges. */
+  /** What has just changed is not copied: it probably changes again, and would wait for edges. */
+  isJustChanged(url: string, now: EpochMillis): boolean {
+    const changedAt = this.#changedAt.get(scopeHash("url", url));
+    return changedAt !== undefined && Math.abs(now - changedAt) < SHARD_LIMITS.changedUncopiedMillis;
+  }
+
+  /** Whether edges may copy an entry. */
   permit({ target, response }: Entry, now: EpochMillis): boolean {
-    const changedAt = this.#changedAt.get(scopeHash("url", target.url));
-    if (changedAt !== undefined && Math.abs(now - changedAt) < SHARD_LIMITS.changedUncopiedMillis) return false;
+    if (this.isJustChanged(target.url, now)) return false;
     if (this.#permitted.size >= SHARD_LIMITS.copiedUrls) this.assumeCopies();
     this.#moment += 1;
     const groups = groupsIn(response.fields.get("cache-groups"));

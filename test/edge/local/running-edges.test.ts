@@ -1,11 +1,10 @@
 // Which emulated data centres keep their edges.
 
 import { expect, test } from "vitest";
-import { LIMITS } from "../../../config/limits.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { RunningEdges } from "../../../edge/local/running-edges.ts";
 
-const SHARE = LIMITS.memoryFixed.copies + LIMITS.memoryFixed.leases;
+const SHARE = EDGE_LIMITS.copiesBytes;
 
 function running(): (code: string) => { bytes: number } {
   const edges = new RunningEdges<{ bytes: number }>(({ bytes }) => bytes);

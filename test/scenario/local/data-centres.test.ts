@@ -33,7 +33,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await cdn?.end();
-  await origin?.close();
+  await origin?.stop();
 });
 
 async function get(path: string, from: string): Promise<{ readonly took: number; readonly cache: string }> {

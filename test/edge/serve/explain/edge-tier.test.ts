@@ -13,7 +13,17 @@ const on = (settings: object = {}, passage: Admitted["passage"] = "cached") => (
   route: routeSchema.parse({ name: "all", origin: "site", ...settings }) as Admitted["route"],
 });
 const sized = (bytes: number): StoredVariant[] => [
-  { tiers: ["memory"], matches: true, selectedBy: {}, status: 200, bytes, ageSeconds: 1, freshSeconds: 1, tags: [], purges: [] },
+  {
+    tiers: ["memory"],
+    matches: true,
+    selectedBy: {},
+    status: 200,
+    bytes,
+    ageSeconds: 1,
+    freshSeconds: 1,
+    tags: [],
+    purges: [],
+  },
 ];
 const report = (over: Partial<Inspection> = {}): Inspection => ({
   v: 1,
