@@ -22,7 +22,7 @@ import { type KnownVersions, versionsInUse, type WholeVersion } from "../regions
 import { mayBeStored } from "../request/cache-key.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { VersionAsked, VersionTold } from "../tier/wire.ts";
-import type { Knowledge } from "./purges/purge-knowledge.ts";
+import { ANY_LEASE, type Knowledge } from "./purges/purge-knowledge.ts";
 import { exclusionsOf, mayHold } from "./residency.ts";
 
 interface ShardVersionsContext<Parts> {
@@ -40,9 +40,6 @@ interface ShardVersionsContext<Parts> {
   /** Deletes everything that the shard has stored. */
   clear(): void;
 }
-
-/** Versions are pushed to every hub, so its answer is enough, and nothing waits until it has heard the others. */
-const ANY_LEASE = { whenCutOff: "serve" } as const;
 
 /** Under this name a shard remembers the versions in use. */
 const TAKEN_OVER = "versions";
@@ -97,6 +94,7 @@ export class ShardVersions<Parts> {
   /** The version for a request; undefined if this shard must not answer it, or lacks the version. */
   async for({ context }: TierRequest): Promise<VersionParts<Parts> | undefined> {
     const { knowledge, region } = this.#context;
+    // Versions are pushed to every hub, so nothing here waits until it has heard the others.
     if (knowledge.leaseLeft === 0) await knowledge.consult(context.vector, ANY_LEASE);
     if (this.#adopted !== knowledge.versions && !(await this.takeOver())) return undefined;
     const id = context.handledUnder?.version ?? COMPILED;

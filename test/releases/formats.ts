@@ -127,6 +127,7 @@ const regionChanges = { ...changeCount, scopes: ["number"] } as const;
 const copyStamp = { vector: numbers, changes: changeCount } as const;
 const leaseGrant = {
   validFor: "milliseconds",
+  "provisional?": true,
   requires: copyStamp,
   "purges?": { vector: numbers, floor: numbers, dots: { "[text]": ["number"] } },
   "changes?": regionChanges,

@@ -132,6 +132,13 @@ export const MUTANTS: readonly Mutant[] = [
     family: "quiet-cut",
   },
   {
+    name: "provisional-for-every-copy",
+    breaks: "an edge uses a provisional lease for a route that revalidates or refuses",
+    change: { part: "value", to: "false" },
+    caughtWithin: 200,
+    family: "quiet-cut",
+  },
+  {
     name: "a-minute-after-the-provisional",
     breaks: "a route serves for another minute after its provisional lease",
     change: { part: "statement" },

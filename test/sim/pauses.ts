@@ -34,6 +34,7 @@ export function quietAndCutOff(chance: Chance): Partial<Plan> {
     regions: regions(chance),
     whenCutOff,
     isCutOffCovered: true,
+    edgeCache: chance.is(0.7),
     objects: ["tagged"],
     steps: inOrder([
       ...beforeThePause(chance),

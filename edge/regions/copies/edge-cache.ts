@@ -84,7 +84,7 @@ export class EdgeCache {
     const { serving, region, key } = request;
     const { demanded, route } = serving.admitted;
     const lease = this.leaseOf(region);
-    const vector = lease.news?.purges.vector;
+    const vector = lease.newsFor(route)?.purges.vector;
     if (vector === undefined || !coversAll(vector, demanded) || !lease.isAlive(copy)) return undefined;
     const now = this.#now();
     const { terms } = copy.response;

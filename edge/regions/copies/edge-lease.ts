@@ -3,6 +3,7 @@
 // whoever made it and however long ago. While copies answer all requests, the lease is renewed in the background.
 
 import { addMillis, type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
+import type { Route } from "../../../config/schema/schema.ts";
 import { includesChanges, mayHaveChanged, type RegionChanges } from "../../../control-plane/purge/changes.ts";
 import { mayBePurged, type PurgeDigest } from "../../../control-plane/purge/digest.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
@@ -18,12 +19,17 @@ export interface LeaseNews {
   readonly version: number;
 }
 
+/** From the request for a lease to its end. */
+interface Term {
+  readonly from: EpochMillis;
+  readonly until: EpochMillis;
+}
+
 export class EdgeLease {
   readonly #now: () => EpochMillis;
   #news: LeaseNews | undefined;
-  #until = epochMillis(0);
-  /** When the lease in use was requested. */
-  #leasedAt = epochMillis(0);
+  /** A provisional lease is only for routes that serve while cut off. */
+  #terms: { full?: Term; provisional?: Term } = {};
   /** When the latest request was sent that may bring a lease soon. */
   #requestedAt = epochMillis(0);
 
@@ -31,11 +37,11 @@ export class EdgeLease {
     this.#now = now;
   }
 
-  /** What copies are judged by, while the lease is valid; void by a clock that was set back. */
-  get news(): LeaseNews | undefined {
-    const now = this.#now();
+  /** What a route's copies are judged by, while a lease is valid for them. */
+  newsFor({ whenCutOff }: Pick<Route, "whenCutOff">): LeaseNews | undefined {
+    const { full, provisional } = this.#terms;
     // mutant: edge-lease-for-ever
-    return now < this.#until && now >= this.#leasedAt ? this.#news : undefined;
+    return this.#isValid(full) || (whenCutOff === "serve" && this.#isValid(provisional)) ? this.#news : undefined;
   }
 
   /** Whether half of a lease has passed since one was last requested. */
@@ -61,10 +67,11 @@ export class EdgeLease {
     const until = addMillis(requestedAt, grant.validFor);
     // The earlier lease holds only with all that it brought.
     const mayKeep =
-      this.news !== undefined &&
-      coversAll(purges.vector, this.news.purges.vector) &&
-      includesChanges(changes, this.news.changes);
-    if (!mayKeep || until > this.#until) [this.#until, this.#leasedAt] = [until, requestedAt];
+      before && coversAll(purges.vector, before.purges.vector) && includesChanges(changes, before.changes);
+    if (!mayKeep) this.#terms = {};
+    const kind = grant.provisional ? "provisional" : "full";
+    const earlier = this.#terms[kind];
+    if (!this.#isValid(earlier) || until > earlier.until) this.#terms[kind] = { from: requestedAt, until };
     if (purges === before?.purges && changes === before.changes) return;
     this.#news = { purges, changes, version: (before?.version ?? 0) + 1 };
   }
@@ -80,6 +87,12 @@ export class EdgeLease {
     if (mayHaveChanged(changes, copy.changes, copy.scopes)) return false;
     copy.checkedVersion = version;
     return true;
+  }
+
+  /** False by a clock that was set back. */
+  #isValid(term: Term | undefined): term is Term {
+    const now = this.#now();
+    return term !== undefined && now < term.until && now >= term.from;
   }
 }
 

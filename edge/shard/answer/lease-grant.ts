@@ -7,7 +7,7 @@ import type { Config } from "../../../config/schema/schema.ts";
 import { includesChanges } from "../../../control-plane/purge/changes.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
 import type { LeaseAsked, LeaseGrant, RequestContext } from "../../tier/wire.ts";
-import type { Knowledge } from "../purges/purge-knowledge.ts";
+import { ANY_LEASE, type Knowledge } from "../purges/purge-knowledge.ts";
 
 /** Whether a request is that of an edge which keeps copies. Shards pass a context on to shields and earlier owners. */
 export const isFromEdge = (context: RequestContext): context is RequestContext & { readonly lease: LeaseAsked } =>
@@ -26,9 +26,12 @@ export function grantLease(
   arrivedAt: EpochMillis,
 ): LeaseGrant | undefined {
   const { vector, changes } = knowledge;
-  const valid = changes && knowledge.send(undefined);
+  const valid = changes && knowledge.send(undefined, ANY_LEASE);
   if (changes === undefined || valid === undefined) return undefined;
+  // mutant: provisional-for-every-copy
+  const isProvisional = knowledge.leaseLeftFor(ANY_LEASE) > knowledge.leaseLeft;
   return {
+    provisional: isProvisional || undefined,
     validFor: millis(Math.max(0, between(arrivedAt, now()) + valid)),
     requires: { vector, changes: { hub: changes.hub, count: changes.count } },
     purges: known !== undefined && coversAll(known.vector, vector) ? undefined : knowledge.digestUnder(config),

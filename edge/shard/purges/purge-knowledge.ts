@@ -50,6 +50,9 @@ export type AskHub = (
 /** The route for which a lease is needed. Without one, a provisional lease does not count. */
 export type LeaseUse = Pick<Route, "whenCutOff"> | undefined;
 
+/** A use for which a provisional lease is enough. */
+export const ANY_LEASE: LeaseUse = { whenCutOff: "serve" };
+
 export class Knowledge {
   #asking: Promise<void> | undefined;
   /** The question that waits until the hub has heard other hubs. */

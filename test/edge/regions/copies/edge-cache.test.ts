@@ -3,10 +3,12 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { epochMillis } from "../../../../config/runtime/units.ts";
+import { epochMillis, millis } from "../../../../config/runtime/units.ts";
 import { PURGE_LIMITS } from "../../../../control-plane/purge/limits.ts";
 import { formatDot } from "../../../../control-plane/purge/vector.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../../edge/limits.ts";
+import { EdgeLease } from "../../../../edge/regions/copies/edge-lease.ts";
+import type { LeaseGrant } from "../../../../edge/tier/wire.ts";
 import { EdgeWorld, FRESH } from "../../../fixtures/edge-world.ts";
 
 const LEASE = SHARD_LIMITS.sentValidMillis;
@@ -223,4 +225,28 @@ test.each([
   await world.copied({ "cache-control": `public, ${FRESH["cache-control"]}`, ...fields }, "ada's", asked);
   expect(await world.visit(asked)).toBe("edge 200 ada's");
   expect(world.dataCentre.writes).toBe(0);
+});
+
+describe("the lease that a response brings while the hub is hearing the others", () => {
+  async function afterPause(): Promise<EdgeWorld> {
+    const world = new EdgeWorld({ whenCutOff: "serve" });
+    await world.copied();
+    await world.pass(50_000);
+    world.hearing = { pending: { provisionalMillis: millis(LIMITS.leaseMillis) }, done: new Promise(() => undefined) };
+    return world;
+  }
+
+  test("covers the rest of the page if the route serves while cut off", async () => {
+    const world = await afterPause();
+    expect([await world.visit(), await world.visit()]).toEqual(["shard 200 old", "edge 200 old"]);
+  });
+
+  test("covers no other route", async () => {
+    const lease = new EdgeLease(() => epochMillis(1));
+    const world = await afterPause();
+    const { facts } = await world.send("/page", {}, { lease: lease.request() });
+    lease.take(facts.lease as LeaseGrant, epochMillis(0));
+    const routes = ["serve", "revalidate", "refuse"] as const;
+    expect(routes.filter((whenCutOff) => lease.newsFor({ whenCutOff }))).toEqual(["serve"]);
+  });
 });
