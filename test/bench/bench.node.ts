@@ -7,7 +7,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
 
   (none)      what hits, misses and encoded pages cost beside a bare Worker (--help tells its options)
   hits        what purges do to hits: hundreds a second, thousands of scopes in one
-  idle        the first hit after idleness, in each of nine regions at their distances
+  idle        the first hit and miss after pauses of 12, 50 and 85 s, at emulated distances
   purges      lone purges from each of nine regions: applied and complete, in multiples of the distance
   large       large bodies over a distance: whole and as ranges, cold and warm, beside a plain fetch
   recording   what metrics, top lists, self-checks, the request log and traces add to a hit
