@@ -112,6 +112,11 @@ export const LIMITS = {
   hearingMillis: 20_000,
   /** How long a route with `whenCutOff: "serve"` serves while cut off; then it revalidates. */
   cutOffServeMillis: 60_000,
+  /**
+   * How long an edge may answer from its copies without asking a shard. The most is `cutOffServeMillis`, for which
+   * receipts wait anyway if a region is lost: so no purge takes longer than it can without this setting.
+   */
+  edgeLeaseSeconds: { least: 1, most: 60 },
 
   // --- an origin
   /** Backups of an origin: each may cost a request its whole header timeout. */

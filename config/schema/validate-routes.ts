@@ -3,6 +3,7 @@
 
 import { spellPart } from "../runtime/spelling/normal-url.ts";
 import { regionsOf } from "../runtime/world/places.ts";
+import { longLeaseOf } from "./edge-lease.ts";
 import { withFramework } from "./frameworks.ts";
 import type { Report } from "./rules.ts";
 import type { Config, Route } from "./schema.ts";
@@ -28,6 +29,7 @@ export function checkRoutes(config: Config, report: Report): void {
     checkRegionsOfRoute(route, config, reportRoute);
     checkCookiesAndVariants(route, reportRoute);
     checkSafePost(route, reportRoute);
+    checkEdgeLease(route, reportRoute);
     checkTimes(route, config, reportRoute);
     checkActions(route, config, (detail, ...path) => reportRoute(detail, "actions", ...path));
   }
@@ -81,6 +83,18 @@ function checkSafePost({ safePost, mode, match, storePost }: Route, report: Repo
       "storePost",
     );
   }
+}
+
+function checkEdgeLease(route: Route, report: Report): void {
+  if (longLeaseOf(route) === undefined) return;
+  const refuse = (setting: string): void =>
+    report(
+      `must be 1 with ${setting}: edges keep no copies of this route, and purges would wait in vain`,
+      "edgeLeaseSeconds",
+    );
+  if (route.residency !== undefined) refuse("residency");
+  else if (route.edgeCache === "never") refuse('edgeCache: "never"');
+  else if (route.mode === "bypass") refuse('mode: "bypass"');
 }
 
 function checkTimes({ ttl }: Route, { maxRetentionSeconds: longest }: Config, report: Report): void {

@@ -154,7 +154,14 @@ function hasMoved({ origin }: Route, before: Config, next: Config): boolean {
  */
 function rulesOf(route: Route, { origins }: Config): string {
   const { match, residency, prefer, whenCutOff, edgeCache, websocket, showKey, invalidation, ...rest } = route;
-  const { actions, changedIn: _changedIn, address: _address, otherAddresses: _others, ...rules } = rest;
+  const {
+    actions,
+    edgeLeaseSeconds,
+    changedIn: _changedIn,
+    address: _address,
+    otherAddresses: _others,
+    ...rules
+  } = rest;
   const { url, host } = origins[route.origin] ?? {};
   return JSON.stringify([rules, actions?.rewrite, actions?.request, actions?.signed !== undefined, url, host]);
 }

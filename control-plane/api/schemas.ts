@@ -73,6 +73,9 @@ export const receiptSchema = z
     appliedAt: instant.optional(),
     completeAt: instant.optional(),
     completeBy: instant.optional().meta({ description: "While it is not complete: when it is expected to be" }),
+    edgeLeasesUntil: instant.optional().meta({
+      description: "While it waits for edges because a route sets edgeLeaseSeconds: when their leases expire",
+    }),
     hub: region.meta({ description: "The region whose hub accepted it" }),
     regions: z.array(
       z.strictObject({

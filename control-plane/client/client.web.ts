@@ -70,7 +70,7 @@ export class MeridianClient {
   /**
    * Purges by URL, prefix, tag, host or everything. With `wait: "complete"` it returns once no node can serve an older
    * response. If that takes longer than `timeoutSeconds` (30, at most 60), it throws `not-reached` with the receipt,
-   * and the purge continues.
+   * and the purge continues. Without `timeoutSeconds`, it also waits for routes with `edgeLeaseSeconds`.
    */
   async purge(request: Omit<PurgeRequest, "dryRun">): Promise<Receipt> {
     const { wait = "accepted", timeoutSeconds = 30, idempotencyKey = randomKey() } = request;
@@ -82,9 +82,13 @@ export class MeridianClient {
     });
     const receipt = this.#read<Receipt>(answer, "signature");
     if (answer.status === 200) return receipt;
-    const { id, state, missing } = receipt;
+    if (request.timeoutSeconds === undefined && receipt.edgeLeasesUntil !== undefined) {
+      return this.purge({ ...request, idempotencyKey, timeoutSeconds: CLIENT_LIMITS.clientEdgeLeasesSeconds });
+    }
+    const { id, state, missing, edgeLeasesUntil } = receipt;
+    const edges = edgeLeasesUntil === undefined ? "" : ` It waits for edgeLeaseSeconds until ${edgeLeasesUntil}.`;
     const where = missing.length === 0 ? "" : ` (no confirmation from ${missing.join(", ")})`;
-    const message = `After ${timeoutSeconds} s the purge ${id} is ${state}, not ${wait}${where}. It continues.`;
+    const message = `After ${timeoutSeconds} s the purge ${id} is ${state}, not ${wait}${where}. It continues.${edges}`;
     throw new MeridianError("not-reached", message, { receipt });
   }
 

@@ -191,7 +191,9 @@ const sumOf = (spans: readonly Span[], field: "requests" | "errors"): number =>
 function* purgeAlerts(purges: readonly Purge[], now: EpochMillis): Iterable<Alert> {
   const late = purges.flatMap((purge) => {
     const open = purge.regions.filter(({ state }) => state === "pending" || state === "accepted");
-    const unfinished = purge.state === "accepted" || purge.state === "partial";
+    // Waiting for long leases of edges is no fault, if every region has the purge and answers.
+    const isExpected = purge.edgeLeasesUntil !== undefined && purge.missing.length === 0;
+    const unfinished = (purge.state === "accepted" && !isExpected) || purge.state === "partial";
     return unfinished && open.length > 0 && lasted(instantOf(purge.acceptedAt), now) ? [{ purge, open }] : [];
   });
   for (const [regions, group] of Map.groupBy(late, ({ open }) => open.map(({ region }) => region).join(", "))) {

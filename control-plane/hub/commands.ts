@@ -72,6 +72,8 @@ export interface Receipt {
    * Until it is complete: the latest time at which it will be, even if regions cannot be reached, as far as is known.
    */
   readonly completeBy?: EpochMillis;
+  /** While it waits for long leases of edges: when the last of them expires, by the regions that answer. */
+  readonly edgeLeasesUntil?: EpochMillis;
   /** The region whose hub accepted it. */
   readonly hub: RegionId;
   readonly regions: readonly RegionReceipt[];

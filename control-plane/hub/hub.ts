@@ -34,10 +34,11 @@ import type { DrainCommand, HubState, PurgeCommand, Receipt, ReceiptPage, Shards
 import { HUB_LIMITS } from "./limits.ts";
 import { FoldNotes } from "./log/fold-notes.ts";
 import { Ledger } from "./log/ledger.ts";
-import { catchUp, Peers } from "./peers/peers.ts";
+import { catchUp, Peers, type PeersEvents } from "./peers/peers.ts";
 import type { HubPlace, HubPorts } from "./ports.ts";
 import { AppliedPurges } from "./receipts/applied-purges.ts";
 import { LeaseHolders } from "./receipts/lease-holders.ts";
+import { LongLeases } from "./receipts/long-leases.ts";
 import { type PageRequest, readPage } from "./receipts/purge-list.ts";
 import { Receipts } from "./receipts/receipts.ts";
 import { describe, RingKeeper, type RingState } from "./region-ring.ts";
@@ -65,6 +66,7 @@ export class HubCore {
   readonly #ledger: Ledger;
   readonly #peers: Peers;
   readonly #holders: LeaseHolders;
+  readonly #longLeases: LongLeases;
   readonly #applied: AppliedPurges;
   readonly #acceptance: Acceptance;
   readonly #receipts: Receipts;
@@ -87,6 +89,19 @@ export class HubCore {
     this.#condition = new Condition((duration) => ports.timer(duration));
     this.#ledger = new Ledger(ports, place.region, place.logLimits);
     this.#folds = new FoldNotes(place.region, this.#ledger, (note) => ports.note(note));
+    this.#longLeases = new LongLeases({ ports, wanted: () => this.rollout.longLease });
+    // If most logs are lost, no claim may be left of the leases that an earlier log permitted.
+    // mutant: new-logs-expect-no-long-leases
+    if (place.longLease !== undefined && ports.log.recall("joined") === undefined)
+      this.#longLeases.inherit(place.longLease);
+    this.rollout = new Rollout({
+      place,
+      ports,
+      ledger: this.#ledger,
+      longLeases: this.#longLeases,
+      logged: (events) => this.#decided(...events),
+      isCurrent: () => this.#peers.leasePermission.hearMajority(this.#untilHeard),
+    });
     this.#holders = new LeaseHolders({
       log: ports.log,
       memory: ports.memory,
@@ -102,20 +117,23 @@ export class HubCore {
     this.#applied = new AppliedPurges({
       log: ports.log,
       holders: this.#holders,
+      longLeases: this.#longLeases,
       now,
       droppedAt: () => this.#ledger.base?.at,
       changed,
     });
-    this.#peers = new Peers(place, ports, this.#ledger, {
+    const reactions: PeersEvents = {
       received: (events) => this.#notifyShards(events),
       emptied: (upTo, by) => this.#purgeEverything(upTo, by),
       restarted: () => {
         this.#holders.clear();
+        this.#longLeases.restart();
         this.#applied.clear();
         this.#receipts.clear();
       },
       changed,
-    });
+    };
+    this.#peers = new Peers(place, ports, this.#ledger, reactions, this.#longLeases);
     this.#ring = new RingKeeper({
       place,
       log: ports.log,
@@ -123,17 +141,15 @@ export class HubCore {
       decision: () => shardsOf(this.#ledger.membership).get(place.region),
       areLeasesOver: (at) => this.#holders.areLeasesOver(at),
     });
-    this.rollout = new Rollout({
-      place,
-      ports,
-      ledger: this.#ledger,
-      logged: (events) => this.#decided(...events),
-      isCurrent: () => this.#peers.leasePermission.hearMajority(this.#untilHeard),
-    });
     const parts = { place, ports, ledger: this.#ledger, peers: this.#peers, condition: this.#condition };
     this.#acceptance = new Acceptance(parts, (event) => this.#notifyShards([event]));
     this.tokens = new TokenRegistry(parts, () => this.#mayLease());
-    this.#receipts = new Receipts({ ...parts, holders: this.#holders, applied: this.#applied });
+    this.#receipts = new Receipts({
+      ...parts,
+      holders: this.#holders,
+      applied: this.#applied,
+      longLeases: this.#longLeases,
+    });
     this.#peers.plan();
   }
 
@@ -216,6 +232,7 @@ export class HubCore {
       changes: this.changeLog.changes,
       leaseMillis,
       pending,
+      longLeaseMillis: leaseMillis && this.#permitLongLeases(),
     };
   }
 
@@ -269,6 +286,19 @@ export class HubCore {
     const areDurable = (): boolean => events.every(({ dot }) => this.#peers.isDurable(dot));
     await this.#condition.until(areDurable, millis(HUB_LIMITS.durableTimeoutMillis));
     return this.state();
+  }
+
+  /** The length of the long leases that a shard may grant under a lease from now; undefined if it may grant none. */
+  #permitLongLeases(): Millis | undefined {
+    const length = this.#longLeases.wanted;
+    if (length === undefined) return undefined;
+    const { claims } = this.#peers;
+    if (!claims.isAccepted) {
+      void this.#peers.consult(claims.due());
+      return undefined;
+    }
+    this.#longLeases.permit(this.#ledger.vector, length);
+    return length;
   }
 
   get #regionState() {

@@ -98,6 +98,13 @@ export const HUB_LIMITS = {
    * restarts in another isolate later than that after its last lease need not wait for any.
    */
   leasesNotedMillis: 10_000,
+  /**
+   * For this share of a long lease, further permits count as lacking the same purges. A purge waits that much longer,
+   * and the log has about 20 entries for them, however many purges arrive.
+   */
+  longLeaseShare: 0.05,
+  /** How often a hub with traffic sends its claim to hubs that have not returned it: they are down, or older. */
+  claimRetryMillis: 5_000,
   /** How long one query for a purge's state is held open; it is repeated until the client's time is up. */
   awaitSliceMillis: 1_000,
   /** How late the answer to a query may arrive that was held open until its timeout: the longest round trip. */

@@ -158,6 +158,7 @@ export const messages = {
     events: z.array(event),
     held: held.optional(),
     holders: holders.optional(),
+    claims: vector.optional(),
     news: z.literal(true).optional(),
   }),
   await: z.object({
@@ -247,6 +248,7 @@ export const answers = {
     more: z.boolean(),
     held: held.optional(),
     holders: holders.optional(),
+    claims: vector.optional(),
     joining: z.enum(["new-log", "new-regions"]).optional(),
     earlierLeasesFor: duration.optional(),
     restored: z.literal(true).optional(),
@@ -265,6 +267,7 @@ export const answers = {
         appliedAt: instant.optional(),
         entries: z.int().min(0).optional(),
         waitingFor: z.array(z.int()).optional(),
+        edgeLeasesFor: duration.optional(),
       }),
     ),
   }),

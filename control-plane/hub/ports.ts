@@ -64,6 +64,16 @@ export type HubNote =
       readonly folds: PurgeSet["folds"];
     };
 
+/** Permits for long leases, which came with at least the events of `vector` (receipts/long-leases.ts). */
+export interface LongLeasePermits {
+  readonly vector: Vector;
+  readonly length: Millis;
+  /** When the last lease under them has expired. */
+  readonly until: EpochMillis;
+  /** `until` includes `restartSkewMillis`, which further restarts must not add again. */
+  readonly hasSkew?: true;
+}
+
 /** What an isolate still knows when the platform has evicted its hub, and starts it again in the same isolate. */
 export interface HubMemory {
   /**
@@ -71,6 +81,8 @@ export interface HubMemory {
    * something else.
    */
   leases?: { readonly until: EpochMillis; readonly noted: string };
+  /** The same for long leases. */
+  longLeases?: { readonly permits: readonly LongLeasePermits[]; readonly noted: string; readonly notedUntil: number };
 }
 
 export interface HubPorts {
@@ -109,6 +121,8 @@ export interface HubPlace {
   readonly ringOverlap?: Millis;
   /** Whether some route serves stored responses while its region is cut off. If absent, one may. */
   readonly servesWhenCutOff?: boolean;
+  /** The longest lease of the compiled routes; absent if none has a long one. */
+  readonly longLease?: Millis | undefined;
   /** Which versions of the configuration its release can use; absent where there are none. */
   readonly usable?: Usable;
   /** How long its log may grow; smaller than usual in tests. */

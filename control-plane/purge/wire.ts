@@ -83,6 +83,8 @@ export interface SyncResponse extends PurgeNews {
    * lease for routes with `whenCutOff: "serve"` only.
    */
   readonly pending?: { readonly provisionalMillis?: Millis };
+  /** Only with `leaseMillis`: while that lease lasts, the shard may grant edges leases of this length. */
+  readonly longLeaseMillis?: Millis;
 }
 
 /** How a region's keys are divided among its shards, by its hub (hub/region-ring.ts). */
@@ -180,6 +182,8 @@ export interface ExchangeRequest {
   readonly events: readonly ControlEvent[];
   readonly held?: HeldVectors;
   readonly holders?: Holders;
+  /** Which hubs may permit long leases (hub/peers/lease-claims.ts); absent if none ever did. */
+  readonly claims?: Vector;
   /** The message has only events that the sender has just accepted. The sender gets other hubs' events from them. */
   readonly news?: true;
 }
@@ -195,6 +199,8 @@ export interface ExchangeResponse {
   readonly more: boolean;
   readonly held?: HeldVectors;
   readonly holders?: Holders;
+  /** As in the request, whose claims are among them and durable. */
+  readonly claims?: Vector;
   /** Why the answering hub does not take part yet (hub/peers/joining.ts). */
   readonly joining?: JoiningWith;
   /** How much longer hubs may grant leases by the majority of an earlier set of regions, and shards use these. */
@@ -243,6 +249,8 @@ export interface HeldState {
   readonly entries?: number;
   /** The shards that have not acknowledged it, if any. */
   readonly waitingFor?: readonly number[];
+  /** How much longer edges may have long leases without it; absent if none has. */
+  readonly edgeLeasesFor?: Millis;
 }
 
 /** API -> hub -> its shards, `POST /dry-run`: counts the entries that a purge would match. */

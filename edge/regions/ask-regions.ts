@@ -23,7 +23,7 @@ import { RegionHealth } from "../route/region-health.ts";
 import { RoundTrips } from "../route/round-trips.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import { type CacheKey, type RegionReply, type TierRequest, timeOnTheWay, type UpstreamAnswer } from "../tier/tier.ts";
-import type { EdgeLeaseRequest, EdgeLeaseResponse, RequestContext } from "../tier/wire.ts";
+import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, RequestContext } from "../tier/wire.ts";
 import { type Copy, type CopyRequest, mayUseCopies } from "./copies/copy.ts";
 import { type CopyPorts, EdgeCache } from "./copies/edge-cache.ts";
 import { REGION_FAILURES } from "./region-failures.ts";
@@ -180,7 +180,7 @@ export class RegionAsker {
   /** After a hit, renews the lease in the background if that is due. Any shard can grant it, so one is chosen at random. */
   #renewLease(cache: EdgeCache, { serving, region }: CopyRequest, { renew, waitUntil }: EdgePorts): void {
     const lease = cache.leaseOf(region);
-    if (!lease.isDue) return;
+    if (!lease.isDue(serving.admitted.route)) return;
     const { config } = serving.admitted;
     const requestedAt = this.#now();
     const message = { v: 1, ...lease.request(), handledUnder: config.handledUnder } as const;
@@ -204,8 +204,13 @@ export class RegionAsker {
   }
 
   /** After an unsafe request went straight to the origin, deletes the copies of what it changed. */
-  forgetCopies(regions: readonly RegionId[], urls: readonly string[]): void {
-    for (const region of regions) for (const url of urls) this.#copies.cache.changed(region, url);
+  forgetCopies(regions: readonly RegionId[], { urls, groups }: Pick<Change, "urls" | "groups">): void {
+    const { cache } = this.#copies;
+    for (const region of regions) {
+      for (const url of urls) cache.changed(region, url);
+      // Only a new lease says which copies a group has lost.
+      if (groups.length > 0) cache.leaseOf(region).endLong();
+    }
   }
 
   /** The owner of the key, or one of the other shards that answer for it because it is hot. */

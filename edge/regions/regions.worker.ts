@@ -20,7 +20,7 @@ import { isHeadAnswer } from "../segments/head.ts";
 import { LargeResponse } from "../segments/large-response.ts";
 import { dataCentreStore } from "../store/cache-api-store.worker.ts";
 import type { RegionReply, TierRequest, UpstreamAnswer } from "../tier/tier.ts";
-import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
+import type { Change, EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
 import { askShard } from "../upstream/ask-shard.worker.ts";
 import { isAlive, type NodeRequest } from "../upstream/reach.worker.ts";
 import {
@@ -50,8 +50,8 @@ export const regionsFor = (env: Environment, admitted: Pick<Admitted, "config" |
   askerOf(env).regionsFor(admitted);
 
 /** Deletes this edge's copies of URLs that a request has changed. */
-export const forgetCopies = (env: Environment, regions: readonly RegionId[], urls: readonly string[]): void =>
-  askerOf(env).forgetCopies(regions, urls);
+export const forgetCopies = (env: Environment, regions: readonly RegionId[], change: Change): void =>
+  askerOf(env).forgetCopies(regions, change);
 
 /** How to ask regions. */
 export interface Asking {

@@ -64,7 +64,7 @@ export async function askDirectly(
       const notify = (region: RegionId, extent: ChangeExtent) =>
         report(env, knownRings.ownerOf(config, region, keyed.key), { ...change, route: route.name, extent });
       const failure = await reportChange({ shield, regions, extent }, notify);
-      forgetCopies(env, regions, change.urls);
+      forgetCopies(env, regions, change);
       return failure;
     },
   });

@@ -151,6 +151,8 @@ export interface LeaseAsked {
 export interface LeaseGrant {
   /** For how long, counted from before its request. */
   readonly validFor: Millis;
+  /** The same for routes with `edgeLeaseSeconds`, which use at most their own. Absent unless the hub permits it. */
+  readonly longFor?: Millis | undefined;
   /** The shard's own lease is provisional, so this one is only for routes with `whenCutOff: "serve"`. */
   readonly provisional?: true | undefined;
   /** What it must judge them by. Each part follows, unless the edge has it. */

@@ -128,6 +128,7 @@ const copyStamp = { vector: numbers, changes: changeCount } as const;
 const leaseGrant = {
   validFor: "milliseconds",
   "provisional?": true,
+  "longFor?": "milliseconds",
   requires: copyStamp,
   "purges?": { vector: numbers, floor: numbers, dots: { "[text]": ["number"] } },
   "changes?": regionChanges,
@@ -163,7 +164,15 @@ const tracedResponse = {
 } as const;
 const base = { vector: numbers, events: ["membership event"], replaced: [text], "settles?": "settles" } as const;
 const held = { "[region]": { hub: text, vector: numbers } } as const;
-const exchange = { v: 1, region: "region", vector: numbers, "base?": base, events: ["event"], "held?": held } as const;
+const exchange = {
+  v: 1,
+  region: "region",
+  vector: numbers,
+  "base?": base,
+  events: ["event"],
+  "held?": held,
+  "claims?": numbers,
+} as const;
 const receipt = {
   id: text,
   state: { ...wait, partial: "" },
@@ -177,6 +186,7 @@ const receipt = {
   "appliedAt?": "instant",
   "completeAt?": "instant",
   "completeBy?": "instant",
+  "edgeLeasesUntil?": "instant",
   hub: "region",
   regions: [
     {
@@ -370,6 +380,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "changes?": regionChanges,
     "leaseMillis?": "milliseconds",
     "pending?": { "provisionalMillis?": "milliseconds" },
+    "longLeaseMillis?": "milliseconds",
   },
   "/changed": { v: 1, "scopes?": ["number"] },
   "/changed answer": { v: 1, appliesIn: "milliseconds" },
@@ -420,6 +431,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
         "appliedAt?": "instant",
         "entries?": "number",
         "waitingFor?": ["number"],
+        "edgeLeasesFor?": "milliseconds",
       },
     ],
   },

@@ -228,7 +228,7 @@ export class EdgeNode {
       EDGE_LIMITS.changeReportMillis,
       () => undefined,
     );
-    this.#asker.forgetCopies([region], [url]);
+    this.#asker.forgetCopies([region], { urls: [url], groups: [] });
     if (reached.kind === "response" && reached.value === "done") {
       this.#around.changes.confirmed(region, object, version);
     }

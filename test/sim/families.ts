@@ -8,6 +8,7 @@ import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import { Chance } from "./chance.ts";
 import { crowds, outages } from "./crowds.ts";
+import { longLeases } from "./long-leases.ts";
 import { PARTITIONS } from "./partitions.ts";
 import { quiet, quietAndCutOff } from "./pauses.ts";
 import { type Clock, MOST_DRIFT, mixed, type Plan, SAFETY_MILLIS, type Step } from "./plan.ts";
@@ -40,6 +41,7 @@ export const FAMILIES = [
   "rings",
   "idle-rings",
   "versions",
+  "long-leases",
   "stays-complete",
   "crowds",
   "outages",
@@ -67,6 +69,7 @@ export const FAMILIES = [
  * are lost after a purge was reported as complete, and the others are asked for its state. `crowds`: many visitors
  * request one page at once. `outages`: the same, while the origin answers with errors. `quiet`, `quiet-cut`: a
  * region's first requests after a pause (pauses.ts).
+ * `long-leases`: an edge gets a long lease right before a purge, while hubs restart or their configuration changes.
  */
 export type Family = (typeof FAMILIES)[number];
 
@@ -109,6 +112,7 @@ type Situation = (chance: Chance) => Partial<Plan>;
 const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
   crowds,
   outages,
+  "long-leases": longLeases,
 
   "last-lease": (chance) => {
     const still = common(0, chance).links;

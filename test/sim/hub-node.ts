@@ -4,6 +4,7 @@
 
 import { bytes, type EpochMillis, epochMillis, type Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { longLeaseOf } from "../../config/schema/edge-lease.ts";
 import { HubCore } from "../../control-plane/hub/hub.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import type { LogBase } from "../../control-plane/hub/log/log.ts";
@@ -93,6 +94,8 @@ export interface HubSurroundings {
   /** This region's hub reports these purges as applied from now on. */
   applied(region: RegionId, dots: readonly Dot[]): void;
   readonly servesWhenCutOff: boolean;
+  /** The deployed `edgeLeaseSeconds`. */
+  readonly edgeLease?: number | undefined;
   readonly ringOverlap?: Millis | undefined;
   /** Events that its log keeps at most. */
   readonly logEvents: number;
@@ -107,6 +110,8 @@ export class HubNode {
   readonly #shards: number;
   /** What two isolates remember. Each start is in one of them, or in a new one. */
   readonly #isolates: readonly HubMemory[] = [{}, {}];
+  /** What the latest deploy that has reached this hub says about long leases. */
+  #leases: { readonly seconds: number | undefined; readonly release?: "earlier" };
   #life: Life | undefined;
   #core: HubCore | undefined;
   #alarm: { readonly at: number; readonly off: () => void } | undefined;
@@ -116,6 +121,7 @@ export class HubNode {
     this.site = site;
     this.regions = regions;
     this.#around = around;
+    this.#leases = { seconds: around.edgeLease };
     this.log = new WatchedLog({
       logged: (events) => around.logged(site.region, events),
       taken: (dots) => around.taken(site.region, dots),
@@ -146,6 +152,17 @@ export class HubNode {
     else this.#alarm?.off();
   }
 
+  /** A deploy changes `edgeLeaseSeconds`, which restarts the hub. */
+  deployLease(leases: { readonly seconds: number; readonly release?: "earlier" }): void {
+    this.#leases = leases;
+    this.configure(this.regions);
+  }
+
+  /** A message as this hub reads it. An earlier release drops the claims of long leases. */
+  #read<Message extends { readonly claims?: unknown }>(message: Message): Message {
+    return this.#leases.release === "earlier" ? { ...message, claims: undefined } : message;
+  }
+
   start(): void {
     const { region } = this.site;
     if (!this.isConfigured) return;
@@ -154,9 +171,10 @@ export class HubNode {
     const { logEvents, servesWhenCutOff, ringOverlap } = this.#around;
     const common = { region, regions: this.regions, shards: this.#shards, servesWhenCutOff };
     const place = ringOverlap === undefined ? common : { ...common, ringOverlap };
+    const longLease = longLeaseOf({ edgeLeaseSeconds: this.#leases.seconds });
     const logLimits = { events: logEvents, bytes: HUB_LIMITS.logBytes };
     try {
-      this.#core = new HubCore({ ...place, logLimits }, this.#ports(life));
+      this.#core = new HubCore({ ...place, logLimits, longLease }, this.#ports(life));
     } catch (cause) {
       // A hub without a log cannot begin one while its disk is full. `fillDisk` starts it again.
       if (this.log.refused === undefined) throw cause;
@@ -227,9 +245,11 @@ export class HubNode {
       memory: site.around.chances.of(`isolate of hub ${region}`).pick([...this.#isolates, {}]),
       peers: {
         exchange: async (to, request) => {
-          const message = messages.exchange.parse(copy(request));
-          const target = this.#around.hub(to).target(async (hub) => copy(hub.exchange(message)));
-          return answers.exchange.parse(await site.within(life, "exchange", target, HUB_LIMITS.peerTimeoutMillis));
+          const other = this.#around.hub(to);
+          const message = other.#read(messages.exchange.parse(copy(request)));
+          const target = other.target(async (hub) => copy(hub.exchange(message)));
+          const answer = await site.within(life, "exchange", target, HUB_LIMITS.peerTimeoutMillis);
+          return this.#read(answers.exchange.parse(answer));
         },
         await: async (to, request) => {
           const message = messages.await.parse(copy(request));

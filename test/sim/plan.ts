@@ -35,6 +35,8 @@ export type Step = { readonly at: number } & (
       readonly kind: "version";
       readonly via: RegionId;
       readonly bypassed: readonly number[];
+      /** `edgeLeaseSeconds` of the others. */
+      readonly edgeLease?: number;
       readonly trial?: RegionId;
       /** The trial fails after this time. */
       readonly for?: number;
@@ -76,6 +78,11 @@ export type Step = { readonly at: number } & (
   | { readonly kind: "fill-disk"; readonly region: RegionId; readonly for: number }
   /** A deploy that changes the set of regions reaches this region's nodes. */
   | { readonly kind: "configure"; readonly region: RegionId; readonly regions: readonly RegionId[] }
+  /**
+   * A deploy with this `edgeLeaseSeconds` reaches the region's hub, and not yet its other nodes. An `earlier` release
+   * knows nothing of long leases.
+   */
+  | { readonly kind: "deploy-lease"; readonly region: RegionId; readonly seconds: number; readonly release?: "earlier" }
   /** The origin refuses connections. */
   | { readonly kind: "origin-fails"; readonly for: number }
   /** The origin answers every request with an error. */
@@ -108,6 +115,8 @@ export interface Plan {
   readonly whenCutOff: "serve" | "revalidate" | "refuse";
   /** Whether edges may keep copies for as long as a shard's lease. */
   readonly edgeCache: boolean;
+  /** The deployed `edgeLeaseSeconds`, if edges keep copies; 1 if absent. */
+  readonly edgeLease?: number;
   /** Whether each shard has an isolate of its own; otherwise those of a region share one. */
   readonly shardsApart?: boolean;
   /** Objects that bypass the cache under the deployed configuration. */
@@ -197,6 +206,7 @@ const ROLLOUT = 2_000_003;
 const OTHER_CACHE = 3_000_003;
 const FULL_DISK = 4_000_003;
 const VISITS = 5_000_003;
+const LONG_LEASE = 7_000_003;
 
 /** A run that mixes everything. */
 export function mixed(seed: number): Plan {
@@ -216,6 +226,7 @@ export function mixed(seed: number): Plan {
     shields: chance.is(0.7) ? [chance.pick(names.slice(0, 2))] : [...names].reverse(),
     whenCutOff: chance.pick(["serve", "serve", "revalidate", "refuse"]),
     edgeCache: chance.is(0.4),
+    edgeLease: new Chance(seed + LONG_LEASE).pick([1, 1, 1, 1, 2, 5]),
     capacity: chance.is(0.2) ? 6_000 : 1_000_000,
     purgeRecords: memory.is(0.3) ? memory.between(2, 4) : 1_000,
     logEvents: memory.is(0.4) ? memory.between(4, 12) : HUB_LIMITS.logEvents,

@@ -38,14 +38,21 @@ export async function applyVersion(
   compiled: Config,
   {
     bypassed,
+    edgeLease: edgeLeaseSeconds = 1,
     trial,
-  }: { readonly bypassed: readonly number[]; readonly trial?: Parameters<HubCore["rollout"]["apply"]>[0]["trial"] },
+  }: {
+    readonly bypassed: readonly number[];
+    readonly edgeLease?: number;
+    readonly trial?: Parameters<HubCore["rollout"]["apply"]>[0]["trial"];
+  },
 ): Promise<void> {
   const { settled: replaces } = rollout.state();
   const before = replaces === COMPILED ? undefined : rollout.version(replaces);
   const { config } = before === undefined ? { config: compiled } : readVersion(compiled, replaces, before);
   const { origins, routes } = compiled;
-  const pages = routes.filter(({ name }) => name === "pages").map(({ address: _address, ...route }) => route);
+  const pages = routes
+    .filter(({ name }) => name === "pages")
+    .map(({ address: _address, ...route }) => ({ ...route, edgeLeaseSeconds }));
   const settings = settingsText({ origins, routes: [...bypassing(bypassed), ...pages] } as ConfigInput);
   const next = withSettings(compiled, settings);
   if (next.kind === "invalid") throw new Error(JSON.stringify(next.errors));

@@ -168,6 +168,7 @@ class World {
         applied: (of, dots) => this.#hubs.applied(dots, this.#region(of).shards),
         logEvents: this.#plan.logEvents,
         servesWhenCutOff: this.#plan.whenCutOff === "serve",
+        edgeLease: this.#plan.edgeCache ? this.#plan.edgeLease : undefined,
         ringOverlap: this.#plan.ringOverlap === undefined ? undefined : millis(this.#plan.ringOverlap),
       },
     );
@@ -291,6 +292,9 @@ class World {
         return;
       case "deploy":
         this.#deployed.set(step.region, configOf(this.#plan, step.ring));
+        return;
+      case "deploy-lease":
+        this.#region(step.region).hub.deployLease(step);
         return;
       case "configure":
         this.#region(step.region).hub.configure(step.regions);
@@ -489,7 +493,7 @@ const withRegions = (plan: Plan, names: readonly RegionId[]): Plan => ({
 });
 
 function configOf(
-  { regions, shields, whenCutOff, edgeCache, bypassed = [], ringOverlap }: Plan,
+  { regions, shields, whenCutOff, edgeCache, edgeLease = 1, bypassed = [], ringOverlap }: Plan,
   ring: "whole" | "smaller" = "whole",
 ): Config {
   const weights = (shards: number): number[] =>
@@ -508,6 +512,7 @@ function configOf(
         ttl: { byStatus: { 404: 5 } },
         whenCutOff,
         edgeCache: edgeCache ? "auto" : "never",
+        edgeLeaseSeconds: edgeCache ? edgeLease : 1,
       },
     ],
   };

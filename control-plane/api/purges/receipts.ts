@@ -64,6 +64,7 @@ export function receiptAnswer(receipt: Receipt, wait?: PurgeCommand["wait"]): Un
     appliedAt: instant(receipt.appliedAt),
     completeAt: instant(receipt.completeAt),
     completeBy: instant(receipt.completeBy),
+    edgeLeasesUntil: instant(receipt.edgeLeasesUntil),
     detail: wait === undefined || reached(state, wait) ? undefined : notReached(state, wait),
   };
 }

@@ -27,8 +27,7 @@ inputs:
     description: The state to wait for. accepted, applied or complete
     default: complete
   timeout-seconds:
-    description: How long to wait for it, at most 60
-    default: "60"
+    description: How long to wait for it, at most 60. By default 60, and longer while the purge waits for edgeLeaseSeconds
   prefetch:
     description: URLs to load into every region's cache after the purge, one per line
   sitemap:

@@ -2,6 +2,7 @@
 // `action.yml` as variables (`INPUT_TAGS`) and reads outputs from a file. A purge that is not complete in time fails
 // the step; a URL that cannot be warmed is a warning, since visitors still get it from the origin.
 
+import { randomUUID } from "node:crypto";
 import { appendFileSync } from "node:fs";
 import { MeridianClient, MeridianError, type Receipt } from "../client.web.ts";
 
@@ -41,12 +42,18 @@ async function purge(client: MeridianClient): Promise<Receipt | undefined> {
     annotate("warning", "Nothing was purged: urls, prefixes and tags are empty");
     return undefined;
   }
-  const receipt = await client.purge({
+  const request = {
     ...scopes,
     reason: input("reason") || undefined,
     // The API refuses other values, and says which there are.
     wait: (input("wait") || "complete") as "complete",
     timeoutSeconds: Number(input("timeout-seconds") || 60),
+    idempotencyKey: randomUUID(),
+  };
+  const receipt = await client.purge(request).catch((error) => {
+    const waitsForEdges = error instanceof MeridianError && error.receipt?.edgeLeasesUntil !== undefined;
+    if (waitsForEdges && input("timeout-seconds") === "") return client.purge(request);
+    throw error;
   });
   output("receipt", receipt.id);
   output("state", receipt.state);

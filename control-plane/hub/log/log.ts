@@ -49,6 +49,8 @@ export interface Checkpoint extends Pick<LogBase, "standing" | "records"> {
  * - `leasesUntil`: an instant by this hub's clock after which none of its leases is valid
  * - `earlierLeasesUntil`: the same for leases that were granted by the majority of an earlier set of regions
  * - `changes`: the latest changes by unsafe methods (change-log.ts)
+ * - `longLeases`: until when edges may have long leases (receipts/long-leases.ts)
+ * - `claims`, `claimed`: the hubs that may permit such leases, and this hub's claim that all have (peers/lease-claims.ts)
  * - `ring`: the region's ring (region-ring.ts)
  * - `version`, `trial`: the configuration that the region uses or tries (control-plane/hub/rollout/)
  */
@@ -59,6 +61,9 @@ export type Remembered =
   | "leasesUntil"
   | "earlierLeasesUntil"
   | "changes"
+  | "longLeases"
+  | "claims"
+  | "claimed"
   | "ring"
   | "version"
   | "trial";

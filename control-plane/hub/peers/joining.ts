@@ -21,22 +21,27 @@ import type { Ledger } from "../log/ledger.ts";
 import type { EventLog } from "../log/log.ts";
 import type { HubPlace } from "../ports.ts";
 import { unreachedExpireAfter } from "../receipts/lease-times.ts";
+import type { LeaseClaims } from "./lease-claims.ts";
 
 /** `purges-lost`: it may join, but purges that were complete may be lost. */
 type JoinDecision = "waits" | "joins" | "purges-lost";
+
+type Claims = Pick<LeaseClaims, "outlastingIn">;
 
 export class Joining {
   readonly #ledger: Ledger;
   readonly #log: EventLog;
   readonly #place: HubPlace;
   readonly #regions: RegionSet;
+  readonly #claims: Claims;
   readonly #now: () => EpochMillis;
   /** The states of hubs with the same regions that have answered since this hub started or began its log. */
   readonly #answers = new Map<RegionId, JoiningWith | "joined">();
   /** The latest end of earlier leases of which these hubs know. */
   #earlierLeasesUntil = epochMillis(0);
 
-  constructor(ledger: Ledger, log: EventLog, place: HubPlace, now: () => EpochMillis) {
+  constructor(ledger: Ledger, log: EventLog, place: HubPlace, now: () => EpochMillis, claims: Claims) {
+    this.#claims = claims;
     this.#ledger = ledger;
     this.#log = log;
     this.#place = place;
@@ -93,7 +98,8 @@ export class Joining {
     // So the second event of a log is never a user's purge: edge/shard/purges/settling.ts relies on that.
     else if (before === undefined) this.#ledger.appendJoin();
     // mutant: earlier-regions-are-over
-    if (before !== undefined) this.#noteEarlierLeases(unreachedExpireAfter(this.#place));
+    if (before !== undefined)
+      this.#noteEarlierLeases(unreachedExpireAfter(this.#claims.outlastingIn(regionsIn(before))));
     if (this.#earlierLeasesUntil > 0) this.#log.remember("earlierLeasesUntil", `${this.#earlierLeasesUntil}`);
     this.#log.remember("joined", this.#regions);
   }

@@ -25,6 +25,7 @@ import type { Ledger, ReceivedEvents } from "../log/ledger.ts";
 import type { HubPlace, HubPorts } from "../ports.ts";
 import type { Condition } from "../wait-until.ts";
 import { Joining } from "./joining.ts";
+import { LeaseClaims, type OwnLongLeases } from "./lease-claims.ts";
 import { LeasePermission } from "./lease-permission.ts";
 import { isOpen, newLink, noteAnswer, noteFailure, type PeerLink, pauseLeft } from "./peer-link.ts";
 import { type ExchangeScope, holdingsFor, isOldCopy, newsFor, rememberedPeers, vectorToSend } from "./peer-news.ts";
@@ -57,10 +58,11 @@ export class Peers {
   readonly #links = new Map<RegionId, PeerLink>();
   readonly #alarm: RepairAlarm;
   readonly quorum: Quorum;
+  readonly claims: LeaseClaims;
   readonly joining: Joining;
   readonly leasePermission: LeasePermission;
 
-  constructor(place: HubPlace, ports: HubPorts, ledger: Ledger, events: PeersEvents) {
+  constructor(place: HubPlace, ports: HubPorts, ledger: Ledger, events: PeersEvents, longLeases: OwnLongLeases) {
     this.#ports = ports;
     this.#ledger = ledger;
     this.#events = events;
@@ -71,7 +73,8 @@ export class Peers {
     this.#held = new PeerVectors(rememberedPeers(ports.log, now()));
     this.#alarm = new RepairAlarm(ports);
     this.quorum = new Quorum(ledger, this.#held, place, now);
-    this.joining = new Joining(ledger, ports.log, place, now);
+    this.claims = new LeaseClaims({ place, ports, ledger, quorum: this.quorum, own: longLeases });
+    this.joining = new Joining(ledger, ports.log, place, now, this.claims);
     this.leasePermission = new LeasePermission(this.joining, ports.log, place, {
       now,
       link: (region) => this.#link(region),
@@ -164,7 +167,7 @@ export class Peers {
     const state = { base, ...this.#holdings() };
     const more = request.news === true ? {} : state;
     const place = { region: this.#region, regions: this.#regions, ...this.joining.report() };
-    const answer = { v: 1, hub, ...place, vector, ...batch, ...more } as const;
+    const answer = { v: 1, hub, ...place, vector, ...batch, ...more, claims: this.claims.report() } as const;
     return stored.conflicting.has(request.from) ? { ...answer, restored: true } : answer;
   }
 
@@ -240,7 +243,8 @@ export class Peers {
     const { more: _more, ...news } = newsFor(this.#ledger, this.#ports.log, upTo, link.sent);
     link.sent = withEvents(join(link.sent, news.base?.vector ?? EMPTY_VECTOR), news.events);
     if (scope === "news") link.pushedAt = this.#ports.now();
-    const message = { v: 1, from: hub, region: this.#region, regions: this.#regions, vector, ...news } as const;
+    const place = { region: this.#region, regions: this.#regions };
+    const message = { v: 1, from: hub, ...place, vector, ...news, claims: this.claims.report() } as const;
     if (scope === "news" && areFew(this.others.length)) return { ...message, news: true };
     return { ...message, ...this.#holdings() };
   }
@@ -250,6 +254,7 @@ export class Peers {
     if (response.restored === true) this.#restart();
     if (isOldCopy(this.#ledger, this.#region, response)) this.#restart();
     this.#store(response);
+    this.claims.answered(response);
     const peer = this.#recordPeer(response, reportedVectors(response));
     this.plan();
     // While other messages are in flight, their events may still arrive. The last answer shows which were lost.
@@ -265,7 +270,13 @@ export class Peers {
     this.#events.restarted();
   }
 
-  #store({ base, events, region }: Pick<ExchangeRequest, "base" | "events" | "region">): ReceivedEvents {
+  #store({
+    base,
+    events,
+    region,
+    claims,
+  }: Pick<ExchangeRequest, "base" | "events" | "region" | "claims">): ReceivedEvents {
+    this.claims.merge(claims);
     const joinedBefore = this.#ledger.joinDot;
     const upTo = base === undefined ? [] : this.#ledger.receiveBase(base, region);
     if (upTo.length > 0) this.#events.emptied(upTo, region);

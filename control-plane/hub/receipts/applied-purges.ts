@@ -1,5 +1,6 @@
 // When purges were applied in this hub's region: once no isolate can release responses that ignore them
-// (lease-holders.ts). Then they are complete here. The log keeps the instants.
+// (lease-holders.ts), and no edge under a long lease (long-leases.ts). Then they are complete here. The log keeps the
+// instants. The end of long leases is logged in advance, because the hub may be evicted by then.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -7,11 +8,13 @@ import { type Dot, formatDot } from "../../purge/vector.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { EventLog } from "../log/log.ts";
 import type { LeaseHolders } from "./lease-holders.ts";
+import type { LongLeases } from "./long-leases.ts";
 
 /** The parts of the hub that `AppliedPurges` uses. */
 export interface AppliedPurgesContext {
   readonly log: EventLog;
   readonly holders: LeaseHolders;
+  readonly longLeases: Pick<LongLeases, "until">;
   now(): EpochMillis;
   /** When events were last dropped from the log. */
   droppedAt(): EpochMillis | undefined;
@@ -42,7 +45,7 @@ export class AppliedPurges {
 
   /** Marks the pending purges that are applied now. */
   mark(): void {
-    const { holders, log } = this.#context;
+    const { holders, log, longLeases } = this.#context;
     const now = this.#context.now();
     // mutant: new-purges-by-a-restart
     const isRestarted = now < holders.earlierLeasesUntil;
@@ -50,8 +53,10 @@ export class AppliedPurges {
     if (isRestarted) return;
     const applied = holders.applied(this.#pending.values());
     if (applied.length === 0) return;
-    log.markApplied(applied, now);
-    this.#remember(applied, now);
+    for (const [at, dots] of Map.groupBy(applied, (dot) => longLeases.until(dot) ?? now)) {
+      log.markApplied(dots, at);
+      this.#remember(dots, at);
+    }
     for (const dot of applied) {
       this.#pending.delete(formatDot(dot));
       if (!log.has(dot)) this.#appliedLateAt = now;
@@ -65,6 +70,20 @@ export class AppliedPurges {
    * bound.
    */
   at(dot: Dot): EpochMillis | undefined {
+    const at = this.#loggedAt(dot);
+    // mutant: applied-under-long-leases
+    if (this.#context.longLeases.until(dot) !== undefined) return undefined;
+    return at;
+  }
+
+  /** The log was abandoned. */
+  clear(): void {
+    this.#pending.clear();
+    this.#appliedAt.clear();
+  }
+
+  /** When the purge was applied, or will be once long leases have expired; undefined while it waits for shards. */
+  #loggedAt(dot: Dot): EpochMillis | undefined {
     const name = formatDot(dot);
     // Acknowledgements are handled as they arrive; only the end of a lease comes without a message.
     if (this.#pending.size > 0 && this.#context.now() >= this.#nextChangeAt) this.mark();
@@ -80,15 +99,10 @@ export class AppliedPurges {
     const now = this.#context.now();
     // mutant: applied-by-a-restart
     if (now < this.#context.holders.earlierLeasesUntil) return undefined;
-    this.#context.log.markApplied([dot], now);
-    this.#remember([dot], now);
-    return now;
-  }
-
-  /** The log was abandoned. */
-  clear(): void {
-    this.#pending.clear();
-    this.#appliedAt.clear();
+    const at = this.#context.longLeases.until(dot) ?? now;
+    this.#context.log.markApplied([dot], at);
+    this.#remember([dot], at);
+    return at;
   }
 
   #remember(dots: readonly Dot[], at: EpochMillis): void {

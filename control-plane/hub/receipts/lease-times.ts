@@ -10,20 +10,36 @@ import type { HubPlace } from "../ports.ts";
 // mutant: no-drift-margin, with millis(LIMITS.leaseMillis)
 export const LEASES_EXPIRE_AFTER = millis(LIMITS.leaseMillis + HUB_LIMITS.leaseMarginMillis);
 
+/** How long after a hub permitted leases of `length` the last has expired: a shard grants it at the end of its own. */
+export function longExpireAfter(length: Millis): Millis {
+  // mutant: no-margin-for-long-leases
+  const margin = length * HUB_LIMITS.driftMargin;
+  return millis(Math.ceil(LEASES_EXPIRE_AFTER + length + margin));
+}
+
+/** What may outlast a shard's lease in a region. */
+export interface Outlasting extends Pick<HubPlace, "servesWhenCutOff"> {
+  readonly hasLongLeases?: boolean;
+}
+
+/** For how long it may. The two do not add up: a shard without a lease grants none. */
+const outlastsFor = ({ servesWhenCutOff = true, hasLongLeases = false }: Outlasting): number =>
+  Math.max(servesWhenCutOff ? LIMITS.cutOffServeMillis : 0, hasLongLeases ? LIMITS.edgeLeaseSeconds.most * 1_000 : 0);
+
 /**
  * How long after its hub had a purge an unreachable region can still release responses that the purge invalidates: its
- * last lease without the purge, and the time for which routes may serve while cut off, if some may. Its hub may have
- * been lost before it could send the purge to its shards.
+ * last lease without the purge, and what may outlast that. Its hub may have been lost before it could send the purge to
+ * its shards.
  */
-export const heldExpireAfter = ({ servesWhenCutOff = true }: Pick<HubPlace, "servesWhenCutOff">): Millis =>
-  millis(LEASES_EXPIRE_AFTER + (servesWhenCutOff ? LIMITS.cutOffServeMillis * (1 + HUB_LIMITS.driftMargin) : 0));
+export const heldExpireAfter = (outlasting: Outlasting): Millis =>
+  millis(LEASES_EXPIRE_AFTER + outlastsFor(outlasting) * (1 + HUB_LIMITS.driftMargin));
 
 /**
  * How long after a majority had a purge an unreachable region can still release responses that the purge invalidates:
- * its hub's hearing, a lease, the time for which routes may serve while cut off, if some may, and a margin.
+ * its hub's hearing, a lease, what may outlast that, and a margin.
  */
-export function unreachedExpireAfter({ servesWhenCutOff = true }: Pick<HubPlace, "servesWhenCutOff">): Millis {
-  const longest = LIMITS.hearingMillis + LIMITS.leaseMillis + (servesWhenCutOff ? LIMITS.cutOffServeMillis : 0);
+export function unreachedExpireAfter(outlasting: Outlasting): Millis {
+  const longest = LIMITS.hearingMillis + LIMITS.leaseMillis + outlastsFor(outlasting);
   // mutant: no-margin-for-the-hearing
   const margin = HUB_LIMITS.leaseMarginMillis + longest * HUB_LIMITS.driftMargin;
   return millis(longest + margin);

@@ -2,10 +2,17 @@
 // region is complete once its hub has had the purge for a lease and its margin, or earlier if all lease holders have
 // acknowledged it. A region that does not answer makes a receipt `partial`, until its leases from before the purge have
 // expired: a lease after its hub is known to have the purge, or else a hearing and a lease after a majority has it.
-// Without a majority no purge is complete. A failure is never reported as success.
+// Long leases of edges add to each of these times. Without a majority no purge is complete. A failure is never reported as success.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
-import { type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import {
+  addMillis,
+  between,
+  type EpochMillis,
+  epochMillis,
+  type Millis,
+  millis,
+} from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionSet } from "../../membership/majority.ts";
 import type { PurgeEvent } from "../../purge/event.ts";
@@ -21,15 +28,17 @@ import type { AppliedPurges } from "./applied-purges.ts";
 import { Completions } from "./completions.ts";
 import type { LeaseHolders } from "./lease-holders.ts";
 import { heldExpireAfter, LEASES_EXPIRE_AFTER, unreachedExpireAfter } from "./lease-times.ts";
+import type { LongLeases } from "./long-leases.ts";
 import { ReceiptQueries } from "./receipt-queries.ts";
 
 /**
  * A purge's state as reported by a region's hub; `completeAt` is when earlier leases there expire, by this hub's clock.
  */
-type KnownState = Omit<HeldState, "completeIn" | "completeSince"> & {
+type KnownState = Omit<HeldState, "completeIn" | "completeSince" | "edgeLeasesFor"> & {
   /** The hub that reported it; absent for this hub's own region. */
   readonly hub?: HubId;
   readonly completeAt?: EpochMillis;
+  readonly edgeLeasesUntil?: EpochMillis;
 };
 
 /** The parts of a hub from which its receipts are made. */
@@ -39,6 +48,7 @@ export interface ReceiptSources {
   readonly peers: Peers;
   readonly holders: LeaseHolders;
   readonly applied: AppliedPurges;
+  readonly longLeases: LongLeases;
   readonly condition: Condition;
   readonly ledger: Ledger;
 }
@@ -49,6 +59,7 @@ export class Receipts {
   readonly #peers: Peers;
   readonly #holders: LeaseHolders;
   readonly #applied: AppliedPurges;
+  readonly #longLeases: LongLeases;
   readonly #condition: Condition;
   readonly #ledger: Ledger;
   /** Purges' states in other regions, the latest query last. */
@@ -57,12 +68,13 @@ export class Receipts {
   readonly #queries: ReceiptQueries;
   readonly #completions: Completions;
 
-  constructor({ place, ports, peers, holders, applied, condition, ledger }: ReceiptSources) {
+  constructor({ place, ports, peers, holders, applied, longLeases, condition, ledger }: ReceiptSources) {
     this.#place = place;
     this.#ports = ports;
     this.#peers = peers;
     this.#holders = holders;
     this.#applied = applied;
+    this.#longLeases = longLeases;
     this.#condition = condition;
     this.#ledger = ledger;
     this.#completions = new Completions(ports.log);
@@ -102,6 +114,7 @@ export class Receipts {
       appliedAt: isApplied ? epochMillis(Math.max(...applied)) : undefined,
       completeAt,
       completeBy: completeAt === undefined && Number.isFinite(completeBy) ? completeBy : undefined,
+      edgeLeasesUntil: completeAt === undefined ? this.#edgeLeasesUntil(event.dot) : undefined,
       hub: regionOf(event.dot.hub) as RegionId,
       regions,
       missing,
@@ -171,11 +184,16 @@ export class Receipts {
     if (heldFor === undefined) return { held: false };
     const appliedAt = this.#applied.at(dot);
     const completeSince = this.#completions.at(dot);
+    const edgesUntil = this.#longLeases.until(dot);
+    const edgeLeasesFor = edgesUntil && between(this.#ports.now(), edgesUntil);
+    // mutant: complete-under-long-leases
+    const edgesLeft = edgeLeasesFor ?? 0;
+    const left = Math.max(0, LEASES_EXPIRE_AFTER - heldFor, edgesLeft);
     // mutant: complete-at-once
-    const completeIn = millis(appliedAt === undefined ? Math.max(0, LEASES_EXPIRE_AFTER - heldFor) : 0);
+    const completeIn = millis(appliedAt === undefined ? left : 0);
     const held = { held: true, completeIn, completeSince } as const;
     return appliedAt === undefined
-      ? { ...held, waitingFor: this.#holders.waitingFor(dot) }
+      ? { ...held, waitingFor: this.#holders.waitingFor(dot), edgeLeasesFor }
       : { ...held, appliedAt, entries: this.#holders.entryCounts.of(dot) };
   }
 
@@ -185,20 +203,27 @@ export class Receipts {
    * expired. Later answers only make the result earlier.
    */
   #completeAt(dot: Dot): EpochMillis {
-    const { quorum, joining } = this.#peers;
+    const { quorum, joining, claims } = this.#peers;
     const since = quorum.heldByMajoritySince(dot);
     // mutant: complete-without-a-majority
     if (since === undefined || !joining.isDone) return epochMillis(Number.POSITIVE_INFINITY);
     const here = this.#ports.now() + (this.#stateHere(dot).completeIn ?? LEASES_EXPIRE_AFTER);
-    const unreached = since + unreachedExpireAfter(this.#place);
+    const outlasting = claims.outlastingIn(this.#place.regions);
+    const unreached = since + unreachedExpireAfter(outlasting);
     const elsewhere = this.#peers.others.map((region) => {
       const reported = this.#reported(dot, region)?.completeAt ?? unreached;
       // Once its hub had the purge, it granted no lease without it. That holds even if it no longer answers.
       // mutant: complete-once-held
-      const expiresAt = (quorum.heldSince(region, dot) ?? unreached) + heldExpireAfter(this.#place);
+      const expiresAt = (quorum.heldSince(region, dot) ?? unreached) + heldExpireAfter(outlasting);
       return Math.min(reported, expiresAt, unreached);
     });
     return epochMillis(Math.max(here, joining.earlierLeasesUntil, ...elsewhere));
+  }
+
+  /** When the last long lease without this purge expires, by the regions' reports; undefined if none is valid. */
+  #edgeLeasesUntil(dot: Dot): EpochMillis | undefined {
+    const last = Math.max(...this.#place.regions.map((region) => this.#stateOf(dot, region)?.edgeLeasesUntil ?? 0));
+    return last > this.#ports.now() ? epochMillis(last) : undefined;
   }
 
   async #within(all: Promise<unknown>, most: Millis): Promise<"in-time" | "late"> {
@@ -227,10 +252,16 @@ export class Receipts {
     this.#condition.notify();
   }
 
-  #recordState({ region, hub }: AwaitResponse, dot: Dot, { completeIn, completeSince, ...state }: HeldState): void {
-    if (completeSince !== undefined) this.#completions.note(dot, completeSince);
-    const completeAt = completeIn === undefined ? undefined : epochMillis(this.#ports.now() + completeIn);
-    this.#knownOf(dot).set(region, { ...state, completeAt, hub });
+  #recordState({ region, hub }: AwaitResponse, dot: Dot, state: HeldState): void {
+    if (state.completeSince !== undefined) this.#completions.note(dot, state.completeSince);
+    this.#knownOf(dot).set(region, { ...this.#dated(state), hub });
+  }
+
+  /** A state that is reported now, with instants in place of its durations. */
+  #dated({ completeIn, edgeLeasesFor, completeSince: _completeSince, ...state }: HeldState): KnownState {
+    const after = (duration: Millis | undefined) =>
+      duration === undefined ? undefined : addMillis(this.#ports.now(), duration);
+    return { ...state, completeAt: after(completeIn), edgeLeasesUntil: after(edgeLeasesFor) };
   }
 
   #regionReceipt(dot: Dot, region: RegionId): RegionReceipt {
@@ -248,10 +279,11 @@ export class Receipts {
     const silence = this.#unanswered.has(region) ? "its hub does not answer" : undefined;
     if (!isHeld) return { region, state: "pending", reason: silence };
     const shards = state?.waitingFor ?? [];
+    const edges = state?.edgeLeasesUntil && "waits for edges' leases to expire (edgeLeaseSeconds)";
     return {
       region,
       state: "accepted",
-      reason: shards.length === 0 ? silence : `waits for shard ${shards.join(", ")}`,
+      reason: shards.length === 0 ? (silence ?? edges) : `waits for shard ${shards.join(", ")}`,
     };
   }
 
@@ -261,9 +293,7 @@ export class Receipts {
   }
 
   #stateOf(dot: Dot, region: RegionId): KnownState | undefined {
-    if (region !== this.#place.region) return this.#reported(dot, region);
-    const { completeIn, completeSince: _completeSince, ...state } = this.#stateHere(dot);
-    return completeIn === undefined ? state : { ...state, completeAt: epochMillis(this.#ports.now() + completeIn) };
+    return region === this.#place.region ? this.#dated(this.#stateHere(dot)) : this.#reported(dot, region);
   }
 
   /**

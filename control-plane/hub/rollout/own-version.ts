@@ -1,10 +1,10 @@
 // The version that a region uses, by the region's own hub. It is the latest decision, unless this release cannot use
 // that version: then the region keeps the one that it has, and reports why. Each lease brings a shard the present
 // state, so no shard uses an earlier one for longer than a lease. An edge uses none for longer than `versionHeldMillis`
-// after a shard confirmed it. Then the version is in force.
+// after a shard confirmed it, except for hits under a long lease. When both are over, the version is in force.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { addMillis, type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { type ActiveVersions, COMPILED, type VersionId, versionIn } from "../../../config/version/version.ts";
 import {
@@ -16,6 +16,7 @@ import {
 import type { ActivationEvent } from "../../purge/event.ts";
 import type { EventLog } from "../log/log.ts";
 import { LEASES_EXPIRE_AFTER } from "../receipts/lease-times.ts";
+import type { LongLeases } from "../receipts/long-leases.ts";
 import type { OwnVersion, Usable } from "./messages.ts";
 
 /** What was decided. */
@@ -52,12 +53,15 @@ export function decidedVersions(
 interface OwnVersionContext {
   readonly place: { readonly region: RegionId; readonly usable?: Usable | undefined };
   readonly ports: { readonly log: Pick<EventLog, "recall" | "remember">; now(): EpochMillis };
+  readonly longLeases: Pick<LongLeases, "until">;
 }
 
 /** A version, and since when the hub has used it. */
 interface UsedVersion {
   readonly version: VersionId;
   readonly since: EpochMillis;
+  /** When the last long lease expires under which an edge may use an earlier version. */
+  readonly edgesUntil?: EpochMillis;
 }
 
 const COMPILED_ONLY: UsedVersion = { version: COMPILED, since: epochMillis(0) };
@@ -80,11 +84,15 @@ export class OwnVersionKeeper {
     const problem = wanted === present.version ? undefined : this.#faultOf(wanted, membership);
     const isChanged = wanted !== present.version && problem === undefined;
     const { version, since } = isChanged ? { version: wanted, since: ports.now() } : present;
-    if (isChanged) ports.log.remember("version", JSON.stringify({ version, since } satisfies UsedVersion));
+    const last = isChanged ? this.#context.longLeases.until() : this.#outdatedUntil(membership);
+    const isLater = last !== undefined && last > (present.edgesUntil ?? 0);
+    const edgesUntil = isLater ? last : present.edgesUntil;
+    if (isChanged || isLater)
+      ports.log.remember("version", JSON.stringify({ version, since, edgesUntil } satisfies UsedVersion));
     // At the end of its lease, a shard may still confirm the version before to an edge.
-    const inForceAt = addMillis(since, millis(LEASES_EXPIRE_AFTER + LIMITS.versionHeldMillis));
+    const inForceAt = epochMillis(Math.max(since + LEASES_EXPIRE_AFTER + LIMITS.versionHeldMillis, edgesUntil ?? 0));
     const isInForce = ports.now() >= inForceAt;
-    return { version, inForceAt: since > 0 ? inForceAt : undefined, isInForce, problem };
+    return { version, inForceAt: since > 0 || edgesUntil !== undefined ? inForceAt : undefined, isInForce, problem };
   }
 
   /** The same for people. It also checks the version in use, which another release may have taken over. */
@@ -95,6 +103,17 @@ export class OwnVersionKeeper {
       this.#checked = { version: own.version, problem: content && this.#context.place.usable?.faultOf(content) };
     }
     return { ...own, problem: own.problem ?? this.#checked.problem };
+  }
+
+  /**
+   * When the last long lease expires that is from before a decision about any region: an edge uses the version of its
+   * nearest region, but may have its lease from this one.
+   */
+  #outdatedUntil(membership: MembershipState): EpochMillis | undefined {
+    const { longLeases } = this.#context;
+    if (longLeases.until() === undefined) return undefined;
+    const ends = [...activationsOf(membership).values()].flatMap(({ dot }) => longLeases.until(dot) ?? []);
+    return ends.length === 0 ? undefined : epochMillis(Math.max(...ends));
   }
 
   #faultOf(version: string, membership: MembershipState): string | undefined {

@@ -12,6 +12,8 @@ import {
   toMillis,
 } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { longestLeaseOf } from "../../../config/schema/edge-lease.ts";
+import type { Settings } from "../../../config/version/settings.ts";
 import {
   type ActiveVersions,
   COMPILED,
@@ -24,6 +26,7 @@ import type { ActivationEvent, ControlEvent, VersionEvent } from "../../purge/ev
 import { formatDot } from "../../purge/vector.ts";
 import type { Ledger } from "../log/ledger.ts";
 import type { HubPlace, HubPorts } from "../ports.ts";
+import type { LongLeases } from "../receipts/long-leases.ts";
 import { ROLLOUT_LIMITS } from "./limits.ts";
 import type {
   ActivationSummary,
@@ -46,9 +49,10 @@ import {
 } from "./trial.ts";
 
 export interface RolloutContext {
-  readonly place: Pick<HubPlace, "region" | "regions" | "usable">;
+  readonly place: Pick<HubPlace, "region" | "regions" | "usable" | "longLease">;
   readonly ports: Pick<HubPorts, "log" | "now" | "counts" | "countsLate">;
   readonly ledger: Ledger;
+  readonly longLeases: Pick<LongLeases, "until">;
   /** Sends logged events to the other hubs, and waits until one has stored them. */
   logged(events: readonly ControlEvent[]): Promise<unknown>;
   /** Asks the other hubs for events. Returns whether this one now has all that a majority had. */
@@ -66,11 +70,12 @@ export class Rollout {
   readonly #own: OwnVersionKeeper;
   readonly #watch: TrialWatch;
   #decided: Decided | undefined;
+  #longLease: { readonly version: VersionId; readonly length: Millis | undefined } | undefined;
 
   constructor(context: RolloutContext) {
-    const { place, ports } = context;
+    const { place, ports, longLeases } = context;
     this.#context = context;
-    this.#own = new OwnVersionKeeper({ place, ports });
+    this.#own = new OwnVersionKeeper({ place, ports, longLeases });
     this.#watch = new TrialWatch(ports);
   }
 
@@ -82,6 +87,18 @@ export class Rollout {
     const { [this.#context.place.region]: _decided, ...others } = versions;
     const active = own.version === COMPILED ? others : { ...others, [this.#context.place.region]: own.version };
     return Object.keys(active).length === 0 ? undefined : active;
+  }
+
+  /** The longest lease of the routes that the own region uses; undefined if none has a long one. */
+  get longLease(): Millis | undefined {
+    const { place, ledger } = this.#context;
+    const { version } = this.#own.state(this.#read().versions, ledger.membership);
+    if (version === COMPILED) return place.longLease;
+    if (this.#longLease?.version !== version) {
+      const { routes = [] } = JSON.parse(this.version(version)?.settings ?? "{}") as Partial<Settings>;
+      this.#longLease = { version, length: longestLeaseOf(routes) };
+    }
+    return this.#longLease.length;
   }
 
   /** Whether versions were written at run time, which some region may still use. */

@@ -15,6 +15,8 @@ export const CLI_LIMITS = {
   /** How long a change of a region's shards is followed, and how often: it takes about three seconds. */
   ringMillis: 30_000,
   ringPauseMillis: 300,
+  /** How long `purge` waits without `--timeout`, unless the purge waits for long leases of edges. */
+  purgeWaitSeconds: 30,
   /** The pause between two looks at a change of the configuration. */
   rolloutPauseMillis: 1_000,
   /** The longest silence of a stream of requests: the API sends a line every five seconds. */

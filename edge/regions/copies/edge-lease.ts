@@ -1,8 +1,10 @@
 // This isolate's permission to answer from copies of a region's responses. Every response of a shard brings a lease,
 // which counts from before the request, with the latest purges and changes. A copy is judged by these at every use,
 // whoever made it and however long ago. While copies answer all requests, the lease is renewed in the background.
+// A grant may include a long lease, which only routes with `edgeLeaseSeconds` use.
 
-import { addMillis, type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
+import { addMillis, type EpochMillis, epochMillis, type Millis } from "../../../config/runtime/units.ts";
+import { longLeaseOf } from "../../../config/schema/edge-lease.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import { includesChanges, mayHaveChanged, type RegionChanges } from "../../../control-plane/purge/changes.ts";
 import { mayBePurged, type PurgeDigest } from "../../../control-plane/purge/digest.ts";
@@ -25,6 +27,8 @@ interface Term {
   readonly until: EpochMillis;
 }
 
+type Leasing = Pick<Route, "edgeLeaseSeconds" | "whenCutOff">;
+
 export class EdgeLease {
   readonly #now: () => EpochMillis;
   #news: LeaseNews | undefined;
@@ -32,21 +36,30 @@ export class EdgeLease {
   #terms: { full?: Term; provisional?: Term } = {};
   /** When the latest request was sent that may bring a lease soon. */
   #requestedAt = epochMillis(0);
+  /** The latest long lease, and when it was requested. */
+  #long: { readonly length: Millis; readonly since: EpochMillis } | undefined;
+  /** Long leases that were requested until then are void. */
+  #endedAt = epochMillis(0);
 
   constructor(now: () => EpochMillis) {
     this.#now = now;
   }
 
   /** What a route's copies are judged by, while a lease is valid for them. */
-  newsFor({ whenCutOff }: Pick<Route, "whenCutOff">): LeaseNews | undefined {
+  newsFor(route: Leasing): LeaseNews | undefined {
+    // mutant: long-lease-for-ever
+    if (this.#longUsed(route) < 1) return this.#news;
+    const { whenCutOff } = route;
     const { full, provisional } = this.#terms;
     // mutant: edge-lease-for-ever
     return this.#isValid(full) || (whenCutOff === "serve" && this.#isValid(provisional)) ? this.#news : undefined;
   }
 
-  /** Whether half of a lease has passed since one was last requested. */
-  get isDue(): boolean {
-    return Math.abs(this.#now() - this.#requestedAt) >= SHARD_LIMITS.sentValidMillis / 2;
+  /** Whether half of the lease that a route uses has passed, and none was requested in the last half of a short one. */
+  isDue(route: Leasing): boolean {
+    return (
+      this.#longUsed(route) >= 1 / 2 && Math.abs(this.#now() - this.#requestedAt) >= SHARD_LIMITS.sentValidMillis / 2
+    );
   }
 
   /** What a request that is sent now says about this edge. */
@@ -68,12 +81,19 @@ export class EdgeLease {
     // The earlier lease holds only with all that it brought.
     const mayKeep =
       before && coversAll(purges.vector, before.purges.vector) && includesChanges(changes, before.changes);
-    if (!mayKeep) this.#terms = {};
+    if (!mayKeep) [this.#terms, this.#long] = [{}, undefined];
+    this.#takeLong(grant, requestedAt);
     const kind = grant.provisional ? "provisional" : "full";
     const earlier = this.#terms[kind];
     if (!this.#isValid(earlier) || until > earlier.until) this.#terms[kind] = { from: requestedAt, until };
     if (purges === before?.purges && changes === before.changes) return;
     this.#news = { purges, changes, version: (before?.version ?? 0) + 1 };
+  }
+
+  /** Gives up the long lease, and those that are on their way: they lack a change that this isolate knows of. */
+  endLong(): void {
+    this.#long = undefined;
+    this.#endedAt = this.#now();
   }
 
   /** Whether no purge or change that is known here may have invalidated a copy. */
@@ -93,6 +113,20 @@ export class EdgeLease {
   #isValid(term: Term | undefined): term is Term {
     const now = this.#now();
     return term !== undefined && now < term.until && now >= term.from;
+  }
+
+  #takeLong({ longFor: length }: LeaseGrant, since: EpochMillis): void {
+    // A later response may have arrived before. Instants after now are from a clock that has been set back.
+    const isLater = (at: EpochMillis | undefined): boolean => at !== undefined && at >= since && at <= this.#now();
+    if (length !== undefined && !isLater(this.#long?.since) && !isLater(this.#endedAt)) this.#long = { length, since };
+  }
+
+  /** The share of a route's long lease that has passed; infinite without one, and by a clock that was set back. */
+  #longUsed(route: Leasing): number {
+    const wanted = this.#long && longLeaseOf(route);
+    if (this.#long === undefined || wanted === undefined) return Number.POSITIVE_INFINITY;
+    const passed = this.#now() - this.#long.since;
+    return passed < 0 ? Number.POSITIVE_INFINITY : passed / Math.min(wanted, this.#long.length);
   }
 }
 

@@ -1,6 +1,7 @@
 // The lease that a shard gives an edge with every response, for all its copies of the region's responses. It lasts as
 // long as that response may be released, so purges wait for nothing else (purges/isolate-knowledge.ts). It brings the
-// purges and changes that are known here, unless the edge has them.
+// purges and changes that are known here, unless the edge has them. For a long lease the hub itself waits
+// (control-plane/hub/receipts/long-leases.ts).
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Config } from "../../../config/schema/schema.ts";
@@ -33,6 +34,7 @@ export function grantLease(
   return {
     provisional: isProvisional || undefined,
     validFor: millis(Math.max(0, between(arrivedAt, now()) + valid)),
+    longFor: knowledge.longLease,
     requires: { vector, changes: { hub: changes.hub, count: changes.count } },
     purges: known !== undefined && coversAll(known.vector, vector) ? undefined : knowledge.digestUnder(config),
     changes: known !== undefined && includesChanges(known.changes, changes) ? undefined : changes,

@@ -40,6 +40,8 @@ export class IsolateKnowledge {
   leasedUntil: EpochMillis | undefined;
   /** When the provisional lease expires, which only routes that serve while cut off may use. */
   #provisionalUntil: EpochMillis | undefined;
+  /** The length of the long leases that edges may get, and the end of the lease with which the hub permitted that. */
+  #permit: { readonly length: Millis; readonly until: EpochMillis } | undefined;
   /** When the hub last refused a lease or did not answer; undefined after it granted one. */
   refusedAt: EpochMillis | undefined;
   /**
@@ -79,6 +81,18 @@ export class IsolateKnowledge {
    */
   get versions(): ActiveVersions {
     return this.#versions;
+  }
+
+  /** The length of a long lease that an edge may get now; undefined if it may get none. */
+  longLease(now: EpochMillis): Millis | undefined {
+    // mutant: long-leases-unpermitted
+    const isPermitted = now < (this.#permit?.until ?? 0);
+    return isPermitted && this.leaseLeft(now) > 0 ? this.#permit?.length : undefined;
+  }
+
+  /** The hub permits long leases of `length` until `until`, the end of the lease in the same answer. */
+  permitted(length: Millis, until: EpochMillis): void {
+    this.#permit = { length, until };
   }
 
   /** Applies purges. `gap`: purges before them are missing. */

@@ -115,6 +115,11 @@ export class Knowledge {
     return millis(Math.max(this.leaseLeft, mayUse ? this.#shared.provisionalLeft(this.#now()) : 0));
   }
 
+  /** The length of a long lease that an edge may get now; undefined if it may get none. */
+  get longLease(): Millis | undefined {
+    return this.#shared.longLease(this.#now());
+  }
+
   /**
    * For how long from now the tier below may release a response that is sent now: for the rest of the lease or, without
    * one, until `until`. Short, because a purge is not applied before that.
@@ -255,6 +260,7 @@ export class Knowledge {
         this.#shared.heard(requestedAt, this.#now());
         if (news.pending !== undefined) return this.#takePending(news.pending, requestedAt);
         lease = news.leaseMillis;
+        if (lease && news.longLeaseMillis) this.#shared.permitted(news.longLeaseMillis, addMillis(requestedAt, lease));
         if (lease !== undefined && this.#shared.isGapLost(heard, this.#now())) this.purges.giveUpGap(this.#now());
       }
     } catch (cause) {

@@ -140,6 +140,7 @@ describe("a route's stored responses", () => {
     ["its regions", { residency: ["weur"], prefer: {} }],
     ["fields of its responses", { actions: { response: { set: { "X-A": "1" } } } }],
     ["copies at edges", { edgeCache: "never" }],
+    ["their lease", { edgeLeaseSeconds: 30 }],
   ])("stay in use after a change of %s, over several versions", (_what, change) => {
     const configs = history(pages(change), pages({ ...change, showKey: true }), SETTINGS);
     expect(new Set(configs.map((config) => keyIn(config))).size).toBe(1);

@@ -58,6 +58,19 @@ describe("a purge", () => {
     expect(error?.message).toBe("After 5 s the purge weur.abcd12.1 is accepted, not complete. It continues.");
   });
 
+  test("waits for long leases of edges beyond the usual time, but not beyond the caller's own", async () => {
+    const { value } = await outcomeOf(clientAs("purge").purge({ tags: ["a"] }));
+    const waiting = () => Response.json({ ...value, edgeLeasesUntil: "2026-11-20T10:16:12.000Z" }, { status: 202 });
+    for (const hub of world.hubs.values()) hub.state = "complete";
+    [faults, bodies] = [[waiting], []];
+    const patient = await outcomeOf(clientAs("purge").purge({ tags: ["a"], wait: "complete" }));
+    expect(patient.value?.state).toBe("complete");
+    expect(bodies).toMatchObject([{ timeoutSeconds: 30 }, { ...bodies[0], timeoutSeconds: 60 }]);
+    faults = [waiting];
+    const { error } = await outcomeOf(clientAs("purge").purge({ tags: ["a"], wait: "complete", timeoutSeconds: 5 }));
+    expect(error?.message).toContain("It waits for edgeLeaseSeconds until 2026-11-20T10:16:12.000Z.");
+  });
+
   test("without an answer is repeated with the same key, and so is one purge", async () => {
     faults = [noAnswer, () => new Response("", { status: 502 })];
     const { value } = await outcomeOf(clientAs("purge").purge({ tags: ["a"] }));

@@ -120,6 +120,13 @@ describe("alerts", () => {
     });
   });
 
+  it("leave out a purge that only waits for long leases of edges", () => {
+    const regions: Purge["regions"] = [{ region: "afr", state: "accepted" }];
+    const waiting = { acceptedAt: at(now - 20_000), regions, edgeLeasesUntil: at(now + 15_000) };
+    expect(ids({ purges: [purge({ ...waiting, state: "accepted", missing: [] })] })).toEqual([]);
+    expect(ids({ purges: [purge({ ...waiting, state: "accepted", missing: ["oc"] })] })).toEqual(["purge:afr"]);
+  });
+
   it("show where a purge is missing and why", () => {
     const regions: Purge["regions"] = [{ region: "afr", state: "pending", reason: "unreachable" }];
     const [alert] = alertsOf(facts({ purges: [purge({ state: "partial", regions })] }), now);

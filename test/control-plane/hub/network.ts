@@ -11,10 +11,11 @@ import { HubCore, type PurgeOutcome } from "../../../control-plane/hub/hub.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import type { LogLimits } from "../../../control-plane/hub/log/compaction.ts";
 import { answers, messages } from "../../../control-plane/hub/messages.ts";
-import type { HubMemory, HubNote, HubPorts, Timer } from "../../../control-plane/hub/ports.ts";
+import type { HubMemory, HubNote, HubPlace, HubPorts, Timer } from "../../../control-plane/hub/ports.ts";
 import type { CountsByRegion } from "../../../control-plane/hub/rollout/trial.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
+import type { SyncResponse } from "../../../control-plane/purge/wire.ts";
 import { MemoryLog } from "./memory-log.ts";
 import { seeded } from "./seeded.ts";
 
@@ -73,6 +74,10 @@ export class Network {
   counts: CountsByRegion = {};
   /** Why the hubs' release cannot use a version of the configuration; undefined if it can. */
   faultOfVersions: string | undefined;
+  /** What the deployed routes of hubs that start from now on say, by region. */
+  readonly deployed = new Map<RegionId, Pick<HubPlace, "longLease" | "servesWhenCutOff">>();
+  /** Regions whose hubs are of a release without long leases, which drops claims. */
+  readonly withoutClaims = new Set<RegionId>();
   /** Links that are cut, as "from>to". */
   readonly cut = new Set<string>();
   /** The clock error of each region, in milliseconds. */
@@ -115,7 +120,7 @@ export class Network {
     const { logLimits } = this;
     const usable = { compiled: "compiled", faultOf: () => this.faultOfVersions };
     const place = { region, regions, shards: 2, usable, ...(logLimits === undefined ? {} : { logLimits }) };
-    site.hub = new HubCore(place, this.#ports(region, site));
+    site.hub = new HubCore({ ...place, ...this.deployed.get(region) }, this.#ports(region, site));
   }
 
   /** The platform evicts an idle hub, and starts it again in the same isolate. */
@@ -196,7 +201,7 @@ export class Network {
   }
 
   /** A shard syncs with its hub, as a shard with traffic does, and applies the answer. */
-  async sync(region: RegionId, index: number, want?: Vector): Promise<void> {
+  async sync(region: RegionId, index: number, want?: Vector): Promise<SyncResponse> {
     const shard = this.site(region).shards.get(index) as FakeShard;
     const request = {
       v: 1 as const,
@@ -208,6 +213,7 @@ export class Network {
     const response = await this.finish(this.hub(region).sync(request));
     shard.purges.merge(response);
     shard.drained = response.drained;
+    return response;
   }
 
   /** The vector of each running hub. */
@@ -228,12 +234,13 @@ export class Network {
       counts: async () => this.counts,
       peers: {
         exchange: async (to, request) => {
-          const message = messages.exchange.parse(copy(request));
+          const dropped = this.withoutClaims.has(to) || this.withoutClaims.has(region) ? { claims: undefined } : {};
+          const message = messages.exchange.parse(copy({ ...request, ...dropped }));
           const answer = await this.#call(region, to, "exchange", lives, HUB_LIMITS.peerTimeoutMillis, async (hub) =>
             hub.exchange(message),
           );
           this.carried += request.events.length + answer.events.length;
-          return answers.exchange.parse(copy(answer));
+          return answers.exchange.parse(copy({ ...answer, ...dropped }));
         },
         await: async (to, request) => {
           const message = messages.await.parse(copy(request));

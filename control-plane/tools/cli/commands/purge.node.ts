@@ -26,7 +26,7 @@ interface PurgeOptions extends CommonOptions, ScopeOptions {
   readonly soft?: boolean;
   readonly reason?: string;
   readonly wait: "accepted" | "applied" | "complete";
-  readonly timeout: number;
+  readonly timeout?: number;
   readonly idempotencyKey?: string;
   readonly dryRun?: boolean;
   readonly via?: RegionId;
@@ -66,7 +66,11 @@ export function register(program: Command, terminal: Terminal = processTerminal(
         .choices(["accepted", "applied", "complete"])
         .default("applied"),
     )
-    .option("--timeout <seconds>", "longest time to wait", wholeNumber(0, LIMITS.purgeWaitSeconds), 30)
+    .option(
+      "--timeout <seconds>",
+      `longest time to wait (default: ${CLI_LIMITS.purgeWaitSeconds}, and longer while the purge waits for edgeLeaseSeconds)`,
+      wholeNumber(0, LIMITS.purgeWaitSeconds),
+    )
     .option("--idempotency-key <key>", "repeated requests with the same key are one purge")
     .option("--dry-run", "show which entries would be invalidated, without purging")
     .option(
@@ -134,8 +138,17 @@ async function ask(urls: readonly string[], command: Command, terminal: Terminal
       return terminal.exit(answer.value.missing.length > 0 ? EXIT.partial : EXIT.done);
     }
     const key = options.idempotencyKey ?? `cli-${randomUUID()}`;
-    const full = { ...body, idempotencyKey: key, wait: options.wait, timeoutSeconds: options.timeout };
-    const answer = await askTwice(client, { query, body: full }, options.timeout);
+    const full = { ...body, idempotencyKey: key, wait: options.wait };
+    const waitFor = (timeoutSeconds: number) =>
+      askTwice(client, { query, body: { ...full, timeoutSeconds } }, timeoutSeconds);
+    let answer = await waitFor(options.timeout ?? CLI_LIMITS.purgeWaitSeconds);
+    const edgesUntil = answer.kind !== "failed" && answer.status !== 200 ? answer.value.edgeLeasesUntil : undefined;
+    if (edgesUntil !== undefined && options.timeout === undefined) {
+      terminal.err(`A route sets edgeLeaseSeconds: waiting until the edges' leases expire at ${edgesUntil}.`);
+      const later = await waitFor(LIMITS.purgeWaitSeconds);
+      // The first receipt stays true if no other arrives.
+      if (later.kind !== "failed") answer = later;
+    }
     if (answer.kind === "failed") {
       fail(answer.failure, options, terminal);
       if (maybeSent(answer.failure)) {

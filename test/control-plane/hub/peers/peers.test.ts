@@ -53,12 +53,18 @@ class World {
       note: () => undefined,
       sha256: async (text) => text,
     };
-    this.peers = new Peers({ region: "weur", regions: REGIONS, shards: 1 }, ports, this.ledger, {
-      received: (events) => void this.received.push(...events.map(({ kind }) => kind)),
-      emptied: () => undefined,
-      restarted: () => undefined,
-      changed: () => undefined,
-    });
+    this.peers = new Peers(
+      { region: "weur", regions: REGIONS, shards: 1 },
+      ports,
+      this.ledger,
+      {
+        received: (events) => void this.received.push(...events.map(({ kind }) => kind)),
+        emptied: () => undefined,
+        restarted: () => undefined,
+        changed: () => undefined,
+      },
+      { isInUse: false, inherit: () => undefined },
+    );
   }
 
   /** A different number each time, because incarnations are created from it. */

@@ -171,6 +171,25 @@ describe("what is sent", () => {
   });
 });
 
+describe("a purge that waits for long leases of edges", () => {
+  const waiting = receipt({ state: "accepted", edgeLeasesUntil: "2026-11-20T10:16:12.000Z" }, 202);
+  const thenComplete = () => (api.asked.length > 1 ? receipt({ state: "complete" }) : waiting);
+
+  it("is waited for beyond the usual time, as the same purge, and the command says why", async () => {
+    const run = await purge(thenComplete, ["--tag", "t", "--idempotency-key", "k"]);
+    expect(run).toMatchObject({ exit: 0, err: expect.stringMatching(/edgeLeaseSeconds.*10:16:12/) });
+    expect(api.asked.map(({ body }) => body)).toMatchObject([
+      { idempotencyKey: "k", timeoutSeconds: 30 },
+      { idempotencyKey: "k", timeoutSeconds: 60 },
+    ]);
+  });
+
+  it("is not waited for beyond --timeout", async () => {
+    expect((await purge(thenComplete, ["--tag", "t", "--timeout", "30"])).exit).toBe(3);
+    expect(api.asked).toHaveLength(1);
+  });
+});
+
 describe("exit codes", () => {
   it.each([
     ["the state waited for is reached", receipt(), 0],

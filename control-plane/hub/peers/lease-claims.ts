@@ -1,0 +1,131 @@
+// Which hubs may have permitted long leases (receipts/long-leases.ts). A hub that counts a region out by time alone must
+// wait for them, whatever configuration it has itself. So a hub first opens a *claim*, and permits long leases only once
+// every other hub has stored it. It closes the claim when it permits none any more and the last has expired.
+// A claim is a counter, odd while it is open. All claims are a vector, which every exchange carries in both directions,
+// and which merges by maxima. A release without long leases does not return it, so none are permitted beside its hubs.
+
+import type { EpochMillis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { regionSet } from "../../membership/majority.ts";
+import { covers, coversAll, type HubId, join, regionOf, type Vector } from "../../purge/vector.ts";
+import type { ExchangeResponse } from "../../purge/wire.ts";
+import { HUB_LIMITS } from "../limits.ts";
+import type { Ledger } from "../log/ledger.ts";
+import type { HubPlace, HubPorts } from "../ports.ts";
+import type { Outlasting } from "../receipts/lease-times.ts";
+import type { LongLeases } from "../receipts/long-leases.ts";
+import type { Quorum } from "./quorum.ts";
+
+/** The hub's own long leases, as claims need them. */
+export type OwnLongLeases = Pick<LongLeases, "isInUse" | "inherit">;
+
+/** The parts of the hub that `LeaseClaims` uses. */
+interface LeaseClaimsContext {
+  readonly place: HubPlace;
+  readonly ports: Pick<HubPorts, "log" | "now">;
+  readonly ledger: Pick<Ledger, "hub">;
+  readonly quorum: Pick<Quorum, "isLost">;
+  readonly own: OwnLongLeases;
+}
+
+export class LeaseClaims {
+  readonly #place: HubPlace;
+  readonly #ports: Pick<HubPorts, "log" | "now">;
+  readonly #ledger: Pick<Ledger, "hub">;
+  readonly #quorum: Pick<Quorum, "isLost">;
+  readonly #own: OwnLongLeases;
+  /** The claims in each region's last answer. */
+  readonly #returned = new Map<RegionId, { readonly hub: HubId; readonly claims: Vector }>();
+  #askedAt: EpochMillis | undefined;
+
+  constructor({ place, ports, ledger, quorum, own }: LeaseClaimsContext) {
+    this.#place = place;
+    this.#ports = ports;
+    this.#ledger = ledger;
+    this.#quorum = quorum;
+    this.#own = own;
+  }
+
+  /** The claims for a message, after opening or closing this hub's own; undefined if there never was one. */
+  report(): Vector | undefined {
+    const claims = this.#stored;
+    const { hub } = this.#ledger;
+    const counter = claims[hub] ?? 0;
+    if (isOpen(counter) !== this.#own.isInUse) this.#store({ ...claims, [hub]: counter + 1 });
+    return this.#ports.log.recall("claims") === undefined ? undefined : this.#stored;
+  }
+
+  /** Stores the claims of a message. Must precede its events, which may count as applied at once. */
+  merge(theirs: Vector | undefined): void {
+    if (theirs === undefined || coversAll(this.#stored, theirs)) return;
+    const claims = { ...join(this.#stored, theirs) };
+    const { hub } = this.#ledger;
+    const lost = openIn(claims).filter((other) => other !== hub && regionOf(other) === this.#place.region);
+    // The log that recorded their leases is lost. This hub's claim replaces theirs, in the same vector.
+    // mutant: lost-logs-had-no-long-leases
+    if (lost.length > 0) this.#own.inherit();
+    for (const other of lost) claims[other] = (claims[other] as number) + 1;
+    this.#store(claims);
+  }
+
+  /** Another hub has answered. If it lacks this hub's claim, it may have been replaced by an earlier release. */
+  answered({ region, hub, claims = {} }: ExchangeResponse): void {
+    const { log } = this.#ports;
+    this.#returned.set(region, { hub, claims });
+    if (claims[this.#ledger.hub] === undefined && log.recall("claimed")) log.remember("claimed", "");
+  }
+
+  /** Whether every other hub has stored this hub's open claim. */
+  get isAccepted(): boolean {
+    const { log } = this.#ports;
+    const counter = this.report()?.[this.#ledger.hub] ?? 0;
+    const claim = `${counter} ${regionSet(this.#place.regions)}`;
+    if (log.recall("claimed") === claim) return true;
+    // mutant: long-leases-unannounced
+    const isKnown = this.#lacking().length === 0;
+    if (!isOpen(counter) || !isKnown) return false;
+    // From now on it does not matter whether they answer: a new log gets the claim when it joins.
+    log.remember("claimed", claim);
+    return true;
+  }
+
+  /** The regions to which the claim should be sent now: those that may lack it, at most once in `claimRetryMillis`. */
+  due(): readonly RegionId[] {
+    const now = this.#ports.now();
+    if (this.#askedAt !== undefined && Math.abs(now - this.#askedAt) < HUB_LIMITS.claimRetryMillis) return [];
+    this.#askedAt = now;
+    return this.#lacking();
+  }
+
+  /** What may outlast a shard's lease in one of these regions. */
+  outlastingIn(regions: readonly string[]): Outlasting {
+    // mutant: claims-are-ignored
+    const isClaimed = openIn(this.#stored).some((hub) => regions.includes(regionOf(hub)));
+    return { servesWhenCutOff: this.#place.servesWhenCutOff, hasLongLeases: isClaimed || this.#own.isInUse };
+  }
+
+  #lacking(): readonly RegionId[] {
+    const { hub } = this.#ledger;
+    const claim = { hub, counter: this.#stored[hub] ?? 0 };
+    const { region: own, regions } = this.#place;
+    const hasIt = (region: RegionId): boolean => {
+      const returned = this.#returned.get(region);
+      // A log that was lost meanwhile may have been replaced with the help of hubs that lacked the claim.
+      return returned !== undefined && covers(returned.claims, claim) && !this.#quorum.isLost(returned.hub);
+    };
+    return regions.filter((region) => region !== own && !hasIt(region));
+  }
+
+  get #stored(): Vector {
+    const text = this.#ports.log.recall("claims");
+    return text === undefined ? {} : (JSON.parse(text) as Vector);
+  }
+
+  #store(claims: Vector): void {
+    this.#ports.log.remember("claims", JSON.stringify(claims));
+  }
+}
+
+const isOpen = (counter: number): boolean => counter % 2 === 1;
+
+const openIn = (claims: Vector): readonly HubId[] => Object.keys(claims).filter((hub) => isOpen(claims[hub] as number));
