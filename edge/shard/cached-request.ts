@@ -27,7 +27,7 @@ import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { TierResponse, UpstreamFailure } from "../tier/tier.ts";
 import { withDemand } from "../upstream/demand.ts";
-import { type CopyPorts, confirmation, grantCopy } from "./answer/copy-grant.ts";
+import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./answer/copy-grant.ts";
 import type { Relayed, Releaser } from "./answer/releaser.ts";
 import { type FillResult, withWholeBody } from "./fill/flight.ts";
 import { type Flights, type JoinedFlight, joinFailure, type Sharing } from "./fill/flights.ts";
@@ -251,10 +251,14 @@ export class CachedRequest {
 
   /** Carries out the decision about the result of a fill. */
   #conclude(outcome: FillOutcome): RequestState {
-    const { judge, releaser } = this.#parts;
+    const { ports, judge, releaser } = this.#parts;
     const { found, joined, result } = outcome;
     const shardRequest = this.#request;
     const why = joined.isLeader ? forwardReason(found) : "collapsed";
+    if (why === "request" && found.kind === "entry") {
+      if (result?.kind === "kept") recallIfReplaced(ports, found.entry, result.entry.response);
+      else if (result?.kind === "relay" && joined.flight.shared) recallIfReplaced(ports, found.entry, result.answer);
+    }
     const decision = this.#decide(outcome);
     switch (decision.do) {
       case "release":

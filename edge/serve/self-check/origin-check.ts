@@ -4,6 +4,7 @@
 import { addMillis, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Fields } from "../../http/fields.ts";
 import { isOriginError } from "../../http/store.ts";
+import { versionOf } from "../../http/validate.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
 import { withoutCredentials } from "../../request/keyed-fields.ts";
@@ -84,7 +85,3 @@ export function compareVersions(stored: ComparedResponse, present: ComparedRespo
     versionOf(present.fields) === versionOf(stored.fields);
   return isSame ? "same" : "different";
 }
-
-/** A weak tag and a strong one with the same text name the same version (RFC 9110 section 8.8.3.2). */
-const versionOf = (fields: Fields): string | undefined =>
-  fields.get("etag")?.replace(/^W\//, "") ?? fields.get("last-modified");

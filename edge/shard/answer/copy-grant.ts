@@ -7,10 +7,13 @@ import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { join } from "../../../control-plane/purge/vector.ts";
 import { NO_BODY } from "../../body/source.ts";
 import { Fields } from "../../http/fields.ts";
+import { isOriginError } from "../../http/store.ts";
+import { versionOf } from "../../http/validate.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { TierResponse } from "../../tier/tier.ts";
 import type { CopyGrant } from "../../tier/wire.ts";
+import { wholeStatus } from "../../upstream/shadow.ts";
 import type { CopyPermits } from "../purges/copy-permits.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
@@ -37,6 +40,21 @@ export function grantCopy(
   // No purge that is known here invalidates the entry, so the copy may carry all of them (stamp.ts).
   const stamp = { vector: join(entry.seen, vector), changes: { hub: changes.hub, count: changes.count } };
   return { vary: store.varyOf(key) ?? [], terms: entry.response.terms, id: idOf(entry), stamp };
+}
+
+/**
+ * A request has had a fresh entry revalidated, and `present` is the result. If that is another version, copies are
+ * recalled with the shard's next response. They are fresh too, so edges would go on answering with the earlier one.
+ */
+export function recallIfReplaced(
+  { permits, now }: Pick<CopyPorts, "permits" | "now">,
+  { response, target }: Entry,
+  present: Pick<TierResponse, "status" | "fields">,
+): void {
+  if (isOriginError(present.status)) return;
+  const isSame =
+    wholeStatus(present.status) === response.status && versionOf(present.fields) === versionOf(response.fields);
+  if (!isSame) permits.change({ urls: [target.url], groups: [] }, now());
 }
 
 /** A response as the mere confirmation that the edge's copy is the same. */

@@ -1,9 +1,9 @@
-// Changes by unsafe methods, and the copies that edges have of what they change.
+// Changes by unsafe methods and reloads, and the copies that edges have of what they change.
 
 import { describe, expect, test } from "vitest";
 import { PURGE_LIMITS } from "../../../../control-plane/purge/limits.ts";
 import { SHARD_LIMITS } from "../../../../edge/limits.ts";
-import { EdgeWorld } from "../../../fixtures/edge-world.ts";
+import { EdgeWorld, FRESH } from "../../../fixtures/edge-world.ts";
 
 const LEASE = SHARD_LIMITS.sentValidMillis;
 const OTHER = { urls: ["http://site.test/other"] };
@@ -21,6 +21,37 @@ async function elsewhere(world: EdgeWorld): Promise<void> {
   world.newIsolate();
   await world.leased();
 }
+
+describe("a reload in another data centre", () => {
+  async function reloaded(status: number, fields: Record<string, string>): Promise<EdgeWorld> {
+    const world = await withCopy({ etag: '"1"' });
+    const reloading = world.visit({ "cache-control": "no-cache" });
+    (await world.only()).answer(status, fields, status === 304 ? undefined : "new");
+    await reloading;
+    world.recall.resume();
+    await elsewhere(world);
+    return world;
+  }
+
+  test("that brings another version recalls the copies of the earlier one", async () => {
+    const world = await reloaded(200, { ...FRESH, etag: '"2"' });
+    expect(await world.visit()).toBe("shard 200 new");
+  });
+
+  test("that finds the page gone recalls them too", async () => {
+    const world = await reloaded(404, { "cache-control": "no-store" });
+    expect(world.recalls).toBe(1);
+  });
+
+  test.each([
+    ["is confirmed", 304, { etag: '"1"' }],
+    ["brings the same version", 200, { ...FRESH, etag: 'W/"1"' }],
+    ["fails", 500, {}],
+  ])("that %s leaves them", async (_what, status, fields) => {
+    const world = await reloaded(status, fields);
+    expect([await world.visit(), world.recalls]).toEqual(["edge 200 old", 0]);
+  });
+});
 
 describe("a change by an unsafe method", () => {
   test("through the same isolate takes effect there at once", async () => {
