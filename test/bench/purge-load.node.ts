@@ -56,7 +56,7 @@ const cdn = await startCdn(Number(values.port), {
   input: {
     origins: { site: { url: origin.url } },
     regions: Object.fromEntries(regions.map((region) => [region, {}])),
-    routes: [{ name: "all", origin: "site" }],
+    routes: [{ name: "all", origin: "site", edgeCache: "never" }],
   },
 });
 // A client that waits for `complete` keeps its connection open for seconds.

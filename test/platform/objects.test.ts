@@ -5,7 +5,6 @@ import type { ServerResponse } from "node:http";
 import { brotliDecompressSync } from "node:zlib";
 import { request } from "undici";
 import { expect, test } from "vitest";
-import { EDGE_LIMITS } from "../../edge/limits.ts";
 import { CACHEABLE, useSite } from "./fixture/site.node.ts";
 
 // Without a shelf, a hit shows what the isolate holds. With one shard, an edge has its lease from the one that moves.
@@ -64,8 +63,10 @@ test("an edge drops its copy of a page that was changed while the shard was else
   await leave();
   await platform.fetch("/copied", { method: "POST", body: "edit" });
   await comeBack();
-  // The lease from before the move may last another second. The copy itself would last longer than this poll.
-  await expect.poll(readCopy, { timeout: EDGE_LIMITS.copyRenewedMillis / 2 }).toBe("edition 2");
+  // Without a lease the edge would ask the shard in any case. Another page brings one.
+  editable("/leased");
+  await platform.fetch("/leased", { from: "eeur" });
+  expect((await read()).text).toBe("edition 2");
 });
 
 test("a shard that returns has forgotten that a page was private", async () => {

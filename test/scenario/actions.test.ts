@@ -17,6 +17,7 @@ import {
   type Answer,
   type Asking,
   cacheStatusOf,
+  HIT,
   opaqueTagOf,
   type Running,
   startCdn,
@@ -289,7 +290,7 @@ describe("CORS", () => {
       true,
       true,
     ]);
-    expect(cacheStatusOf(second)).toContain("meridian-shard;hit");
+    expect(cacheStatusOf(second)).toMatch(HIT);
     expect(await cdn.originRequests("/products/4")).toBe(2);
   });
 });
@@ -309,7 +310,7 @@ describe("signed URLs", () => {
   test("all signatures share one entry, and the origin sees none", async () => {
     const [one, other] = [await sign("/images/7.svg"), await sign("/images/7.svg", "--prefix")];
     await cdn.prime(one, "DE");
-    expect(cacheStatusOf(await cdn.visit(other, "DE"))).toContain("meridian-shard;hit");
+    expect(cacheStatusOf(await cdn.visit(other, "DE"))).toMatch(HIT);
     expect(await cdn.originRequests("/images/7.svg")).toBe(1);
   });
 
@@ -347,7 +348,7 @@ describe("in the origin's request", () => {
 
   test("a path is rewritten after the key, so a purge of the client's URL finds it", async () => {
     const first = await cdn.prime("/api/5", "DE");
-    expect(cacheStatusOf(await cdn.visit("/api/5", "DE"))).toContain("meridian-shard;hit");
+    expect(cacheStatusOf(await cdn.visit("/api/5", "DE"))).toMatch(HIT);
     await cdn.ask(`${cdn.cluster.origin?.url}/admin/products/5`, { method: "POST" });
     const { status } = await cdn.api("/v1/purges", { urls: [`${cdn.cluster.frontDoor}/api/5`], wait: "applied" });
     expect(status).toBe(200);
@@ -375,7 +376,7 @@ describe("in the response", () => {
   test("a stored response gets the route's fields, and keeps those that explain it", async () => {
     await cdn.prime("/products/8", "DE");
     const hit = await cdn.visit("/products/8", "DE");
-    expect(cacheStatusOf(hit)).toContain("meridian-shard;hit");
+    expect(cacheStatusOf(hit)).toMatch(HIT);
     expect(hit.headers["x-content-type-options"]).toBe("nosniff");
     expect(hit.headers.etag).toBeUndefined();
     expect(hit.headers.via).toBe("1.1 meridian");
@@ -389,7 +390,7 @@ describe("in the response", () => {
       expect(answer.text).toBe(`<h1>Our own 404</h1><p>${answer.headers["meridian-request-id"]}</p>`);
       expect(answer.headers["content-type"]).toBe("text/html; charset=utf-8");
     }
-    expect(cacheStatusOf(second)).toContain("meridian-shard;hit");
+    expect(cacheStatusOf(second)).toMatch(HIT);
     expect(await cdn.originRequests("/products/9999")).toBe(2);
     expect((await cdn.visit("/products/9999", "DE", { method: "HEAD" })).status).toBe(404);
   });

@@ -9,7 +9,7 @@ import { text } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { Agent, request } from "undici";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
 
 /** Every request that the origin got, as a line. */
 const received: string[] = [];
@@ -82,7 +82,7 @@ test.each(["POST", "QUERY"])("equal contents of a %s share an entry, and differe
     await send(path, '{"q":"blue"}', { method }),
   ];
   expect(first.text).toBe(`${method} ${path} application/json {"q":"red"}`);
-  expect([again.text, again.cacheStatus]).toEqual([first.text, expect.stringContaining("meridian-shard;hit")]);
+  expect([again.text, again.cacheStatus]).toEqual([first.text, expect.stringMatching(HIT)]);
   expect(other.text).toContain("blue");
   expect(receivedFor(path)).toBe(2);
 });
@@ -110,7 +110,7 @@ test("the fields that say what the content means, and the method, are in the key
     await send(path, null),
   ].map((answer) => answer.text);
   expect(new Set(texts).size).toBe(5);
-  expect((await send(path, null)).cacheStatus).toContain("meridian-shard;hit");
+  expect((await send(path, null)).cacheStatus).toMatch(HIT);
 });
 
 test("an explanation knows what is stored for the content of a request", async () => {
@@ -186,7 +186,7 @@ test("a client that waits for 100 Continue, and one that sends slowly in chunks,
     await new Promise((resolve) => socket.write(`1\r\n${letter}\r\n`, resolve));
   }
   socket.write("0\r\n\r\n");
-  expect(await answer).toContain("meridian-shard;hit");
+  expect(/^cache-status: (.*)/im.exec(await answer)?.[1]).toMatch(HIT);
 });
 
 test("GraphQL queries are cached, and a mutation reaches the origin each time and invalidates them", async () => {

@@ -13,7 +13,7 @@ import {
 } from "node:zlib";
 import { Agent, request } from "undici";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 
 const TEXT = Buffer.from(
@@ -79,9 +79,9 @@ describe("text that the origin sends plain", () => {
       const [coding, accepts, decode, body] = row;
       const path = `/once/${coding}/${body.byteLength}`;
       origin.pages.set(path, { body, fields: { etag: '"v1"' } });
-      for (const outcome of ["fwd=uri-miss", "meridian-shard;hit"]) {
+      for (const outcome of [/fwd=uri-miss/, HIT, HIT]) {
         const got = await get(path, accepts);
-        expect(cacheStatusOf({ ...got, text: "" })).toContain(outcome);
+        expect(cacheStatusOf({ ...got, text: "" })).toMatch(outcome);
         expect(got.headers["content-encoding"]).toBe(coding);
         expect(got.headers.vary).toBe("Accept-Encoding");
         expect(got.headers.etag).toBe(coding === undefined ? '"v1"' : 'W/"v1"');
@@ -149,7 +149,7 @@ describe("text that the origin sends plain", () => {
     expect(plain.bytes.equals(TEXT.subarray(5, 10))).toBe(true);
   });
 
-  test("has all requested ranges, also from the copy of a busy edge", async () => {
+  test("has all requested ranges, also from an edge's copy", async () => {
     origin.pages.set("/ranges", { body: TEXT, fields: { etag: '"v1"' } });
     const lengths: number[] = [];
     const atEdge = async () => {

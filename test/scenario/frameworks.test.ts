@@ -7,7 +7,7 @@ import { request } from "undici";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Fields } from "../../edge/http/fields.ts";
 import { navigationFields } from "../fixtures/browser-fields.ts";
-import { cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { SITES } from "../fixtures/framework-sites.ts";
 
 const { answer, visits } = SITES.next;
@@ -64,7 +64,7 @@ describe.each(["", "/plain"])("a Next.js site under %j", (prefix) => {
 test("with the preset a Next.js site's data are answered from the cache; without it, Cache-Status, explain and the metric say why not", async () => {
   const fields = { rsc: "1", "next-router-state-tree": "tree" };
   for (const path of ["/told", "/plain/told"]) await get("weur", path, fields);
-  expect(cacheStatusOf(await get("weur", "/told", fields))).toContain("meridian-shard;hit");
+  expect(cacheStatusOf(await get("weur", "/told", fields))).toMatch(HIT);
   expect(cacheStatusOf(await get("weur", "/plain/told", fields))).toContain("detail=vary-withheld");
   const explained = () => cdn.api(`/v1/explain?url=${encodeURIComponent(`${cdn.cluster.frontDoor}/plain/told`)}`);
   await expect

@@ -77,7 +77,8 @@ async function purge(region: string): Promise<void> {
 test("after traffic and purges nothing is scheduled, and nothing has happened at a later check", async () => {
   await visitEverywhere();
   await Promise.all(REGIONS.map(purge));
-  await visitEverywhere();
+  // The later rounds use copies, and renew leases.
+  for (let round = 0; round < 3; round++) await visitEverywhere();
   const atRest = await rest();
   for (const region of REGIONS) expect(atRest.requests[`hub:${region}`], region).toBeGreaterThan(0);
   expect(Object.keys(atRest.requests).filter((name) => name.startsWith("shard")).length).toBeGreaterThanOrEqual(2);

@@ -56,7 +56,7 @@ describe.each<[string, string, Record<string, string>]>([
     fetch(`${cdn.cluster.frontDoor}${folder}/${name}`, { ...init, headers: { ...fields, "meridian-from": "DE" } });
 
   test("a response keeps its length, the first time and later, for GET and HEAD", async () => {
-    for (const method of ["HEAD", "GET", "GET", "HEAD"]) {
+    for (const method of ["HEAD", "GET", "GET", "GET", "GET", "HEAD"]) {
       const response = await send("file", { method });
       expect(response.headers.get("content-length"), method).toBe(LENGTH);
       expect((await response.bytes()).length).toBe(method === "GET" ? CONTENT.length : 0);

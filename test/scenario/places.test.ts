@@ -21,7 +21,8 @@ beforeAll(async () => {
   const config = {
     origins: { site: { url: origin.url } },
     regions: projectConfig.regions,
-    routes: [{ name: "all", origin: "site" }],
+    // Only requests that reach a region measure the way to it.
+    routes: [{ name: "all", origin: "site", edgeCache: "never" }],
     controlHost: "control.test",
   };
   const object = (className: string) => ({ className, useSQLite: true });

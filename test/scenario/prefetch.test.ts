@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE } from "../../config/runtime/browser-fields.ts";
 import { API_LIMITS } from "../../control-plane/api/limits.ts";
 import { type PrefetchLine, prefetchLineSchema } from "../../control-plane/api/prefetch/lines.ts";
-import { cacheStatusOf, opaqueTagOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
+import { cacheStatusOf, HIT, opaqueTagOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
 let cdn: Running;
 let site: Server;
@@ -81,14 +81,14 @@ describe("a prefetch", () => {
     expect(lines.at(-1)).toMatchObject({ kind: "ended", warm: 6, failed: 0, left: [] });
     for (const [from, region] of CLIENTS) {
       const answer = await cdn.visit("/products/1", from, BROWSER);
-      expect([regionOf(answer), cacheStatusOf(answer)]).toEqual([region, expect.stringMatching(/^meridian-shard;hit/)]);
+      expect([regionOf(answer), cacheStatusOf(answer)]).toEqual([region, expect.stringMatching(HIT)]);
     }
     expect(await cdn.originRequests("/products/1")).toBe(1);
   });
 
   test("warms only the named regions", async () => {
     await prefetch({ urls: [url("/products/3")], regions: ["apac"] });
-    expect(cacheStatusOf(await cdn.visit("/products/3", "JP", BROWSER))).toContain("meridian-shard;hit");
+    expect(cacheStatusOf(await cdn.visit("/products/3", "JP", BROWSER))).toMatch(HIT);
     expect(cacheStatusOf(await cdn.visit("/products/3", "DE", BROWSER))).toContain("meridian-shard;fwd=uri-miss");
   });
 
@@ -110,11 +110,14 @@ describe("a prefetch", () => {
     const before = await cdn.visit("/products/5", "JP", BROWSER);
     await cdn.ask(`${cdn.cluster.origin?.url}/admin/products/5`, { method: "POST" });
     const { json } = await cdn.api("/v1/purges", { tags: ["product-5"] });
-    const lines = await prefetch({ urls: [url("/products/5")], after: (json as { id: string }).id });
+    const { id } = json as { id: string };
+    const lines = await prefetch({ urls: [url("/products/5")], after: id });
     expect(lines.at(-1)).toMatchObject({ kind: "ended", warm: 3 });
+    // Until then, an edge may use its copy.
+    await expect.poll(async () => (await cdn.api(`/v1/purges/${id}`)).json).toMatchObject({ state: "complete" });
     for (const [from] of CLIENTS) {
       const answer = await cdn.visit("/products/5", from, BROWSER);
-      expect(cacheStatusOf(answer)).toContain("meridian-shard;hit");
+      expect(cacheStatusOf(answer)).toMatch(HIT);
       expect(opaqueTagOf(answer)).not.toBe(opaqueTagOf(before));
     }
   });

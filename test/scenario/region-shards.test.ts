@@ -47,7 +47,7 @@ beforeAll(async () => {
     input: {
       origins: { shop: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}`, shield: "weur" } },
       regions: { weur: { shards: 4 }, enam: { shards: 1 } },
-      routes: [{ name: "pages", origin: "shop" }],
+      routes: [{ name: "pages", origin: "shop", edgeCache: "never" }],
     },
   });
 });

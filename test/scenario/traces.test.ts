@@ -57,7 +57,8 @@ beforeAll(async () => {
     },
     routes: [
       { name: "live", origin: "shop", match: { paths: ["/live/*"] }, mode: "bypass" },
-      { name: "pages", origin: "shop" },
+      { name: "copied", origin: "shop", match: { paths: ["/copied/*"] } },
+      { name: "pages", origin: "shop", edgeCache: "never" },
     ],
   });
 });
@@ -121,11 +122,11 @@ test("a collector receives each request's tiers, and the origin continues the tr
 });
 
 test("a collector receives each region's metrics, also the last ones before a pause", async () => {
+  // The edge answers most of them itself.
   const sent = 30;
-  const before = metrics.total("meridian.requests", { "meridian.route": "pages" });
-  for (let request = 0; request < sent; request += 1) await visit("/page");
-  const counted = () => metrics.total("meridian.requests", { "meridian.route": "pages" });
-  await expect.poll(counted, { timeout: 60_000, interval: 200 }).toBeGreaterThanOrEqual(before + sent);
+  for (let request = 0; request < sent; request += 1) await visit("/copied/page");
+  const counted = () => metrics.total("meridian.requests", { "meridian.route": "copied" });
+  await expect.poll(counted, { timeout: 60_000, interval: 200 }).toBeGreaterThanOrEqual(sent);
   expect(metrics.total("http.server.request.duration")).toBeGreaterThanOrEqual(sent);
   expect(metrics.total("meridian.region_up", { "meridian.region": "weur" })).toBe(1);
   expect(faults).toEqual([]);

@@ -14,6 +14,7 @@ import { register as registerPurge } from "../../control-plane/tools/cli/command
 import type { CheckResult } from "../../control-plane/tools/cli/doctor/check-result.ts";
 import { listProcesses } from "../../control-plane/tools/local/supervision/processes.node.ts";
 import { runCommand } from "../control-plane/tools/cli/run-command.ts";
+import { HIT } from "../fixtures/cluster.node.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
 
@@ -63,11 +64,11 @@ describe("wrangler dev", () => {
   it("serves the example shop, then from the cache, and from the origin again after a complete purge", async () => {
     // Wrangler may build the script again right after its start, and repeats the requests of that time. Another page
     // shows when that is over, and when the hubs have heard each other: until then there are no leases.
-    await expect.poll(() => cacheStatus("/products/6")).toMatch(/^meridian-shard;hit/);
+    await expect.poll(() => cacheStatus("/products/6")).toMatch(HIT);
     expect(await cacheStatus("/products/7")).toMatch(/meridian-shard;fwd=uri-miss;fwd-status=200.*detail=scout/);
     // The second visitor joins the fill that follows the scout, unless it has ended.
     expect(await cacheStatus("/products/7")).toMatch(/meridian-shard;(?:hit|.*collapsed)/);
-    expect(await cacheStatus("/products/7")).toMatch(/^meridian-shard;hit/);
+    expect(await cacheStatus("/products/7")).toMatch(HIT);
     const words = ["purge", "--tag", "product-7", "--wait", "complete", "--api", control];
     const purged = await runCommand(registerPurge, words, { folder });
     expect(purged).toMatchObject({ exit: 0, out: expect.stringContaining("complete  hard purge of tag product-7") });

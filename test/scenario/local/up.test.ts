@@ -16,6 +16,7 @@ import { runIn } from "../../../control-plane/tools/cli/local-run.node.ts";
 import { isFree } from "../../../control-plane/tools/local/prepare/free-ports.node.ts";
 import { portPlan } from "../../../control-plane/tools/local/prepare/ports.ts";
 import { isAlive } from "../../../control-plane/tools/local/supervision/processes.node.ts";
+import { HIT } from "../../fixtures/cluster.node.ts";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 
 const MAIN = fileURLToPath(new URL("../../../control-plane/cli/main.node.ts", import.meta.url));
@@ -60,7 +61,7 @@ describe("meridian up", () => {
     expect(first.headers.get("meridian-region")).toBe("weur");
     await first.text();
     // The second visitor joins the fill that follows the scout, unless it has ended.
-    for (const expected of [/meridian-shard;(?:hit|.*collapsed)/, /^meridian-shard;hit/]) {
+    for (const expected of [/meridian-shard;(?:hit|.*collapsed)/, HIT]) {
       const next = await fetch(`http://127.0.0.1:${port}/products/3`, { headers: { "Meridian-From": "DE" } });
       expect(next.headers.get("cache-status")).toMatch(expected);
       await next.text();
