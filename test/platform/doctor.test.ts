@@ -73,6 +73,7 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
     "under all rules",
     {},
     {
+      "cache API": /^ok: keeps what an edge stores/,
       "call depth": /^ok: a chain ends after 16 invocations, and depth adds up between objects: 7 round trips/,
       "connections to objects": /^warning: calls to objects count, and a whole object has 6/,
       "connections to origins": /^warning: a whole object has 6/,

@@ -88,6 +88,11 @@ export const METRICS = {
     labels: ["route", "source"],
     help: "Bytes of response bodies by source: stored over the sum of both is the byte hit ratio.",
   },
+  meridian_edge_store_calls_total: {
+    kind: "counter",
+    labels: ["result"],
+    help: "Reads and writes of data centres' stores: found, absent, written, skipped, late, invalid, failed.",
+  },
   meridian_time_to_first_byte_seconds: {
     kind: "histogram",
     labels: ["tier"],

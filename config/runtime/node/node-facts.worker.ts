@@ -6,6 +6,7 @@ import { epochMillis, type Millis, millis } from "../units.ts";
 import type { Environment } from "./environment.worker.ts";
 import type { NodeFacts, NodeTime } from "./node-facts.ts";
 import { configOf, ownRegion } from "./nodes.worker.ts";
+import { after } from "./timers.worker.ts";
 
 let isolate: string | undefined;
 
@@ -24,7 +25,7 @@ export async function nodeFacts(env: Environment): Promise<NodeFacts> {
   const { controlHost } = configOf(env);
   // Only `wrangler dev` has a control API without a control host.
   const isDeployed = ownRegion(env) === undefined && controlHost !== undefined;
-  const [cacheApi, colo] = await Promise.all([tryCache(controlHost), isDeployed ? findColo() : undefined]);
+  const [cacheApi, colo] = await Promise.all([probeCache(controlHost), isDeployed ? findColo() : undefined]);
   const version = env.VERSION?.id;
   return {
     isolate: isolateName(),
@@ -42,11 +43,21 @@ async function compute(): Promise<{ readonly clock: NodeFacts["clock"]; readonly
   const before = Date.now();
   let hash = before | 1;
   for (let round = 0; round < ROUNDS; round++) hash = Math.imul(hash ^ (hash >>> 15), 0x45d9f3b);
-  const after = Date.now();
+  const ended = Date.now();
   // The result is used, so that the loop is not optimized away; the timer lets a clock that stood still catch up.
   await scheduler.wait(hash === 0 ? 1 : 0);
-  const clock = after > before ? "advances" : "stands";
-  return { clock, computationMillis: millis((clock === "advances" ? after : Date.now()) - before) };
+  const clock = ended > before ? "advances" : "stands";
+  return { clock, computationMillis: millis((clock === "advances" ? ended : Date.now()) - before) };
+}
+
+const CACHE_TIMEOUT_MILLIS = millis(2_000);
+
+/** Calls of the Cache API cannot be aborted, and one that hangs must not delay the other facts. */
+function probeCache(host: string | undefined): Promise<NodeFacts["cacheApi"]> {
+  return new Promise((resolve) => {
+    const stopTimer = after(CACHE_TIMEOUT_MILLIS, () => resolve("fails"));
+    void tryCache(host).then(resolve).finally(stopTimer);
+  });
 }
 
 /** The key is on a host of the zone, as the platform advises. It avoids the default cache, which `fetch` shares. */

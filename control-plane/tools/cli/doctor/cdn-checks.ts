@@ -38,7 +38,7 @@ export function checkCdn(facts: CdnFacts): CheckResult[] {
     checkIsolates(facts, answering),
     checkClocks(answering),
     checkProcessor(facts, answering),
-    checkCacheApi(answering),
+    checkCacheApi(facts),
   ];
 }
 
@@ -158,12 +158,19 @@ function checkProcessor({ runsOn }: CdnFacts, nodes: readonly AnsweringNode[]): 
   );
 }
 
-function checkCacheApi(nodes: readonly AnsweringNode[]): CheckResult {
-  const failing = nodes.filter(({ facts }) => facts.cacheApi === "fails").length;
-  if (failing === 0) return ok("cache API", "works in Durable Objects");
+/** Only edges use the Cache API. The one that was tried took the request for the control API. */
+function checkCacheApi({ diagnosis: { edge }, runsOn }: CdnFacts): CheckResult {
+  const effect = "data centres have no store, and more requests travel to a region";
+  if (runsOn === "platform" && edge.version === undefined) {
+    const advice = 'Add version_metadata.binding = "VERSION" to wrangler.toml, and deploy again';
+    return warning("cache API", `is not used, because the script does not know its version: ${effect}`, advice);
+  }
+  if (edge.cacheApi === "works") return ok("cache API", "keeps what an edge stores in its data centre");
   return warning(
     "cache API",
-    `does not work in ${failing} of ${nodes.length} Durable Objects`,
-    "Nothing to do: Meridian does not use it",
+    `keeps nothing on the control API's host; where it does not work, ${effect}`,
+    runsOn === "platform"
+      ? "It needs a host of your own zone that is not behind Access. For the site's hosts, see meridian_edge_store_calls_total"
+      : "Check that the disk with the state folder is not full",
   );
 }

@@ -182,7 +182,12 @@ describe("the checks of a running CDN", () => {
       "warning clocks: ahead of the control API's: hub of enam by -3000 ms",
     ],
     ["a slow processor", { nodes: [withFacts({ computationMillis: 900 })] }, "warning processor"],
-    ["no Cache API", { nodes: [weur, withFacts({ cacheApi: "fails" })] }, "warning cache API: does not work in 1 of 2"],
+    ["no Cache API", { edge: { ...edge, cacheApi: "fails" } }, "warning cache API: keeps nothing"],
+    [
+      "a script without a version",
+      { edge: { ...edge, version: undefined }, nodes: [withFacts({ version: undefined })] },
+      "warning cache API: is not used",
+    ],
   ] satisfies [string, Partial<Diagnosis>, string][])("find %s", (_, changes, fault) => {
     expect(check(changes)).toEqual([expect.stringContaining(fault)]);
   });
