@@ -176,12 +176,21 @@ export const EDGE_LIMITS = {
   storeFailures: 5,
   storePauseMillis: 10_000,
   storeSuccesses: 4,
-  /** The largest record, with its head. It is decrypted in one piece, so it takes twice as much memory. */
-  storeRecordBytes: 4.5 * MiB,
-  /** All records that an isolate is reading or writing, within the flights' share. Beyond it the store is not used. */
-  storeTransitBytes: 12 * MiB,
-  /** What a call takes of that besides its record, which limits the calls to about 750. */
+  /** The largest record, with its head. It is decrypted in one piece. */
+  storeRecordBytes: 3 * MiB,
+  /** All records that an isolate is reading, within the flights' share, and as much for writes. Further ones are skipped. */
+  storeTransitBytes: 8 * MiB,
+  /** What a call takes of that besides its record, which limits the calls to about 500. */
   storeCallBytes: 16 * KiB,
+  /**
+   * Segments that one response looks for in the store. Each may cost two more subrequests and some processor time, which
+   * must not end a longer download.
+   */
+  storeSegments: 1_024,
+  /** Large bodies that an edge holds for its clients, within the flights' share. Further ones stream from their shards. */
+  bodyLoansBytes: 12 * MiB,
+  /** A client that reads nothing for this long loses its part of that, as it would lose a web server's connection. */
+  bodyLoanMillis: 60_000,
   /** What a region of the local run keeps on disk for its data centres. The oldest records are deleted first. */
   localStore: { records: 10_000, bytes: 256 * MiB },
 

@@ -24,6 +24,7 @@ import { RoundTrips } from "../route/round-trips.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import { type CacheKey, type RegionReply, type TierRequest, timeOnTheWay, type UpstreamAnswer } from "../tier/tier.ts";
 import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, RequestContext } from "../tier/wire.ts";
+import { hasRoomFor, whileConfirming } from "./copies/copied-body.ts";
 import { type Copy, type CopyRequest, mayUseCopies } from "./copies/copy.ts";
 import { type CopyPorts, EdgeCache } from "./copies/edge-cache.ts";
 import { REGION_FAILURES } from "./region-failures.ts";
@@ -32,6 +33,8 @@ import { REGION_FAILURES } from "./region-failures.ts";
 export interface EdgePorts extends CopyPorts {
   /** Renews a lease. Undefined if there is no response. Never rejects. */
   readonly renew: (to: ShardPlace, request: EdgeLeaseRequest) => Promise<EdgeLeaseResponse | undefined>;
+  /** A copy must not answer unless its shard confirms it. */
+  readonly mustConfirm?: true;
 }
 
 /** The messages to regions. */
@@ -142,11 +145,13 @@ export class RegionAsker {
     }
     const { region } = best;
     const request = { ...keyed, serving, region, visitor: visitorOf(fields, admitted, admitted.route) };
-    const found = cache.inMemory(request, copies) ?? (await cache.inStore(request, copies));
-    const answer = found && cache.answer(found, request);
+    const kept = cache.inMemory(request, copies) ?? (await cache.inStore(request, copies));
+    const found = kept && hasRoomFor(kept.copy.body, this.#now) ? kept : undefined;
+    const answer = found && !copies.mustConfirm ? cache.answer(found, request, copies) : undefined;
     if (answer === undefined) {
       const copying = { request, held: found?.copy, ports: copies };
-      return this.#askShards({ serving, keyed, cache, ports, copying }, choices);
+      const loan = found && whileConfirming(found.copy.body, { now: this.#now, waitUntil: copies.waitUntil });
+      return this.#askShards({ serving, keyed, cache, ports, copying }, choices).finally(loan?.end);
     }
     this.#renewLease(cache, request, copies);
     return { kind: "answer", answer, region };

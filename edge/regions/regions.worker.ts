@@ -18,7 +18,8 @@ import { knownRings } from "../ring/known-rings.worker.ts";
 import type { RegionChoice } from "../route/choose-region.ts";
 import { isHeadAnswer } from "../segments/head.ts";
 import { LargeResponse } from "../segments/large-response.ts";
-import { dataCentreStore } from "../store/cache-api-store.worker.ts";
+import { dataCentreStore, type StoreOutcome } from "../store/cache-api-store.worker.ts";
+import type { DataCentreStore } from "../store/data-centre-store.ts";
 import type { RegionReply, TierRequest, UpstreamAnswer } from "../tier/tier.ts";
 import type { Change, EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
 import { askShard } from "../upstream/ask-shard.worker.ts";
@@ -33,7 +34,7 @@ import {
 } from "./ask-regions.ts";
 import { heardOfVersion } from "./edge-version.worker.ts";
 import { lostRegions } from "./lost-regions.worker.ts";
-import { segmentPorts } from "./segments.worker.ts";
+import { nearSegmentsOf, segmentPorts } from "./segments.worker.ts";
 
 const drained: DrainedRegions = { regions: new Set() };
 const askerOf = perEdge(() => new RegionAsker(now, { health: lostRegions, rings: knownRings, drained }));
@@ -75,17 +76,42 @@ export async function askRegions(
     isAlive: ({ region, shard }, patience) => isAlive(nodesOf(env).shard(region, shard), after, patience),
     copies: waitUntil && {
       renew: (to, request) => leaseEdge(env, to, request, waitUntil),
-      store: dataCentreStore(env, { host: serving.admitted.host, dataCentre: env.MERIDIAN_DATA_CENTRE }),
+      store: storeFor(env, serving.admitted),
       waitUntil,
     },
   };
   const reply = await askerOf(env).ask(serving, ports, only);
   if (reply.kind !== "answer" || !isHeadAnswer(reply.answer)) return reply;
+  return joinSegments(env, serving, reply, { ports, only, waitUntil });
+}
+
+/** `reply`, with the object in place of a head. If the head turns out to be of no use, its shard is asked for it. */
+async function joinSegments(
+  env: Environment,
+  serving: AdmittedRequest,
+  reply: RegionsReply,
+  asking: Asking & { readonly ports: RegionPorts },
+): Promise<RegionsReply> {
+  if (reply.kind !== "answer" || !isHeadAnswer(reply.answer)) return reply;
   const { admitted, method, fields, changed = 0 } = serving;
+  const { ports, only, waitUntil } = asking;
   const context = contextOf(serving, knownRings.of(admitted.config, reply.region).version, millis(0));
-  const owners = segmentPorts(env, serving, reply.region, waitUntil);
+  const near = nearSegmentsOf(reply.answer, ports.copies);
+  const owners = segmentPorts(env, serving, reply.region, { waitUntil, near });
   const answer = await new LargeResponse(owners, { method, fields, context }, reply.answer).begin();
-  return answer === "changed" ? askRegions(env, { ...serving, changed: changed + 1 }, asking) : { ...reply, answer };
+  if (typeof answer !== "string") return { ...reply, answer };
+  const again = answer === "changed" ? { ...serving, changed: changed + 1 } : serving;
+  const copies = ports.copies && ({ ...ports.copies, mustConfirm: true } as const);
+  return joinSegments(env, again, await askerOf(env).ask(again, { ...ports, copies }, only), asking);
+}
+
+/** The data centre's store for one request. Its calls are counted for the client's best region. */
+function storeFor(env: Environment, admitted: Admitted): DataCentreStore | undefined {
+  const count = (result: StoreOutcome): void => {
+    const [best] = askerOf(env).regionsFor(admitted);
+    if (best !== undefined) edgeTally(best.region).count("meridian_edge_store_calls_total", { result });
+  };
+  return dataCentreStore(env, { host: admitted.host, dataCentre: env.MERIDIAN_DATA_CENTRE, count });
 }
 
 /** Sends a request, and learns from the answer's facts. */

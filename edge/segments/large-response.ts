@@ -1,6 +1,8 @@
 // The edge's response from a large object: it has the head, and joins the segments from their owners. Freshness, purges
 // and conditions were decided on the head. Every segment request names the version, so a response never mixes
 // versions. The response begins only once its first bytes have arrived, and until then another one can replace it.
+// A head that is a copy leads to segments in the data centre's store. The edge answers without the region only if that
+// store has all bytes of the response, so that `meridian-edge;hit` is true.
 
 import type { After } from "../../config/runtime/timers.ts";
 import { between, type EpochMillis, millis } from "../../config/runtime/units.ts";
@@ -17,6 +19,7 @@ import type { TierRequest, UpstreamAnswer, UpstreamFailure, UpstreamResult } fro
 import type { ResponseFacts } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, SegmentError } from "./assemble.ts";
 import { type HeadAnswer, segmentIn, segmentRequest, withContent } from "./head.ts";
+import type { NearSegments } from "./near-segments.ts";
 import { SEGMENT_CHANGED } from "./segments.ts";
 import { bytesWanted, type ServedBytes, segmentsWith, shareOf } from "./stored-share.ts";
 
@@ -30,19 +33,29 @@ export interface EdgeSegmentPorts {
   readonly stored: (request: TierRequest, indexes: readonly number[]) => Promise<ReadonlySet<number>>;
   /** Called for each range that is opened. `served` resolves once no more of it is read. */
   readonly onOpen: (served: Promise<ServedBytes>) => void;
+  /** Absent if the data centre's store must not have the object. */
+  readonly near?: NearSegments | undefined;
 }
 
 /** A response whose first bytes have arrived, and the answer that brought them. */
 interface BegunResponse {
   readonly kind: "begun";
   readonly answer: UpstreamAnswer;
-  readonly first: UpstreamAnswer | undefined;
+  readonly first: UpstreamAnswer | "near" | undefined;
 }
 
 type Start = BegunResponse | { readonly kind: "changed" } | UpstreamFailure;
 
+/** The head must be requested from its shard: the object has changed or has been purged, or its bytes are not near. */
+export type AskAgain = "changed" | "not-near";
+
 /** How much of a response is stored, or that the rest is no longer available. */
 type Survey = { readonly kind: "surveyed"; readonly share: ServedBytes | undefined } | { readonly kind: "changed" };
+
+/** Where a segment came from. */
+type SegmentFacts = Pick<ResponseFacts, "answered" | "cacheStatus">;
+
+const FROM_NEAR: SegmentFacts = { answered: { outcome: "hit", by: "edge" }, cacheStatus: [] };
 
 export class LargeResponse {
   readonly #ports: EdgeSegmentPorts;
@@ -59,11 +72,9 @@ export class LargeResponse {
     discard(head.body);
   }
 
-  /**
-   * The response, or an error in its place. "changed" if the object has changed or has been purged: the head must then
-   * be requested again.
-   */
-  async begin(): Promise<UpstreamAnswer | "changed"> {
+  /** The response, or an error in its place. */
+  async begin(): Promise<UpstreamAnswer | AskAgain> {
+    if (this.#isEdgeHit) return this.#beginNear();
     // Both may find a change, and the owner invalidates the URL before it answers. The next fill must begin after that,
     // or it would not be stored.
     const [started, survey] = await Promise.all([this.#start(), this.#survey()]);
@@ -74,27 +85,52 @@ export class LargeResponse {
     // 1. The first segment is sent under a lease.
     // 2. The lease expires during the survey, or before the first bytes arrive. A purge may be complete by now.
     // 3. The segment's owner is asked once more. It has the bytes by now, so this costs only the round trip.
-    const again = await this.#start();
+    const again = await this.#start("owner");
     if (again.kind !== "begun") return this.#instead(again);
     if (!this.#isOutlived(again)) return this.#released(again, started, survey.share);
     discard(again.answer.body);
     return this.#instead(FAILURES.tooLate);
   }
 
-  /** Reads the first bytes of the object. */
-  async #start(): Promise<Start> {
-    const { segment, onOpen } = this.#ports;
+  get #isEdgeHit(): boolean {
+    return this.#head.facts.answered.by === "edge";
+  }
+
+  /** The response from the data centre's store, under the edge's own lease. */
+  async #beginNear(): Promise<UpstreamAnswer | "not-near"> {
+    const { head, ...facts } = this.#head.facts;
+    const indexes = segmentsWith(head.segments, bytesWanted(this.#request, this.#head, head.segments));
+    // A single segment is looked for at once.
+    if (indexes.length > 1 && (await this.#ports.near?.listedAmong(indexes))?.size !== indexes.length)
+      return "not-near";
+    const started = await this.#start();
+    if (started.kind !== "begun") return "not-near";
+    if (this.#head.mayRelease?.()) return { ...started.answer, facts: { ...facts, inSegments: true } };
+    discard(started.answer.body);
+    return "not-near";
+  }
+
+  /** Reads the first bytes of the object. Only their owner can renew the lease. */
+  async #start(from: "anywhere" | "owner" = "anywhere"): Promise<Start> {
+    const { segment, onOpen, near } = this.#ports;
     const { facts } = this.#head;
     const { segments } = facts.head;
     // The head's shard has just found that none of the purges it knows invalidates the head.
     const headSeen = join(facts.seen ?? EMPTY_VECTOR, facts.vector ?? EMPTY_VECTOR);
-    let first: UpstreamAnswer | undefined;
+    let first: BegunResponse["first"];
     const open = async (index: number, need: Need): Promise<OpenedSegment> => {
+      const stored = first === undefined && from === "owner" ? undefined : near && (await near.open(index));
+      if (stored !== undefined) {
+        first ??= "near";
+        return { source: stored, isStored: !this.#fetchedEarly.has(index) };
+      }
+      if (first === undefined && this.#isEdgeHit) throw new SegmentError(SEGMENT_FAILURES.unavailable);
       const asked = first === undefined ? { index, headSeen } : { index };
       const result = await segment(segmentRequest(this.#request, this.#head, asked, need));
       const opened = segmentIn(result, { ...segments, index });
       if (result.kind === "answer") first ??= result;
-      return this.#fetchedEarly.has(index) ? { ...opened, isStored: false } : opened;
+      const source = near?.passing(index, opened.source) ?? opened.source;
+      return { source, isStored: opened.isStored && !this.#fetchedEarly.has(index) };
     };
     const answer = withContent(this.#request, this.#head, (range: ByteRange) => {
       const served = Promise.withResolvers<ServedBytes>();
@@ -127,12 +163,20 @@ export class LargeResponse {
     const [index = 0, ...more] = indexes;
     // Whether the first segment was stored is known when it arrives. The others are looked up.
     const question = segmentRequest(this.#request, this.#head, { index }, "now");
-    const held = new Set(more.length === 0 ? indexes : await this.#ports.stored(question, indexes));
+    const held = more.length === 0 ? new Set(indexes) : await this.#held(question, indexes);
     // Downloads that were given up leave first segments, so the last one is the most likely to come from the origin.
     const missing = isPlayed(this.#request) ? undefined : more.findLast((one) => !held.has(one));
     if (missing !== undefined && missing > arrivingUpTo && (await this.#hasChanged(missing)))
       return { kind: "changed" };
     return { kind: "surveyed", share: shareOf(segments, ranges, held) };
+  }
+
+  /** Which of these segments the data centre's store or their owners have. */
+  async #held(question: TierRequest, indexes: readonly number[]): Promise<ReadonlySet<number>> {
+    const { near, stored } = this.#ports;
+    const listed = near ? await near.listedAmong(indexes) : new Set<number>();
+    const others = indexes.filter((index) => !listed.has(index));
+    return others.length === 0 ? listed : new Set([...listed, ...(await stored(question, others))]);
   }
 
   /**
@@ -155,8 +199,9 @@ export class LargeResponse {
    */
   #validFor({ first }: BegunResponse): ResponseFacts["validFor"] {
     const { facts, requestAt } = this.#head;
-    const byOwner = first?.facts?.validFor;
-    if (facts.validFor === undefined || first === undefined || byOwner === undefined) return facts.validFor;
+    if (first === undefined || first === "near") return facts.validFor;
+    const byOwner = first.facts?.validFor;
+    if (facts.validFor === undefined || byOwner === undefined) return facts.validFor;
     return millis(Math.max(facts.validFor, between(requestAt, first.requestAt) + byOwner));
   }
 
@@ -167,12 +212,13 @@ export class LargeResponse {
 
   /** `fetching`: the first start, which shows where the first segment came from. */
   #released(begun: BegunResponse, fetching: BegunResponse, share: ServedBytes | undefined): UpstreamAnswer {
-    const facts = { ...this.#factsOf(fetching.first?.facts, share), validFor: this.#validFor(begun) };
+    const first = fetching.first === "near" ? FROM_NEAR : fetching.first?.facts;
+    const facts = { ...this.#factsOf(first, share), validFor: this.#validFor(begun) };
     return this.#afterWait({ ...begun.answer, facts: { ...facts, inSegments: true } });
   }
 
   /** A response whose head is stored is not a hit if its bytes have to be fetched. */
-  #factsOf(first: ResponseFacts | undefined, expected: ServedBytes | undefined): ResponseFacts {
+  #factsOf(first: SegmentFacts | undefined, expected: ServedBytes | undefined): ResponseFacts {
     const { head, ...facts } = this.#head.facts;
     if (expected === undefined || first === undefined) return facts;
     const isFetched = first.answered.outcome !== "hit";

@@ -166,7 +166,7 @@ export class CachedRequest {
     const how = source !== "memory" ? source : isConfirmed ? "confirmed" : undefined;
     const detail = shardRequest.leaseState.kind === "cut-off" ? "cut-off" : how;
     const answer = releaser.stored(shardRequest, entry, { kind: "hit", ttl, detail });
-    const isWhole = answer.body.kind === "bytes" && answer.body.bytes === entry.body;
+    const isWhole = answer.body.kind === "bytes" ? answer.body.bytes === entry.body : answer.facts.head !== undefined;
     if (copy === undefined || !(isWhole || isConfirmed)) return answer;
     const granted = { ...answer, facts: { ...answer.facts, copyable: copy } };
     return isConfirmed ? confirmation(granted) : granted;

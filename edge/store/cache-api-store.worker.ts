@@ -5,6 +5,7 @@
 // waits for one read's header and one write at a time, and a call that hangs is its last of that kind.
 
 import { LRUCache } from "lru-cache";
+import type { LABEL_VALUES } from "../../config/runtime/metrics/metric-catalogue.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import type { After } from "../../config/runtime/timers.ts";
@@ -17,8 +18,8 @@ import type { DataCentreStore, StoreRecord } from "./data-centre-store.ts";
 import { type Seal, sealed, sealedSize, sealOf, unsealed } from "./record-seal.worker.ts";
 import { StoreHealth } from "./store-health.ts";
 
-/** `skipped`: the store was not asked, because it is failing or memory is short. `invalid`: it returned rubbish. */
-export type StoreOutcome = "found" | "absent" | "written" | "skipped" | "late" | "invalid" | "failed";
+/** How a call ended. */
+export type StoreOutcome = (typeof LABEL_VALUES.result)[number];
 
 /** Whose store a request uses. */
 export interface StorePlace {
@@ -35,19 +36,24 @@ export interface StoreIsolate {
   readonly now: () => EpochMillis;
   readonly after: After;
   readonly health: StoreHealth;
-  /** For records while they are read or written. */
-  readonly memory: HeldContents;
+  /** The memory of records on their way. Writes have their own, so that they cannot keep clients from reading. */
+  readonly reading: HeldContents;
+  readonly writing: HeldContents;
 }
 
 /** The platform does not promise to return a `Content-Length`. */
 const SIZE_FIELD = "meridian-record-bytes";
+
+const transitMemory = (): HeldContents =>
+  new HeldContents(EDGE_LIMITS.storeTransitBytes, millis(2 * EDGE_LIMITS.storeWriteMillis), flightMemory.hold);
 
 const isolate: StoreIsolate = {
   open: () => caches.open("meridian-store"),
   now,
   after,
   health: new StoreHealth(),
-  memory: new HeldContents(EDGE_LIMITS.storeTransitBytes, millis(2 * EDGE_LIMITS.storeWriteMillis), flightMemory.hold),
+  reading: transitMemory(),
+  writing: transitMemory(),
 };
 
 /** The sizes of the local run's records by URL. Its cache evicts nothing, and has no other writer than this isolate. */
@@ -108,12 +114,16 @@ class CacheApiStore implements DataCentreStore {
     return typeof result === "string" ? undefined : result;
   }
 
-  async put(name: string, record: StoreRecord, keptFor: Millis): Promise<void> {
-    const { health, memory, now } = this.#isolate;
+  async put(name: string, record: StoreRecord, keptFor: Millis): Promise<boolean> {
+    const { health, writing, now } = this.#isolate;
     const [size, seconds] = [sealedSize(record), Math.floor(keptFor / 1000)];
     const isWanted = !health.isFailing && seconds > 0 && size <= EDGE_LIMITS.storeRecordBytes;
-    const held = isWanted ? memory.reserve(transitBytes(size), now()) : undefined;
-    if (held === undefined) return this.#ended("skipped");
+    // It is held as plain text and as cipher text.
+    const held = isWanted ? writing.reserve(2 * size + EDGE_LIMITS.storeCallBytes, now()) : undefined;
+    if (held === undefined) {
+      this.#ended("skipped");
+      return false;
+    }
     const outcome = await this.#write(async (cache) => {
       const seal = await this.#sealOf(name);
       const [url, bytes] = [this.#urlOf(seal), await sealed(seal, record)];
@@ -123,6 +133,7 @@ class CacheApiStore implements DataCentreStore {
     });
     held.end();
     this.#ended(outcome);
+    return outcome === "written";
   }
 
   async delete(name: string): Promise<void> {
@@ -167,10 +178,10 @@ class CacheApiStore implements DataCentreStore {
     { headers }: Response,
     reader: ReadableStreamBYOBReader,
   ): Promise<StoreRecord | "invalid" | "skipped" | "late"> {
-    const { memory, now, after } = this.#isolate;
+    const { reading, now, after } = this.#isolate;
     const size = Number(headers.get(SIZE_FIELD));
     if (!(Number.isInteger(size) && size > 0 && size <= EDGE_LIMITS.storeRecordBytes)) return "invalid";
-    const held = memory.reserve(transitBytes(size), now());
+    const held = reading.reserve(size + EDGE_LIMITS.storeCallBytes, now());
     if (held === undefined) return "skipped";
     try {
       const bytes = await waitFor(
@@ -193,9 +204,6 @@ class CacheApiStore implements DataCentreStore {
 }
 
 const noLongerNeeded = (): void => undefined;
-
-/** A record exists as plain text and as cipher text for a moment. */
-const transitBytes = (size: number): number => 2 * size + EDGE_LIMITS.storeCallBytes;
 
 /** The first `size` bytes of a body, or all if it has fewer. */
 async function readUpTo(reader: ReadableStreamBYOBReader, size: number): Promise<Uint8Array> {

@@ -42,6 +42,8 @@ export const LABEL_VALUES = {
   verdict: ["current", "outdated"],
   /** Whether a line of the request log reached its receiver. */
   delivery: ["sent", "dropped"],
+  /** How a call of a data centre's store ended. `skipped`: it is failing, or memory is short. `invalid`: rubbish. */
+  result: ["found", "absent", "written", "skipped", "late", "invalid", "failed"],
   /** The state that a breaker went to. */
   to: ["closed", "open", "half-open"],
 } as const;
@@ -91,7 +93,7 @@ export const METRICS = {
   meridian_edge_store_calls_total: {
     kind: "counter",
     labels: ["result"],
-    help: "Reads and writes of data centres' stores: found, absent, written, skipped, late, invalid, failed.",
+    help: "Reads and writes of data centres' stores. Late, invalid and failed ones show a fault of the platform's cache.",
   },
   meridian_time_to_first_byte_seconds: {
     kind: "histogram",

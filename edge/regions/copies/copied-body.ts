@@ -1,48 +1,68 @@
-// Gets the bytes of a response for a copy. A short body is read whole before it is sent on. A longer one is collected
-// while its client reads it, so that its first byte does not wait for its last.
+// The bytes of copies, on their way in and out. A short body is read whole before it is sent on. A longer one is
+// collected while its client reads it, so that its first byte does not wait for its last. Longer ones need a loan in
+// both directions (body/body-loans.ts): a slow client would otherwise keep a copy in memory long after its eviction.
 
+import { type Borrower, bodyLoans, collecting, type Loan, type Sending, sending } from "../../body/body-loans.ts";
+import { lengthOf, sourceOf } from "../../body/body-parts.ts";
 import type { Body, ByteSource } from "../../body/source.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 
+type Keep = (bytes: Uint8Array) => void;
+
+const NO_BYTES = new Uint8Array();
+
+const isShort = (byteLength: number): boolean => byteLength <= EDGE_LIMITS.copyReadBytes;
+
 /**
- * The body for the client. `keep` gets its bytes once all have arrived, which never happens if its length is unknown.
- * Undefined if a short body has failed.
+ * The body for the client. `keep` gets its bytes once all have arrived, which never happens if its length is unknown or
+ * memory is short. Undefined if a short body has failed.
  */
-export async function copiedBody(body: Body, keep: (bytes: Uint8Array) => void): Promise<Body | undefined> {
+export async function copiedBody(body: Body, borrower: Borrower, keep: Keep): Promise<Body | undefined> {
   if (body.kind === "bytes") keep(body.bytes);
   if (body.kind !== "stream" || body.length === undefined || body.length > EDGE_LIMITS.copyBytes) return body;
   const { length } = body;
-  if (length > EDGE_LIMITS.copyReadBytes) {
-    return { kind: "stream", length, open: () => collecting(body.open(), length, keep) };
+  if (isShort(length)) {
+    const bytes = await readWhole(body.open(), length);
+    if (bytes !== undefined) keep(bytes);
+    return bytes && { kind: "bytes", bytes };
   }
-  let whole: Uint8Array | undefined;
-  const source = collecting(body.open(), length, (bytes) => {
-    whole = bytes;
-  });
-  try {
-    while ((await source.read()) !== undefined);
-  } catch {
-    // The region was lost during the transfer. The caller tries again, or asks the next region.
-    return undefined;
-  }
-  if (whole !== undefined) keep(whole);
-  return whole && { kind: "bytes", bytes: whole };
+  const size = { byteLength: length };
+  if (!bodyLoans.hasRoom(size, borrower.now())) return body;
+  const loan = bodyLoans.lend(size, new Uint8Array(length), borrower);
+  return { kind: "stream", length, open: () => collecting(body.open(), loan, keep) };
 }
 
-function collecting(source: ByteSource, length: number, keep: (bytes: Uint8Array) => void): ByteSource {
+async function readWhole(source: ByteSource, length: number): Promise<Uint8Array | undefined> {
   const bytes = new Uint8Array(length);
   let filled = 0;
-  return {
-    async read() {
-      const piece = await source.read();
+  try {
+    for (let piece = await source.read(); piece !== undefined; piece = await source.read()) {
       // Throws for a body that is longer than announced.
-      if (piece !== undefined) bytes.set(piece, filled);
-      filled += piece?.byteLength ?? 0;
-      // A reader that knows the length may not ask for the end.
-      const isLast = length === 0 ? piece === undefined : piece !== undefined && piece.byteLength > 0;
-      if (isLast && filled === length) keep(bytes);
-      return piece;
-    },
-    cancel: () => source.cancel(),
-  };
+      bytes.set(piece, filled);
+      filled += piece.byteLength;
+    }
+  } catch {
+    // The region was lost during the transfer. The caller tries again, or asks the next region.
+    source.cancel();
+    return undefined;
+  }
+  return filled === length ? bytes : undefined;
+}
+
+/** Whether a request may use a copy with these bytes. */
+export const hasRoomFor = (bytes: Uint8Array, now: Borrower["now"]): boolean =>
+  isShort(bytes.byteLength) || bodyLoans.hasRoom(bytes, now());
+
+/** Counts a copy's bytes while its shard is asked to confirm it. */
+export const whileConfirming = (bytes: Uint8Array, borrower: Borrower): Loan<unknown> | undefined =>
+  isShort(bytes.byteLength) ? undefined : bodyLoans.lend(bytes, undefined, borrower);
+
+/** `content`, which consists of parts of a copy's `bytes`, as the body for a client. */
+export function sentBody(content: Body, bytes: Uint8Array, borrower: Borrower): Body {
+  if (content.kind === "none" || isShort(bytes.byteLength)) return content;
+  if (content.kind === "bytes" && isShort(content.bytes.byteLength))
+    return { kind: "bytes", bytes: content.bytes.slice() };
+  const length = lengthOf(content) as number;
+  const loan = bodyLoans.lend<Sending>(bytes, { rest: NO_BYTES, source: sourceOf(content) }, borrower);
+  return { kind: "stream", length, open: () => sending(loan, length) };
 }

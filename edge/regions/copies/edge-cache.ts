@@ -8,6 +8,8 @@ import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { bytes, type EpochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
+import { sourceOf } from "../../body/body-parts.ts";
+import { NO_BODY } from "../../body/source.ts";
 import { cacheStatusMember } from "../../http/cache-status.ts";
 import { decideReuse } from "../../http/reuse.ts";
 import { policyOf, ttlOf } from "../../http/terms.ts";
@@ -18,10 +20,10 @@ import { EntryStore } from "../../store/entries.ts";
 import { answerFrom } from "../../store/release.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { CopyGrant, ResponseFacts } from "../../tier/wire.ts";
-import { copiedBody } from "./copied-body.ts";
+import { copiedBody, sentBody } from "./copied-body.ts";
 import { type Copy, type CopyRequest, copyOf, variantOf } from "./copy.ts";
 import { EdgeLease } from "./edge-lease.ts";
-import { deleteShared, readShared, writeShared } from "./shared-copies.ts";
+import { deleteShared, readShared, segmentsName, writeShared } from "./shared-copies.ts";
 
 /** What one request may use besides the isolate's memory. */
 export interface CopyPorts {
@@ -36,6 +38,8 @@ export interface FoundCopy {
   readonly copy: Copy;
   readonly from: "memory" | "store";
 }
+
+type CopyContent = Pick<UpstreamAnswer, "status" | "fields" | "body" | "segmentsName">;
 
 export class EdgeCache {
   readonly #now: () => EpochMillis;
@@ -80,7 +84,7 @@ export class EdgeCache {
   }
 
   /** The response from a copy that was found in this turn of the event loop; undefined if its shard has to be asked. */
-  answer({ copy, from }: FoundCopy, request: CopyRequest): UpstreamAnswer | undefined {
+  answer({ copy, from }: FoundCopy, request: CopyRequest, ports: CopyPorts): UpstreamAnswer | undefined {
     const { serving, region, key } = request;
     const { demanded, route } = serving.admitted;
     const lease = this.leaseOf(region);
@@ -98,7 +102,12 @@ export class EdgeCache {
       vector,
       timings: {},
     };
-    return { kind: "answer", ...contentOf(copy, request), facts, requestAt: now, responseAt: now, timings: {} };
+    const content = this.#contentOf(copy, request, ports);
+    const answer = { kind: "answer", ...content, facts, requestAt: now, responseAt: now, timings: {} } as const;
+    if (copy.segments === undefined || !("segmentsName" in content)) return answer;
+    const head = { segments: copy.segments, details: { ttl: ttlOf(terms, now) } };
+    const mayRelease = (): boolean => lease.newsFor(route) !== undefined && lease.isAlive(copy);
+    return { ...answer, facts: { ...facts, head }, mayRelease };
   }
 
   /**
@@ -117,16 +126,20 @@ export class EdgeCache {
     if (lease !== undefined) this.leaseOf(request.region).take(lease, requestAt);
     if (facts?.confirmed && held !== undefined) {
       if (grant !== undefined) this.#confirm(held, grant, request, requestAt, ports);
-      return { ...answer, ...contentOf(held, request) };
+      return { ...answer, ...this.#contentOf(held, request, ports) };
     }
     const isShared = facts?.seen !== undefined && facts.personal === undefined;
     if (grant === undefined && held === undefined) this.#avoidStore(request.url, EDGE_LIMITS.unstoredMillis);
     else if (held !== undefined && isShared) this.#drop(held, request, grant === undefined ? ports : undefined);
     if (grant === undefined) return answer;
-    const body = await copiedBody(answer.body, (whole) => {
-      const copy = copyOf(request.url, { status, fields, body: whole }, grant, this.#now());
+    const segments = facts?.head?.segments;
+    const keep = (body: Uint8Array): Copy => {
+      const copy = copyOf(request.url, { status, fields, body, segments }, grant, this.#now());
       if (this.#remember(copy, request, requestAt)) this.#share(copy, request, ports);
-    });
+      return copy;
+    };
+    if (segments !== undefined) return { ...answer, segmentsName: segmentsName(request, keep(new Uint8Array())) };
+    const body = await copiedBody(answer.body, { now: this.#now, waitUntil: ports.waitUntil }, keep);
     return body && { ...answer, body };
   }
 
@@ -135,6 +148,28 @@ export class EdgeCache {
     this.#copies.deleteUrl(region, url);
     this.#avoidStore(url, EDGE_LIMITS.changedUnstoredMillis);
     setLatest(this.#changedAt, hash32(url), this.#now(), EDGE_LIMITS.unstoredUrls);
+  }
+
+  /**
+   * A copy's status, fields and body, with the request's conditions and range applied. If that needs bytes of a large
+   * object, it is the whole head with `segmentsName`, as from a shard.
+   */
+  #contentOf(copy: Copy, request: CopyRequest, { waitUntil }: CopyPorts): CopyContent {
+    const { response, body, segments } = copy;
+    if (segments === undefined) {
+      const content = answerFrom(request.serving, response, { kind: "bytes", bytes: body });
+      const sent = sentBody(content.body, body, { now: this.#now, waitUntil });
+      return sent === content.body ? content : { ...content, body: sent };
+    }
+    const unread = { kind: "stream", length: segments.total, open: () => sourceOf(NO_BODY) } as const;
+    const content = answerFrom(request.serving, response, unread);
+    if (content.body.kind === "none") return content;
+    return {
+      status: response.status,
+      fields: response.fields,
+      body: NO_BODY,
+      segmentsName: segmentsName(request, copy),
+    };
   }
 
   /** Whether HTTP lets a copy answer a request. One that is stale, or that a client has reloaded, is dropped. */
@@ -184,7 +219,3 @@ export class EdgeCache {
     setLatest(this.#unstored, hash, until, EDGE_LIMITS.unstoredUrls);
   }
 }
-
-/** A copy's status, fields and body, with the request's conditions and range applied. */
-const contentOf = ({ response, body }: Copy, { serving }: CopyRequest): ReturnType<typeof answerFrom> =>
-  answerFrom(serving, response, { kind: "bytes", bytes: body });

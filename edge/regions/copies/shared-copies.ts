@@ -21,6 +21,7 @@ type RecordHead =
       readonly status: number;
       readonly fields: readonly (readonly [string, string])[];
       readonly grant: CopyGrant;
+      readonly segments: Copy["segments"];
     };
 
 const BY_CODING = ["accept-encoding"];
@@ -37,27 +38,34 @@ export async function readShared(
   if (record === undefined) return undefined;
   const head = JSON.parse(record.head) as RecordHead;
   if (head.kind === "variants") return readShared(store, request, now, head.vary);
-  const { status, fields, grant } = head;
-  return copyOf(request.url, { status, fields: Fields.from(fields), body: record.body }, grant, now());
+  const { status, fields, grant, segments } = head;
+  return copyOf(request.url, { status, fields: Fields.from(fields), body: record.body, segments }, grant, now());
 }
 
 /** Lets the data centre's other isolates have a copy, unless it is personal. */
 export async function writeShared(
   store: DataCentreStore,
   request: CopyRequest,
-  { id, vary, response, body, seen, changes }: Copy,
+  { id, vary, response, body, segments, seen, changes }: Copy,
   now: EpochMillis,
 ): Promise<void> {
   const { status, fields, terms } = response;
-  if (isPersonal(request, vary) || fields.has("set-cookie")) return;
+  if (!mayBeShared(request, vary, fields)) return;
   const keptFor = millis(Math.min(ttlOf(terms, now), EDGE_LIMITS.copyStoredMillis));
-  const put = (names: readonly string[], head: RecordHead, bytes: Uint8Array): Promise<void> =>
+  const put = (names: readonly string[], head: RecordHead, bytes: Uint8Array): Promise<boolean> =>
     store.put(nameOf(request, names), { head: JSON.stringify(head), body: bytes }, keptFor);
   const grant = { id, vary, terms, stamp: { vector: seen, changes } };
-  const head = { kind: "copy", status, fields: [...fields], grant } as const;
-  if (vary.every((name) => BY_CODING.includes(name))) return put(BY_CODING, head, body);
+  const head = { kind: "copy", status, fields: [...fields], grant, segments } as const;
+  if (vary.every((name) => BY_CODING.includes(name))) return void (await put(BY_CODING, head, body));
   await Promise.all([put(vary, head, body), put(BY_CODING, { kind: "variants", vary }, new Uint8Array())]);
 }
+
+/** The name under which the store may have the segments of a head; undefined if they are personal. */
+export const segmentsName = (request: CopyRequest, { id, vary, response }: Copy): string | undefined =>
+  mayBeShared(request, vary, response.fields) ? `${id}\n${nameOf(request, vary)}` : undefined;
+
+const mayBeShared = (request: CopyRequest, vary: readonly string[], fields: Fields): boolean =>
+  !isPersonal(request, vary) && !fields.has("set-cookie");
 
 /** Asks the store to drop a copy that a newer response has replaced. */
 export const deleteShared = (store: DataCentreStore, request: CopyRequest, { vary }: Copy): Promise<void> =>

@@ -10,7 +10,7 @@ import { Fields } from "../../http/fields.ts";
 import { isOriginError } from "../../http/store.ts";
 import { versionOf } from "../../http/validate.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
-import type { Entry } from "../../store/entry.ts";
+import { type Entry, isHead } from "../../store/entry.ts";
 import type { TierResponse } from "../../tier/tier.ts";
 import type { CopyGrant } from "../../tier/wire.ts";
 import { wholeStatus } from "../../upstream/shadow.ts";
@@ -36,7 +36,8 @@ export function grantCopy(
   const { changes, vector } = knowledge;
   if (!isFromEdge(request.context) || leaseState.kind !== "leased" || changes === undefined) return undefined;
   const isWhole = entry.body !== undefined && entry.part === undefined;
-  if (!isWhole || entry.body.byteLength > EDGE_LIMITS.copyBytes || !permits.permit(entry, now())) return undefined;
+  const fits = isHead(entry) || (isWhole && entry.body.byteLength <= EDGE_LIMITS.copyBytes);
+  if (!fits || !permits.permit(entry, now())) return undefined;
   // No purge that is known here invalidates the entry, so the copy may carry all of them (stamp.ts).
   const stamp = { vector: join(entry.seen, vector), changes: { hub: changes.hub, count: changes.count } };
   return { vary: store.varyOf(key) ?? [], terms: entry.response.terms, id: idOf(entry), stamp };
@@ -71,9 +72,11 @@ const ids = new WeakMap<Entry, string>();
 function idOf(entry: Entry): string {
   const known = ids.get(entry);
   if (known !== undefined) return known;
-  const { response, seen, storedAt, body } = entry;
+  const { response, seen, storedAt, body, segments } = entry;
   const { status, fields, terms } = response;
-  const id = shortHash(JSON.stringify([status, [...fields], terms, seen, storedAt, body?.byteLength]));
+  const id = shortHash(
+    JSON.stringify([status, [...fields], terms, seen, storedAt, segments?.total ?? body?.byteLength]),
+  );
   ids.set(entry, id);
   return id;
 }

@@ -41,6 +41,10 @@ function dataCentre() {
     },
     delete: cache.delete,
   };
+  const memory = () =>
+    new HeldContents(EDGE_LIMITS.storeTransitBytes, HOUR, (bytes) => {
+      state.held += bytes;
+    });
   const isolate = {
     open: async () => counted as unknown as Cache,
     now: () => epochMillis(state.time),
@@ -49,9 +53,8 @@ function dataCentre() {
       return () => void timers.delete(act);
     },
     health: new StoreHealth(),
-    memory: new HeldContents(EDGE_LIMITS.storeTransitBytes, HOUR, (bytes) => {
-      state.held += bytes;
-    }),
+    reading: memory(),
+    writing: memory(),
   };
   const request = (env: object = DEPLOYED, dataCentre?: string) =>
     dataCentreStore(

@@ -1,0 +1,133 @@
+// The segments of a large object in the data centre's store, for one response. Their names contain the identity of one
+// fetch or revalidation of the head, and only a head that may be released leads to them. So nothing has to judge or
+// delete them: after a purge or a change the head has another identity, even if the origin reuses its entity tag.
+// The store cannot list its records, so one more record says which segments it probably has. That is only a hint.
+
+import { addMillis, between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import { type BodyLoans, type Borrower, bodyLoans, collecting, type Sending, sending } from "../body/body-loans.ts";
+import type { ByteSource } from "../body/source.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
+import type { DataCentreStore } from "../store/data-centre-store.ts";
+import type { SegmentSet } from "../tier/wire.ts";
+import { rangeOf } from "./segments.ts";
+
+export interface NearPorts extends Borrower {
+  readonly store: DataCentreStore;
+  readonly loans?: BodyLoans;
+}
+
+const NO_BYTES = new Uint8Array();
+
+export class NearSegments {
+  readonly #ports: NearPorts;
+  readonly #loans: BodyLoans;
+  readonly #name: string;
+  readonly #set: SegmentSet;
+  readonly #until: EpochMillis;
+  #lookups = 0;
+  /** Segments whose loan has expired. Their owners can wait for the client. */
+  readonly #stalled = new Set<number>();
+  /** Whether the store has a segment, as far as this response has seen. */
+  readonly #seen = new Map<number, boolean>();
+  readonly #writing = new Set<Promise<unknown>>();
+  /** The list, if this response has read it. */
+  #listed: ReadonlySet<number> | undefined;
+
+  /** `name`: that of the head's fill. `freshFor`: how long the head can still be used. */
+  constructor(ports: NearPorts, name: string, set: SegmentSet, freshFor: Millis) {
+    this.#ports = ports;
+    this.#loans = ports.loans ?? bodyLoans;
+    this.#name = name;
+    this.#set = set;
+    this.#until = addMillis(ports.now(), millis(Math.min(freshFor, EDGE_LIMITS.copyStoredMillis)));
+  }
+
+  /** Those of these segments that the store probably has, and that one response may take from it. */
+  async listedAmong(indexes: readonly number[]): Promise<ReadonlySet<number>> {
+    const listed = this.#listed ?? (await this.#readList());
+    this.#listed = listed;
+    return new Set(indexes.slice(0, EDGE_LIMITS.storeSegments).filter((index) => listed.has(index)));
+  }
+
+  /** A segment from the store; undefined if its owner has to be asked. */
+  async open(index: number): Promise<ByteSource | undefined> {
+    if (this.#stalled.has(index) || this.#lookups >= EDGE_LIMITS.storeSegments) return undefined;
+    const { store, now } = this.#ports;
+    const size = { byteLength: this.#lengthOf(index) };
+    this.#lookups += 1;
+    if (!this.#loans.hasRoom(size, now())) return undefined;
+    const loan = this.#loans.lend<Sending>(size, { rest: NO_BYTES }, this.#ports);
+    const record = await store.get(this.#nameOf(index));
+    const lent = loan.use();
+    const isFound = record?.body.byteLength === size.byteLength;
+    this.#seen.set(index, isFound);
+    if (!isFound || lent === undefined) return void loan.end();
+    lent.rest = record.body;
+    return this.#noticingStalls(index, sending(loan, size.byteLength));
+  }
+
+  #noticingStalls(index: number, { read, cancel }: ByteSource): ByteSource {
+    const stalled = (cause: unknown): never => {
+      this.#stalled.add(index);
+      throw cause;
+    };
+    return { read: () => read().catch(stalled), cancel };
+  }
+
+  /** A segment from its owner, which is put into the store if that lacked it. */
+  passing(index: number, source: ByteSource): ByteSource {
+    const { store, now } = this.#ports;
+    const byteLength = this.#lengthOf(index);
+    if (this.#seen.get(index) !== false || !this.#loans.hasRoom({ byteLength }, now())) return source;
+    const loan = this.#loans.lend({ byteLength }, new Uint8Array(byteLength), this.#ports);
+    const collected = collecting(source, loan, (body) => {
+      const put = store.put(this.#nameOf(index), { head: "", body }, this.#keptFor);
+      this.#inBackground(put.then((isWritten) => this.#seen.set(index, isWritten)));
+    });
+    // A range may end within the segment. Its owner is sending the rest anyway.
+    const finish = async (): Promise<void> => {
+      while (loan.use() !== undefined) await collected.read();
+    };
+    const cancel = (): void =>
+      loan.use() === undefined ? collected.cancel() : this.#inBackground(finish().finally(collected.cancel));
+    return { read: collected.read, cancel };
+  }
+
+  /** Corrects the list by what the response has seen, if it has used the list. Call it when the response has ended. */
+  async close(): Promise<void> {
+    while (this.#writing.size > 0) await Promise.all(this.#writing);
+    const before = this.#listed;
+    if (before === undefined || [...this.#seen].every(([index, isStored]) => before.has(index) === isStored)) return;
+    // Other responses may have added to it meanwhile.
+    const listed = await this.#readList();
+    for (const [index, isStored] of this.#seen) listed[isStored ? "add" : "delete"](index);
+    this.#listed = listed;
+    const head = JSON.stringify([...listed].slice(-SHARD_LIMITS.heldAsked));
+    await this.#ports.store.put(this.#nameOf("list"), { head, body: NO_BYTES }, this.#keptFor);
+  }
+
+  async #readList(): Promise<Set<number>> {
+    const record = await this.#ports.store.get(this.#nameOf("list"));
+    return new Set(record && (JSON.parse(record.head) as number[]));
+  }
+
+  /** If the work fails, the segment is not stored. */
+  #inBackground(work: Promise<unknown>): void {
+    const ended: Promise<unknown> = Promise.allSettled([work]).then(() => this.#writing.delete(ended));
+    this.#writing.add(ended);
+    this.#ports.waitUntil(ended);
+  }
+
+  get #keptFor(): Millis {
+    return millis(Math.max(0, between(this.#ports.now(), this.#until)));
+  }
+
+  #nameOf(part: number | "list"): string {
+    return `segment ${part}\n${this.#name}`;
+  }
+
+  #lengthOf(index: number): number {
+    const { first, last } = rangeOf(this.#set, index);
+    return last - first + 1;
+  }
+}

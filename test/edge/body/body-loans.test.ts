@@ -1,0 +1,105 @@
+// Large bodies at the edge take bounded memory, however slowly clients read and however they leave.
+
+import { describe, expect, it } from "vitest";
+import { epochMillis, MiB } from "../../../config/runtime/units.ts";
+import { BodyLoans, collecting, sending } from "../../../edge/body/body-loans.ts";
+import type { ByteSource } from "../../../edge/body/source.ts";
+import { EDGE_LIMITS } from "../../../edge/limits.ts";
+
+function isolate() {
+  const state = { time: 0, held: 0, running: 0 };
+  const loans = new BodyLoans((bytes) => {
+    state.held += bytes;
+  });
+  const now = () => epochMillis(state.time);
+  const waitUntil = (work: Promise<unknown>) => {
+    state.running += 1;
+    void work.then(() => state.running--);
+  };
+  const send = (bytes: Uint8Array) =>
+    loans.hasRoom(bytes, now())
+      ? sending(loans.lend(bytes, { rest: bytes }, { now, waitUntil }), bytes.length)
+      : undefined;
+  const collect = (length: number, source: ByteSource) => {
+    const [bytes, kept] = [new Uint8Array(length), [] as number[][]];
+    return { kept, ...collecting(source, loans.lend(bytes, bytes, { now, waitUntil }), (all) => kept.push([...all])) };
+  };
+  return { state, send, collect };
+}
+
+const piecesOf = (...pieces: (number[] | Error)[]): ByteSource => ({
+  async read() {
+    const piece = pieces.shift();
+    if (piece instanceof Error) throw piece;
+    return piece && Uint8Array.from(piece);
+  },
+  cancel: () => undefined,
+});
+
+describe("a body that is sent from memory", () => {
+  it("arrives in pieces that do not keep the whole, and returns its memory with the last", async () => {
+    const { send, state } = isolate();
+    const bytes = Uint8Array.from({ length: 200_000 }, (_, at) => at % 251);
+    const source = send(bytes) as ByteSource;
+    const pieces: Uint8Array[] = [];
+    for (let piece = await source.read(); piece !== undefined; piece = await source.read()) pieces.push(piece);
+    expect(Buffer.concat(pieces).equals(bytes)).toBe(true);
+    expect(Math.max(...pieces.map(({ buffer }) => buffer.byteLength))).toBe(EDGE_LIMITS.bodyReadBytes);
+    expect(state).toMatchObject({ held: 0, running: 0 });
+  });
+
+  it("counts once for any number of clients, while other bodies are refused at the limit", () => {
+    const { send, state } = isolate();
+    const popular = new Uint8Array(MiB);
+    const first = send(popular);
+    const others = Array.from({ length: 100 }, () => send(new Uint8Array(MiB))).filter((one) => one !== undefined);
+    const later = Array.from({ length: 1_000 }, () => send(popular) as ByteSource);
+    expect([others.length + 1, state.held]).toEqual([EDGE_LIMITS.bodyLoansBytes / MiB, EDGE_LIMITS.bodyLoansBytes]);
+    for (const source of [first, ...others, ...later]) source?.cancel();
+    expect(state.held).toBe(0);
+  });
+
+  it("loses its memory and fails if its client reads nothing, but not if it reads slowly", async () => {
+    const { send, state } = isolate();
+    const [slow, stalled] = [send(new Uint8Array(MiB)), send(new Uint8Array(MiB))];
+    for (let round = 0; round < 4; round++) {
+      state.time += EDGE_LIMITS.bodyLoanMillis - 1;
+      send(new Uint8Array(1))?.cancel();
+      await slow?.read();
+    }
+    expect(state.held).toBe(MiB);
+    await expect(stalled?.read()).rejects.toThrow("read nothing");
+  });
+});
+
+describe("a body that is collected", () => {
+  it("is kept with its last byte", async () => {
+    const { collect, state } = isolate();
+    const { read, kept } = collect(3, piecesOf([1], [2, 3]));
+    await read();
+    expect(kept).toEqual([]);
+    await read();
+    expect([kept, state.held]).toEqual([[[1, 2, 3]], 0]);
+  });
+
+  it.each([
+    ["ends early", [[1]]],
+    ["is too long", [[1], [2, 3, 4]]],
+    ["fails", [[1], new Error("lost")]],
+  ])("is not kept if it %s", async (_what, pieces) => {
+    const { collect, state } = isolate();
+    const { read, kept } = collect(3, piecesOf(...pieces));
+    await read();
+    await Promise.allSettled([read()]);
+    expect([kept, state.held]).toEqual([[], 0]);
+  });
+
+  it("still reaches a client that has paused for too long", async () => {
+    const { collect, send, state } = isolate();
+    const { read, kept } = collect(2, piecesOf([1], [2]));
+    await read();
+    state.time += EDGE_LIMITS.bodyLoanMillis;
+    send(new Uint8Array(1))?.cancel();
+    expect([state.held, await read(), kept]).toEqual([0, Uint8Array.of(2), []]);
+  });
+});

@@ -1,0 +1,11 @@
+// The deployed script, patient with everything but its data centre's store. Its pause outlasts any test.
+
+import { EDGE_LIMITS } from "../../edge/limits.ts";
+import { bePatient } from "../fixtures/patience.ts";
+
+export * from "../../edge/worker.ts";
+export { default } from "../../edge/worker.ts";
+
+const { storeReadMillis } = EDGE_LIMITS;
+bePatient();
+Object.assign(EDGE_LIMITS, { storeReadMillis, storePauseMillis: 600_000 });
