@@ -64,29 +64,27 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
 
   let done = 0;
   let total = plan.length;
-  const send = async (connection: Prober, probe: Probe, dueAt?: Millis): Promise<void> => {
+  const make = async (probe: Probe, dueAt?: Millis): Promise<void> => {
     const from = options.places[probe.place]?.from;
     const headers: Record<string, string> = { "user-agent": MEASURING_AGENT };
     if (options.clients === "placed" && from !== undefined) headers["meridian-from"] = from;
     const target = probe.kind === "cold" ? coldPath(path, `${run}-${probe.sequence}`) : path;
-    collector.add(probe, await connection.probe(target, headers, dueAt));
+    const result = await (probe.kind === "direct" ? direct : cdn).lend(async (connection) => {
+      // Otherwise the pace of the rounds would decide whether the edge still has a lease. Another connection may reach
+      // another isolate, which has its own.
+      if (probe.kind === "warm" && perSecond === undefined) await connection.probe(target, headers);
+      return connection.probe(target, headers, dueAt);
+    });
+    collector.add(probe, result);
     options.onProgress(++done, total);
   };
-  const make = (probe: Probe, dueAt?: Millis): Promise<void> =>
-    (probe.kind === "direct" ? direct : cdn).lend((connection) => send(connection, probe, dueAt));
-  // On one connection, like a browser: another one may reach another isolate, which has a lease of its own.
-  const visit = (first: Probe): Promise<void> =>
-    cdn.lend(async (connection) => {
-      await send(connection, first);
-      await send(connection, { ...first, kind: "rest" });
-    });
   if (perSecond === undefined) {
     await inLanes(plan, concurrency, make);
     const samples = collector.hasCopies ? Math.min(options.samples, LATENCY_LIMITS.latencyVisits) : 0;
-    total += 2 * samples * options.places.length;
+    total += samples * options.places.length;
     for (const round of planVisits({ places: options.places.length, samples, random: Math.random })) {
       await clock.until(millis(clock.now() + LATENCY_LIMITS.visitPauseMillis));
-      await inLanes(round, concurrency, visit);
+      await inLanes(round, concurrency, make);
     }
   } else {
     // Every connection is opened before the first counted request, since the others are measured on open ones.

@@ -70,18 +70,18 @@ export function notesOn(report: Omit<LatencyReport, "notes">): string[] {
 
 /** What a reader could mistake for the time of a visit's first request, or for that of the rest of its page. */
 function notesOnCopies({ places, perSecond, clients }: Omit<LatencyReport, "notes">, warm: Combined): string[] {
-  const [first, rest] = [combined(places, "first"), combined(places, "rest")];
+  const first = combined(places, "first");
   const notes: string[] = [];
   if (first.atEdge > 0) {
     notes.push(
       `${first.atEdge} of ${first.count} first requests were hits at the edge, whose lease had not ended: the route has a ` +
-        "longer one, or other requests to the same data centre renewed it.",
+        "longer one (edgeLeaseSeconds), or other requests to the same data centre renewed it.",
     );
   }
-  if (rest.atEdge < rest.count) {
+  if (first.count > 0 && warm.atEdge < warm.count) {
     notes.push(
-      `${rest.count - rest.atEdge} of ${rest.count} requests for the rest of a page went to the region: the edge had no ` +
-        "fresh copy, or its lease had ended on the way.",
+      `${warm.count - warm.atEdge} of ${warm.count} warm requests went to the region: the edge had no fresh copy, or its ` +
+        "lease had ended on the way.",
     );
   }
   if (warm.atEdge > 0 && (perSecond !== undefined || clients === "globalping")) {

@@ -76,14 +76,13 @@ function subtitle(report: LatencyReport): string {
 
 /** Medians over the places. */
 function tiles(report: LatencyReport): string {
-  const [cold, warm, first, rest, direct] = PROBE_KINDS.map((kind) => middleOf(report, kind));
+  const [cold, warm, first, direct] = PROBE_KINDS.map((kind) => middleOf(report, kind));
   const tile = (className: string, value: string, label: string) =>
     `<div class="tile ${className}"><strong>${value}</strong><span>${label}</span></div>`;
   const time = (value: number) => `${formatMillis(millis(value))}<small> ms</small>`;
   const shown: string[] = [];
   if (warm !== undefined) shown.push(tile("warm", time(warm), "warm: already in a cache"));
   if (first !== undefined) shown.push(tile("first", time(first), "first: a visit&rsquo;s first request"));
-  if (rest !== undefined) shown.push(tile("rest", time(rest), "rest: the rest of its page"));
   if (cold !== undefined) shown.push(tile("cold", time(cold), "cold: all the way to the origin"));
   if (direct !== undefined) shown.push(tile("direct", time(direct), "direct: the origin without Meridian"));
   if (warm !== undefined && direct !== undefined && warm > 0) {
@@ -191,8 +190,7 @@ function method(report: LatencyReport): string {
       ? ""
       : `<dt>direct</dt><dd>The same request to the origin, <code>${escapeHtml(report.directUrl)}</code>, without Meridian in between.</dd>`;
   const visits = report.places.some(({ series }) => series.first)
-    ? `<dt>first</dt><dd>The warm URL after a pause that ends the edge&rsquo;s default lease, like a visit&rsquo;s first request. Visits are measured after the other kinds, at most ${LATENCY_LIMITS.latencyVisits} from each place.</dd>
-<dt>rest</dt><dd>The same URL right after that, on the same connection, like the rest of the page.</dd>`
+    ? `<dt>first</dt><dd>The warm URL after a pause that ends the edge&rsquo;s default lease, like a visit&rsquo;s first request. These are measured after the other kinds, at most ${LATENCY_LIMITS.latencyVisits} from each place.</dd>`
     : "";
   const placed =
     report.clients === "placed"
@@ -205,7 +203,7 @@ function method(report: LatencyReport): string {
 <dl>
 <dt>time to first byte</dt><dd>From ${report.perSecond === undefined ? "writing the request to an open, idle connection" : `when the request was due (${report.perSecond} a second in all)`} until the response&rsquo;s head has been read. It includes the round trip, but not connecting or TLS.</dd>
 <dt>cold</dt><dd>A URL never requested before: <code>meridian-probe</code> with a new value is added to the query. It passes through every tier to the origin.</dd>
-<dt>warm</dt><dd>The same URL repeatedly, after one request that is not counted.</dd>
+<dt>warm</dt><dd>The same URL repeatedly${report.perSecond === undefined ? ", each time right after a request that is not counted, like the rest of a page" : ""}.</dd>
 ${visits}${direct}
 <dt>order</dt><dd>Rounds, each with every place and kind once in a new random order, so that drift during the measurement affects all alike. ${report.concurrency} ${report.concurrency === 1 ? "probe" : "probes"} at a time, ${(report.tookMillis / 1000).toFixed(0)} seconds in all.</dd>
 <dt>places</dt><dd>${placed}</dd>

@@ -3,11 +3,11 @@
 // attribute drift to the place.
 
 /**
- * `cold`: a URL never requested before; `warm`: the same URL again; `first`: that URL after a pause that ends the edge's
- * lease, like a visit's first request; `rest`: right after that, like the rest of its page; `direct`: the origin
+ * `cold`: a URL never requested before; `warm`: the same URL again, right after another request, like the rest of a
+ * page; `first`: that URL after a pause that ends the edge's lease, like a visit's first request; `direct`: the origin
  * itself, without the CDN.
  */
-export const PROBE_KINDS = ["cold", "warm", "first", "rest", "direct"] as const;
+export const PROBE_KINDS = ["cold", "warm", "first", "direct"] as const;
 export type ProbeKind = (typeof PROBE_KINDS)[number];
 
 /** `path` with a query parameter that makes its URL one that no cache has. `token`: not used before. */
@@ -47,7 +47,7 @@ export function planProbes({ places, kinds, samples, random }: PlanOptions): Pro
   return probes;
 }
 
-/** Rounds of visits, each with every place once in a random order. A visit is a `first` probe and then a `rest`. */
+/** Rounds of `first` probes, each with every place once in a random order. */
 export function planVisits({ places, samples, random }: Omit<PlanOptions, "kinds">): Probe[][] {
   const counted = planProbes({ places, kinds: ["first"], samples, random }).filter(({ round }) => round > 0);
   return [...Map.groupBy(counted, ({ round }) => round).values()];

@@ -66,7 +66,7 @@ export interface PlaceReport {
   readonly place?: Coordinates;
   /** The region that answered most of its probes through the CDN. */
   readonly region?: string;
-  /** `direct` is absent if the origin was not measured; `first` and `rest` at a fixed rate, or if no edge had a copy. */
+  /** `direct` is absent if the origin was not measured; `first` at a fixed rate, or if no edge had a copy. */
   readonly series: Readonly<Partial<Record<ProbeKind, Series>>>;
 }
 

@@ -21,7 +21,7 @@ const NOT_COPIED: Readonly<Record<NotCopied, string>> = {
 export function edgeTier(admitted: Pick<Admitted, "passage" | "route">, report?: InspectedRegion): EdgeTier {
   const because = whyNotCopied(admitted, report);
   if (because !== undefined) return { copies: false, because, text: `No copy, because ${NOT_COPIED[because]}.` };
-  const leaseSeconds = SHARD_LIMITS.sentValidMillis / 1000;
+  const leaseSeconds = admitted.route.edgeLeaseSeconds;
   const use = `answers alone for up to ${leaseSeconds} s after any response of the region, and later has its copy confirmed.`;
   if (typeof report !== "object") {
     return { copies: true, leaseSeconds, text: `Keeps a copy of the region's fresh hits. An edge with one ${use}` };

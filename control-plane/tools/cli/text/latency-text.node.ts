@@ -25,7 +25,7 @@ export function latencyText(report: LatencyReport, terminal: Terminal): string {
   const lines = [`${colours.bold(report.url)}  time to first byte in milliseconds`, "", table, ""];
   const verdict = verdictOf(report);
   if (verdict !== undefined && completeness(report.places) !== "none") lines.push(verdict);
-  const [first, rest] = [middleOf(report, "first"), middleOf(report, "rest")];
+  const [first, rest] = [middleOf(report, "first"), middleOf(report, "warm")];
   if (first !== undefined && rest !== undefined) {
     const [one, others] = [formatMillis(millis(first)), formatMillis(millis(rest))];
     lines.push(
@@ -41,9 +41,7 @@ export function latencyText(report: LatencyReport, terminal: Terminal): string {
       (report.directUrl === undefined ? "." : `; direct: ${report.directUrl} without Meridian.`),
   );
   if (first !== undefined) {
-    lines.push(
-      "first: the warm URL after a pause that ends the edge's default lease; rest: right after that, under the new one.",
-    );
+    lines.push("first: the warm URL after a pause that ends the edge's default lease, like a visit's first request.");
   }
   lines.push(
     report.perSecond === undefined
@@ -60,7 +58,6 @@ function rowsOf(place: PlaceReport, { colours }: Terminal): string[][] {
     cold: colours.cyan,
     warm: colours.green,
     first: colours.magenta,
-    rest: colours.green,
     direct: colours.dim,
   };
   const rows: string[][] = [];

@@ -18,7 +18,7 @@ export interface SlowdownLimit {
  * answers.
  */
 export function parseSlowdownLimit(text: string): SlowdownLimit | undefined {
-  const match = /^(?:(cold|warm|first|rest|direct):)?p(50|90|99)>?\+(\d{1,4}(?:\.\d{1,3})?)(%|ms)$/.exec(
+  const match = /^(?:(cold|warm|first|direct):)?p(50|90|99)>?\+(\d{1,4}(?:\.\d{1,3})?)(%|ms)$/.exec(
     text.replaceAll(" ", ""),
   );
   if (!match) return undefined;
@@ -27,7 +27,7 @@ export function parseSlowdownLimit(text: string): SlowdownLimit | undefined {
   return {
     text,
     // The origin by itself is no part of the CDN: its changes are shown, but fail a build only on request.
-    // The same holds for visits, which are too few for a high percentile.
+    // The same holds for first requests, which are too few for a high percentile.
     kinds: kind === undefined ? ["cold", "warm"] : [kind as ProbeKind],
     percentile: Number(percentile),
     allowed: unit === "%" ? (before) => before * (1 + by / 100) : (before) => before + by,

@@ -25,7 +25,6 @@ const savedRun = z.object({
           cold: series.optional(),
           warm: series.optional(),
           first: series.optional(),
-          rest: series.optional(),
           direct: series.optional(),
         }),
       }),

@@ -24,7 +24,6 @@ const pastRun = z.object({
         cold: times.optional(),
         warm: times.optional(),
         first: times.optional(),
-        rest: times.optional(),
         direct: times.optional(),
       }),
     }),

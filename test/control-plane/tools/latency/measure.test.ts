@@ -39,9 +39,8 @@ describe("a measurement of edges with copies", () => {
   it("tells a visit's first request from the rest of its page", async () => {
     const report = await measured(SHARD_LIMITS.sentValidMillis);
     for (const { series } of report.places) {
-      expect(series.warm?.hitsFrom).toEqual({ edge: 13, confirmed: 0, region: 1 });
+      expect(series.warm?.hitsFrom).toEqual({ edge: 14, confirmed: 0, region: 0 });
       expect(series.first).toMatchObject({ count: 12, hitsFrom: { edge: 0, confirmed: 12, region: 0 } });
-      expect(series.rest).toMatchObject({ count: 12, hitsFrom: { edge: 12, confirmed: 0, region: 0 } });
     }
     expect(report.notes.join(" ")).not.toContain("edge");
   });
@@ -51,9 +50,7 @@ describe("a measurement of edges with copies", () => {
   });
 
   it("says so if no lease has lasted for the rest of a page", async () => {
-    expect((await measured(0)).notes.join(" ")).toContain(
-      "24 of 24 requests for the rest of a page went to the region",
-    );
+    expect((await measured(0)).notes.join(" ")).toContain("28 of 28 warm requests went to the region");
   });
 
   it("has no visits at a fixed rate, and says that first requests may be slower", async () => {

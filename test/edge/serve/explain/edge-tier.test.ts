@@ -56,4 +56,5 @@ test("without a report only the route is judged", () => {
   for (const inspected of [undefined, "silent"] as const) {
     expect(edgeTier(on(), inspected)).toMatchObject({ copies: true, leaseSeconds: 1 });
   }
+  expect(edgeTier(on({ edgeLeaseSeconds: 30 })).text).toContain("for up to 30 s");
 });
