@@ -44,7 +44,7 @@ const cdn = await startCdn(Number(values.port), {
     origins: { site: { url: origin.url, shield: SHIELD } },
     regions: Object.fromEntries(NINE_REGIONS.map((id) => [id, {}])),
     routes: [
-      { name: "shard", match: { path: "/at-shard" }, origin: "site", edgeCache: "never" },
+      { name: "shard", match: { paths: ["/at-shard"] }, origin: "site", edgeCache: "never" },
       { name: "all", origin: "site" },
     ],
   },
