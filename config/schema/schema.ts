@@ -165,7 +165,7 @@ export const routeSchema = z.strictObject({
    * What a shard does without a lease. Its hub grants none unless it has heard at least half of all hubs, itself
    * included, because purges may be missing. `serve`: it serves stored responses for up to a minute after its last
    * lease, and then revalidates them. `revalidate`: it revalidates every stored response before it serves it. `refuse`:
-   * it answers 503.
+   * it answers 503. Only with `serve` do hits after a pause of up to a minute not wait for other regions.
    */
   whenCutOff: z.enum(["serve", "revalidate", "refuse"]).default("serve"),
   /**

@@ -107,6 +107,7 @@ export class Hub extends NodeObject {
       regions,
       shards,
       maxRetentionSeconds,
+      allWaitForServing: serves,
       // A version may have such routes, too.
       get servesWhenCutOff() {
         return serves || core()?.rollout.hasVersions !== false;

@@ -121,6 +121,11 @@ export interface HubPlace {
   readonly ringOverlap?: Millis;
   /** Whether some route serves stored responses while its region is cut off. If absent, one may. */
   readonly servesWhenCutOff?: boolean;
+  /**
+   * Whether every hub's receipts wait for such a route, so that this hub may grant provisional leases; true if absent.
+   * That takes a route of the compiled configuration, since another hub may lack a version.
+   */
+  readonly allWaitForServing?: boolean;
   /** The longest lease of the compiled routes; absent if none has a long one. */
   readonly longLease?: Millis | undefined;
   /** Which versions of the configuration its release can use; absent where there are none. */

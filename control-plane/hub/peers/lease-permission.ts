@@ -36,10 +36,13 @@ export class LeasePermission {
   readonly #exchange: PeerExchange;
   readonly #hearing = new Hearing();
   readonly #logged: LoggedHearing;
+  readonly #allWaitForServing: boolean;
   /** Regions whose hubs are being queried. */
   readonly #queried = new Set<RegionId>();
 
-  constructor(joining: Joining, log: Facts, { region, regions }: HubPlace, exchange: PeerExchange) {
+  constructor(joining: Joining, log: Facts, place: HubPlace, exchange: PeerExchange) {
+    const { region, regions, allWaitForServing = true } = place;
+    this.#allWaitForServing = allWaitForServing;
     this.#joining = joining;
     this.#regions = regionSet(regions);
     this.#others = regions.filter((other) => other !== region);
@@ -101,7 +104,7 @@ export class LeasePermission {
     if (!this.#joining.isDone || this.#isDecided()) return "decided";
     // mutant: provisional-for-ever
     const isRecent = this.#hasHeardEnough(PROVISIONAL_HEARING);
-    return isRecent ? "provisional" : "hearing";
+    return isRecent && this.#allWaitForServing ? "provisional" : "hearing";
   }
 
   /**

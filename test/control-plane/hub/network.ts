@@ -75,7 +75,7 @@ export class Network {
   /** Why the hubs' release cannot use a version of the configuration; undefined if it can. */
   faultOfVersions: string | undefined;
   /** What the deployed routes of hubs that start from now on say, by region. */
-  readonly deployed = new Map<RegionId, Pick<HubPlace, "longLease" | "servesWhenCutOff">>();
+  readonly deployed = new Map<RegionId, Pick<HubPlace, "longLease" | "servesWhenCutOff" | "allWaitForServing">>();
   /** Regions whose hubs are of a release without long leases, which drops claims. */
   readonly withoutClaims = new Set<RegionId>();
   /** Links that are cut, as "from>to". */

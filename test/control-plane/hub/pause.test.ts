@@ -64,6 +64,13 @@ describe("a hub that starts after a pause", () => {
     expect(await atOnce(network)).toEqual(REFUSED);
   });
 
+  test("grants no provisional lease if another hub may not know of a route that serves", async () => {
+    const network = await paused(50_000);
+    network.deployed.set("weur", { allWaitForServing: false });
+    network.start("weur");
+    expect(await atOnce(network)).toEqual(NOTHING_YET);
+  });
+
   test("has no hearing if its log is lost", async () => {
     const network = await paused(12_000);
     network.isolate("weur");
