@@ -5,7 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Receipt } from "../../control-plane/client/messages.ts";
 import { SHARD_LIMITS } from "../../edge/limits.ts";
-import { type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 
 const LEASE_SECONDS = 8;
@@ -40,7 +40,7 @@ async function isNearAfterPause(): Promise<boolean> {
   await cdn.prime("/page", "DE");
   await visit();
   await setTimeout(SHARD_LIMITS.sentValidMillis + 200);
-  return `${(await visit()).headers["cache-status"]}`.includes("meridian-edge; hit");
+  return cacheStatusOf(await visit()).startsWith("meridian-edge;hit");
 }
 
 async function purge(idempotencyKey: string, timeoutSeconds: number): Promise<Receipt> {

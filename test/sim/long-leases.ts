@@ -40,7 +40,10 @@ const TROUBLES: readonly Trouble[] = [
 ];
 
 export function longLeases(chance: Chance): Partial<Plan> {
-  const seconds = chance.pick([8, 30, LIMITS.edgeLeaseSeconds.most]);
+  const change = chance.pick(["trouble", "trouble", "trouble", "last-moment", "ended-permit", "version"] as const);
+  const { most } = LIMITS.edgeLeaseSeconds;
+  // Clocks drift apart most over the longest lease.
+  const seconds = change === "last-moment" ? most : chance.pick([8, 30, most]);
   const length = seconds * 1_000;
   // By then, new logs no longer wait for leases of earlier ones.
   const leasedAt = 1.2 * length + 20_000;
@@ -48,13 +51,12 @@ export function longLeases(chance: Chance): Partial<Plan> {
   const others = chance.pick(["same", "usual", "usual", "earlier-release"] as const);
   const steps: Step[] = [
     ...several(3, chance, leasedAt - 12_000, leasedAt - 9_000),
-    ...[8_000, 6_000, 4_000, 1_950].map((ago, index) => ({ ...asks(leasedAt - ago), object: index + 1 })),
+    ...[8_000, 6_000, 4_000, 1_500].map((ago, index) => ({ ...asks(leasedAt - ago), object: index + 1 })),
     { ...asks(leasedAt - 50), object: 5 },
   ];
-  const change = chance.pick(["trouble", "trouble", "trouble", "last-moment", "ended-permit", "version"] as const);
   if (change === "trouble") steps.push(...chance.pick(TROUBLES)(at, chance));
   // The shard grants the lease at the end of its own.
-  if (change === "last-moment") steps.push({ at: leasedAt - 1_900, kind: "deafen", region: NEAR, for: 6_000 });
+  if (change === "last-moment") steps.push({ at: leasedAt - 1_450, kind: "deafen", region: NEAR, for: 6_000 });
   // The shard and the edge still have the setting, long after the hub has stopped permitting it.
   if (change === "ended-permit") steps.push({ ...asks(4_000), object: 6 }, deploy(8_000, NEAR, 1));
   if (change === "version") {
