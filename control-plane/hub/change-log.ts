@@ -14,13 +14,15 @@ export class ChangeLog {
   readonly #ports: HubPorts;
   readonly #holders: LeaseHolders;
   readonly #hub: () => HubId;
+  readonly #listed: number | undefined;
   #changes: RegionChanges | undefined;
 
-  /** `hub`: the name of the hub's present log. */
-  constructor(ports: HubPorts, holders: LeaseHolders, hub: () => HubId) {
+  /** `hub`: the name of the hub's present log. `listed`: fewer changes than usual, in tests. */
+  constructor(ports: HubPorts, holders: LeaseHolders, hub: () => HubId, listed?: number) {
     this.#ports = ports;
     this.#holders = holders;
     this.#hub = hub;
+    this.#listed = listed;
     const stored = ports.log.recall("changes");
     this.#changes = stored === undefined ? undefined : (JSON.parse(stored) as RegionChanges);
   }
@@ -32,7 +34,7 @@ export class ChangeLog {
 
   /** Numbers changes, and says for how long edges may still answer without them. */
   async record({ scopes }: ChangedRequest): Promise<ChangedResponse> {
-    const changes = withChanged(this.changes, scopes ?? "everything");
+    const changes = withChanged(this.changes, scopes ?? "everything", this.#listed);
     // mutant: changes-in-memory
     this.#ports.log.remember("changes", JSON.stringify(changes));
     this.#changes = changes;
@@ -43,7 +45,9 @@ export class ChangeLog {
       ),
     );
     patience.cancel();
-    return { v: 1, appliesIn: this.#timeUntil(Math.max(this.#holders.earlierLeasesUntil, ...ends)) };
+    // mutant: changes-after-a-restart
+    const earlierEnd = this.#holders.earlierLeasesUntil;
+    return { v: 1, appliesIn: this.#timeUntil(Math.max(earlierEnd, ...ends)) };
   }
 
   /** Tells a holder. Returns until when its edges may answer without the changes. */

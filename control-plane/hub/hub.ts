@@ -113,7 +113,7 @@ export class HubCore {
       regionState: () => this.#regionState,
       acknowledged: () => this.#applied.mark(),
     });
-    this.changeLog = new ChangeLog(ports, this.#holders, () => this.#ledger.hub);
+    this.changeLog = new ChangeLog(ports, this.#holders, () => this.#ledger.hub, place.listedChanges);
     this.#applied = new AppliedPurges({
       log: ports.log,
       holders: this.#holders,

@@ -132,4 +132,6 @@ export interface HubPlace {
   readonly usable?: Usable;
   /** How long its log may grow; smaller than usual in tests. */
   readonly logLimits?: LogLimits;
+  /** How many changes by unsafe methods it lists; fewer than usual in tests. */
+  readonly listedChanges?: number | undefined;
 }

@@ -19,10 +19,14 @@ export interface RegionChanges extends ChangeCount {
 /** What has changed: scopes by `scopeHash`, or anything. */
 export type Changed = readonly number[] | "everything";
 
-/** The list after further changes. */
-export function withChanged({ hub, count, scopes }: RegionChanges, changed: Changed): RegionChanges {
+/** The list after further changes, with the latest `listed` of them. */
+export function withChanged(
+  { hub, count, scopes }: RegionChanges,
+  changed: Changed,
+  listed: number = PURGE_LIMITS.listedChanges,
+): RegionChanges {
   if (changed === "everything") return { hub, count: count + 1, scopes: [] };
-  return { hub, count: count + changed.length, scopes: [...scopes, ...changed].slice(-PURGE_LIMITS.listedChanges) };
+  return { hub, count: count + changed.length, scopes: [...scopes, ...changed].slice(-listed) };
 }
 
 /** Whether `known` includes all changes of `other`. */

@@ -1,6 +1,6 @@
-// A region's edge in the simulation: it admits a client's request like production, queries regions through the
-// production module, and sends the body to a client that may disconnect. It follows a referral to the origin, and
-// counts the outcomes.
+// The data centre of a region's clients in the simulation: isolates that come and go, and their store. An isolate admits
+// a client's request like production, queries regions through the production module, and sends the body to a client that
+// may disconnect. It follows a referral to the origin, and counts the outcomes.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import type { Millis } from "../../config/runtime/units.ts";
@@ -17,10 +17,13 @@ import type { EdgeLeaseRequest, EdgeLeaseResponse, VersionAsked } from "../../ed
 import { changeOf } from "../../edge/upstream/invalidation.ts";
 import type { Chance } from "./chance.ts";
 import type { ChangeChecks } from "./checks/changes.ts";
+import type { CopyChecks } from "./checks/copies.ts";
 import type { ReleaseChecks } from "./checks/releases.ts";
 import type { SharingChecks, Visit } from "./checks/sharing.ts";
+import { UnreliableStore } from "./data-centre.ts";
 import { Life } from "./links.ts";
 import { type Origin, urlOf } from "./origin.ts";
+import type { EdgesPlan } from "./plan.ts";
 import { letGo, received } from "./sent.ts";
 import type { ShardNode } from "./shard-node.ts";
 import type { Site } from "./site.ts";
@@ -50,24 +53,36 @@ export interface Client {
 export interface EdgeSurroundings {
   /** The share of requests for which a shard answers that does not own the key. */
   readonly spread?: number | undefined;
+  readonly edges?: EdgesPlan | undefined;
   config(): Config;
   /** Whether versions of the configuration are applied in this run. */
   readonly hasVersions?: boolean;
   readonly releases: ReleaseChecks;
   readonly changes: ChangeChecks;
   readonly sharing: SharingChecks;
+  readonly copies: CopyChecks;
   readonly origin: Origin;
   shard(region: RegionId, index: number): ShardNode;
+}
+
+/** What one isolate remembers. One that is replaced still finishes its requests. */
+interface EdgeIsolate {
+  readonly name: string;
+  readonly asker: RegionAsker;
+  readonly version: EdgeVersion;
 }
 
 export class EdgeNode {
   readonly site: Site;
   readonly clients: Client[] = [];
+  /** The region that it prefers. */
+  prefers: RegionId;
   readonly #around: EdgeSurroundings;
   readonly #life: Life;
-  readonly #asker: RegionAsker;
+  readonly #isolates: EdgeIsolate[] = [];
+  #started = 0;
+  readonly #store: UnreliableStore | undefined;
   readonly #chance: Chance;
-  readonly #version: EdgeVersion;
   readonly #ports: RegionPorts = {
     request: (to, request, patience) => this.#askShard(to, request, patience),
     isAlive: async () => true,
@@ -77,9 +92,29 @@ export class EdgeNode {
     this.site = site;
     this.#around = around;
     this.#life = new Life(site.region, `edge:${site.region}`);
-    this.#version = new EdgeVersion(site, this.#life);
+    this.prefers = site.region;
     this.#chance = site.around.chances.of(`spread ${site.region}`);
-    this.#asker = new RegionAsker(site.now);
+    const { chances, scheduler } = site.around;
+    const plan = around.edges?.store;
+    this.#store =
+      plan &&
+      new UnreliableStore(plan, chances.of(`store ${site.region}`), scheduler, (...put) =>
+        around.copies.written(...put),
+      );
+  }
+
+  /** The isolate at which a request arrives. */
+  #anyIsolate(): EdgeIsolate {
+    const { isolates = 1, churn = 0 } = this.#around.edges ?? {};
+    const chance = this.site.around.chances.of(`isolates ${this.site.region}`);
+    const place = chance.between(0, isolates - 1);
+    const running = chance.is(churn) ? undefined : this.#isolates[place];
+    if (running !== undefined) return running;
+    this.#started += 1;
+    const name = `isolate ${this.#started}`;
+    const isolate = { name, asker: new RegionAsker(this.site.now), version: new EdgeVersion(this.site, this.#life) };
+    this.#isolates[place] = isolate;
+    return isolate;
   }
 
   /** Sends a client's request. The returned object is updated with the result. */
@@ -88,21 +123,23 @@ export class EdgeNode {
     const id = `${this.site.region}${this.clients.length + 1}`;
     const client: Client = { id, askedAt: scheduler.now, outcome: "waiting", status: undefined, detail: undefined };
     this.clients.push(client);
+    const isolate = this.#anyIsolate();
     this.site.around.findings.trace(
       () =>
-        `client ${id} (${wish.visitor ?? "analytics"}) asks for ${urlOf(wish.object)}${wish.minPurge === undefined ? "" : ` since ${wish.minPurge}`}`,
+        `client ${id} (${wish.visitor ?? "analytics"}) asks ${isolate.name} for ${urlOf(wish.object)}${wish.minPurge === undefined ? "" : ` since ${wish.minPurge}`}`,
     );
     if (wish.leavesAfter !== undefined) {
       scheduler.at(wish.leavesAfter, () => {
         if (client.outcome === "waiting") client.outcome = "left";
       });
     }
-    void this.#serve(client, wish);
+    void this.#serve(isolate, client, wish);
     return client;
   }
 
-  async #serve(client: Client, wish: Wish): Promise<void> {
-    const config = this.#around.hasVersions ? await this.#present() : this.#around.config();
+  async #serve(isolate: EdgeIsolate, client: Client, wish: Wish): Promise<void> {
+    const { asker } = isolate;
+    const config = this.#around.hasVersions ? await this.#present(isolate) : this.#around.config();
     const visit = this.#visitOf(client, wish);
     const { url, fields } = visit;
     const arrivedAt = this.site.now();
@@ -113,7 +150,7 @@ export class EdgeNode {
       cf: undefined,
       assertedAddress: undefined,
       local: true,
-      region: this.site.region,
+      region: this.prefers,
       countryOf: () => undefined,
       config,
     });
@@ -129,9 +166,13 @@ export class EdgeNode {
       arrivedAt,
       sharing: { referable: true },
     } as const;
-    const served = await this.#asker.ask(serving, {
+    const served = await asker.ask(serving, {
       ...this.#ports,
-      copies: { renew: (to, request) => this.#askForLease(to, request), waitUntil: () => undefined },
+      copies: {
+        renew: (to, request) => this.#askForLease(to, request),
+        store: this.#store,
+        waitUntil: () => undefined,
+      },
     });
     if (served.kind === "refused") {
       if (client.outcome === "left") return;
@@ -141,10 +182,11 @@ export class EdgeNode {
     }
     const { answer } = served;
     const releasedAt = this.site.around.scheduler.now;
-    this.#asker.learnDrained(answer.facts?.drained);
-    if (answer.facts?.referred !== undefined) return this.#askOrigin(client, visit, serving, served.region);
+    asker.learnDrained(answer.facts?.drained);
+    if (answer.facts?.referred !== undefined) return this.#askOrigin(asker, client, visit, serving, served.region);
     const delivered = (bytes: Uint8Array): void => {
-      this.#around.releases.delivered(client.id, answer, releasedAt, bytes);
+      this.#around.releases.delivered(client.id, answer, releasedAt, bytes, admitted.demanded);
+      this.#around.copies.delivered(client.id, answer);
       this.#around.changes.delivered(served.region, client.askedAt, bytes);
       this.#around.sharing.delivered(visit, answer, bytes);
     };
@@ -185,7 +227,13 @@ export class EdgeNode {
   }
 
   /** Follows a referral by `region`, and reports a cacheable response to it, like `edge/serve/serve.worker.ts`. */
-  async #askOrigin(client: Client, visit: Visit, serving: AdmittedRequest, region: RegionId): Promise<void> {
+  async #askOrigin(
+    asker: RegionAsker,
+    client: Client,
+    visit: Visit,
+    serving: AdmittedRequest,
+    region: RegionId,
+  ): Promise<void> {
     const { origin, sharing } = this.#around;
     const { scheduler, chances, findings } = this.site.around;
     const fetch = origin.begin(client.id, visit, "direct");
@@ -198,12 +246,12 @@ export class EdgeNode {
     client.status = answer.status;
     sharing.delivered(visit, answer, answer.pieces[0] as Uint8Array);
     const report = reportOf(serving, answer, this.site.now());
-    if (report !== undefined) await this.#asker.ask(report, this.#ports, region);
+    if (report !== undefined) await asker.ask(report, this.#ports, region);
   }
 
-  #present(): Promise<Config> {
+  #present({ version }: EdgeIsolate): Promise<Config> {
     const ask = (asked: VersionAsked) => this.#around.shard(this.site.region, 0).tellVersion(asked);
-    return this.#version.now(this.#around.config(), ask);
+    return version.now(this.#around.config(), ask);
   }
 
   /**
@@ -212,7 +260,8 @@ export class EdgeNode {
    */
   async change(object: number, shard: number, carryOut: () => number): Promise<void> {
     const { region } = this.site;
-    const config = this.#around.hasVersions ? await this.#present() : this.#around.config();
+    const isolate = this.#anyIsolate();
+    const config = this.#around.hasVersions ? await this.#present(isolate) : this.#around.config();
     const version = carryOut();
     const url = urlOf(object);
     const change = changeOf("PUT", url, { status: 200, fields: new Fields() }, config.routes);
@@ -228,7 +277,7 @@ export class EdgeNode {
       EDGE_LIMITS.changeReportMillis,
       () => undefined,
     );
-    this.#asker.forgetCopies([region], { urls: [url], groups: [] });
+    isolate.asker.forgetCopies([region], { urls: [url], groups: [] });
     if (reached.kind === "response" && reached.value === "done") {
       this.#around.changes.confirmed(region, object, version);
     }

@@ -9,11 +9,13 @@ import type { Scope } from "../../control-plane/purge/event.ts";
 import { Chance } from "./chance.ts";
 import { crowds, outages } from "./crowds.ts";
 import { longLeases } from "./long-leases.ts";
+import { edgesOf, withPages } from "./edge-plans.ts";
 import { PARTITIONS } from "./partitions.ts";
 import { quiet, quietAndCutOff } from "./pauses.ts";
 import { type Clock, MOST_DRIFT, mixed, type Plan, SAFETY_MILLIS, type Step } from "./plan.ts";
 import { idle, ringChanges } from "./ring-changes.ts";
 import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf, several } from "./steps.ts";
+import { changedCopies, lateLeases, slowLeases, storedCopies, unstoredCopies } from "./stored-copies.ts";
 import { versionChanges } from "./version-changes.ts";
 
 export const FAMILIES = [
@@ -21,6 +23,11 @@ export const FAMILIES = [
   "last-lease",
   "copies",
   "acknowledged",
+  "stored-copies",
+  "changed-copies",
+  "slow-leases",
+  "late-leases",
+  "unstored-copies",
   "drift",
   "restart",
   "behind",
@@ -81,9 +88,9 @@ function familyOf(seed: number): Family {
 
 /** The plan of seed `seed`, of its own family or of `family`. */
 export function planOf(seed: number, family: Family = familyOf(seed)): Plan {
-  if (family === "mixed") return mixed(seed);
+  if (family === "mixed") return withPages({ ...mixed(seed), ...edgesOf(seed) });
   const chance = new Chance(seed);
-  return { ...common(seed, chance), ...SITUATIONS[family](chance) };
+  return { ...common(seed, chance), ...edgesOf(seed), ...SITUATIONS[family](chance) };
 }
 
 /** A run without faults except those that a family adds. */
@@ -113,6 +120,12 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
   crowds,
   outages,
   "long-leases": longLeases,
+
+  "stored-copies": storedCopies,
+  "changed-copies": changedCopies,
+  "slow-leases": slowLeases,
+  "late-leases": lateLeases,
+  "unstored-copies": unstoredCopies,
 
   "last-lease": (chance) => {
     const still = common(0, chance).links;

@@ -2,6 +2,7 @@
 // its allowance is used up.
 
 import { availableParallelism } from "node:os";
+import { addCounts } from "./checks/copies.ts";
 import type { Family } from "./families.ts";
 import type { Mutant } from "./mutants.ts";
 import type { Batch, Outcome } from "./seeds.node.ts";
@@ -13,6 +14,7 @@ export interface Search {
   readonly events: number;
   readonly requests: number;
   readonly purges: number;
+  readonly edge: Outcome["edge"];
   readonly failed: NonNullable<Outcome["failed"]> | undefined;
 }
 
@@ -34,7 +36,7 @@ export async function search(
   family: Family | undefined = mutant && (mutant.family ?? "mixed"),
 ): Promise<Search> {
   let next = first;
-  let soFar: Search = { runs: 0, events: 0, requests: 0, purges: 0, failed: undefined };
+  let soFar: Search = { runs: 0, events: 0, requests: 0, purges: 0, edge: {}, failed: undefined };
   const take = (): Batch | undefined => {
     if (soFar.failed !== undefined || next >= first + count) return undefined;
     const from = next;
@@ -49,6 +51,7 @@ export async function search(
       events: soFar.events + outcome.events,
       requests: soFar.requests + outcome.requests,
       purges: soFar.purges + outcome.purges,
+      edge: addCounts(soFar.edge, outcome.edge),
       failed: earlier ? soFar.failed : (outcome.failed ?? soFar.failed),
     };
     progress(soFar);

@@ -99,6 +99,7 @@ export interface HubSurroundings {
   readonly ringOverlap?: Millis | undefined;
   /** Events that its log keeps at most. */
   readonly logEvents: number;
+  readonly listedChanges?: number | undefined;
 }
 
 export class HubNode {
@@ -168,13 +169,13 @@ export class HubNode {
     if (!this.isConfigured) return;
     const life = new Life(region, `hub:${region}`);
     this.#life = life;
-    const { logEvents, servesWhenCutOff, ringOverlap } = this.#around;
+    const { logEvents, listedChanges, servesWhenCutOff, ringOverlap } = this.#around;
     const common = { region, regions: this.regions, shards: this.#shards, servesWhenCutOff };
     const place = ringOverlap === undefined ? common : { ...common, ringOverlap };
     const longLease = longLeaseOf({ edgeLeaseSeconds: this.#leases.seconds });
     const logLimits = { events: logEvents, bytes: HUB_LIMITS.logBytes };
     try {
-      this.#core = new HubCore({ ...place, logLimits, longLease }, this.#ports(life));
+      this.#core = new HubCore({ ...place, logLimits, listedChanges, longLease }, this.#ports(life));
     } catch (cause) {
       // A hub without a log cannot begin one while its disk is full. `fillDisk` starts it again.
       if (this.log.refused === undefined) throw cause;

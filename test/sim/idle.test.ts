@@ -10,12 +10,14 @@ import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { messages } from "../../control-plane/hub/messages.ts";
 import { Chances } from "./chance.ts";
 import { ChangeChecks } from "./checks/changes.ts";
+import { CopyChecks } from "./checks/copies.ts";
 import { FetchChecks } from "./checks/fetches.ts";
 import { HubChecks } from "./checks/hubs.ts";
 import { PurgeChecks } from "./checks/purges.ts";
 import { ReleaseChecks } from "./checks/releases.ts";
 import { SharingChecks } from "./checks/sharing.ts";
 import { EdgeNode } from "./edge-node.ts";
+import { UNRELIABLE } from "./edge-plans.ts";
 import { Findings } from "./findings.ts";
 import { HubNode } from "./hub-node.ts";
 import { Links } from "./links.ts";
@@ -30,6 +32,7 @@ const YEAR = 365 * 24 * 3_600_000;
 /** The longest duration of a lease, a hearing or a repair. */
 const SETTLING = 2 * GOSSIP_LIMITS.gossipRepairMostMillis;
 const LINKS = { loss: 0, repetition: 0, delay: 80, hub: 2, edge: 2, slow: 0, hubSlow: 0, stragglers: 0 };
+const EDGES = { isolates: 2, churn: 0.2, store: UNRELIABLE };
 const KINDS = ["tagged", "brief", "varied", "private", "missing"] as const;
 
 function configOf() {
@@ -49,6 +52,7 @@ class World {
   readonly edges = new Map<RegionId, EdgeNode>();
   readonly shards = new Map<RegionId, readonly ShardNode[]>();
   readonly origin: Origin;
+  readonly copies: CopyChecks;
 
   constructor() {
     const chances = new Chances(1);
@@ -64,6 +68,8 @@ class World {
     const releases = new ReleaseChecks(findings, this.time, this.origin, purges, hubChecks, rules);
     const changes = new ChangeChecks(findings, this.time, this.origin);
     const sharing = new SharingChecks(findings, this.time, this.origin, {});
+    this.copies = new CopyChecks(findings, this.origin, {});
+    const checks = { releases, changes, sharing, copies: this.copies };
     const config = configOf();
     const shard = (of: RegionId, index: number): ShardNode => this.shards.get(of)?.[index] as ShardNode;
     for (const region of REGIONS) {
@@ -89,6 +95,8 @@ class World {
         isolate: () => isolate,
         shard,
         sync: (of: RegionId, request: Parameters<HubNode["sync"]>[0]) => (this.hubs.get(of) as HubNode).sync(request),
+        changed: (of: RegionId, request: Parameters<HubNode["changed"]>[0]) =>
+          (this.hubs.get(of) as HubNode).changed(request),
       };
       this.hubs.set(region, hub);
       this.shards.set(
@@ -97,7 +105,7 @@ class World {
       );
       this.edges.set(
         region,
-        new EdgeNode(site, { config: () => config, releases, changes, sharing, origin: this.origin, shard }),
+        new EdgeNode(site, { config: () => config, edges: EDGES, ...checks, origin: this.origin, shard }),
       );
     }
     for (const hub of this.hubs.values()) hub.start();
@@ -140,7 +148,9 @@ test("no node sends, waits or writes without requests, however long, and the nex
   await world.traffic();
   for (const region of REGIONS) world.purge(region);
   await world.traffic();
+  for (const edge of world.edges.values()) void edge.change(0, 0, () => 1);
   await world.pass(SETTLING);
+  expect(Object.values(world.copies.counts)).not.toContain(0);
   expect(world.origin.fetches.length).toBeGreaterThan(2 * KINDS.length);
 
   // No timer, alarm or message is left, so nothing can happen without a new request.

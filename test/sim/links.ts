@@ -182,7 +182,9 @@ export class Links {
     const delay = this.#delay(path, from, to);
     const again = this.#delay(path, from, to);
     if (this.#isCut(line) || (isLost && !this.#mended)) return false;
-    this.#scheduler.at(delay, act);
+    const { held } = this.#faults;
+    const isHeld = held !== undefined && times === "once" && path === "edge request" && chance.is(held);
+    this.#scheduler.at(delay + (isHeld && !this.#mended ? chance.between(0, 5_000) : 0), act);
     if (times === "perhaps-twice" && isRepeated && !this.#mended) this.#scheduler.at(3 * again, act);
     const isStraggler = path === "exchange" && times === "perhaps-twice" && chance.is(this.#faults.stragglers);
     if (isStraggler && !this.#mended) this.#scheduler.at(60_000 + chance.between(0, 15_000), act);

@@ -7,6 +7,7 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import type { Scope, Severity } from "../../control-plane/purge/event.ts";
 import { Chance } from "./chance.ts";
+import type { StorePlan } from "./data-centre.ts";
 import { type ObjectKind, SITE } from "./origin.ts";
 import { ANONYMOUS, VISITORS, type VisitorKind } from "./visitors.ts";
 
@@ -65,6 +66,10 @@ export type Step = { readonly at: number } & (
   /** The hub's and the shards' messages inside one region are lost. */
   | { readonly kind: "deafen"; readonly region: RegionId; readonly for: number }
   | { readonly kind: "evict-shard"; readonly region: RegionId; readonly shard: number }
+  /** A shard starts again in the isolate that shard `to` had at first. The isolate that it leaves remains. */
+  | { readonly kind: "move-shard"; readonly region: RegionId; readonly shard: number; readonly to: number }
+  /** The data centre of a region's clients prefers another region for a while. */
+  | { readonly kind: "detour"; readonly region: RegionId; readonly to: RegionId; readonly for: number }
   | { readonly kind: "lose-isolate"; readonly region: RegionId }
   | { readonly kind: "crash-hub"; readonly region: RegionId; readonly for: number }
   /** The machine stops right before the hub's next write of a purge, or right after it, and stays down for a while. */
@@ -117,6 +122,13 @@ export interface Plan {
   readonly edgeCache: boolean;
   /** The deployed `edgeLeaseSeconds`, if edges keep copies; 1 if absent. */
   readonly edgeLease?: number;
+  /** One isolate without a store if absent. */
+  readonly edges?: EdgesPlan;
+  readonly lists?: ListsPlan;
+  /** A cookie that is part of the key. */
+  readonly keyCookie?: string;
+  /** The regions in which responses must stay. */
+  readonly residency?: readonly RegionId[];
   /** Whether each shard has an isolate of its own; otherwise those of a region share one. */
   readonly shardsApart?: boolean;
   /** Objects that bypass the cache under the deployed configuration. */
@@ -141,6 +153,8 @@ export interface Plan {
   readonly broken: number;
   /** The origin's longest processing time, in milliseconds. */
   readonly thinks: number;
+  /** An object for which it always takes this long instead. */
+  readonly slowObject?: { readonly object: number; readonly takes: number };
   /** How long the safety phase lasts, in milliseconds. */
   readonly lasts: number;
   /** No fault may cause a client to get an error. */
@@ -152,6 +166,24 @@ export interface Plan {
   /** The most origin requests in the safety phase: in all, or without those that edges send themselves. */
   readonly mostFetches?: { readonly all?: number; readonly byShards?: number };
   readonly steps: readonly Step[];
+}
+
+/** The data centre of each region's clients. */
+export interface EdgesPlan {
+  /** How many run at once. Each request arrives at any of them. */
+  readonly isolates: number;
+  /** The share of requests that arrive at a new isolate, which replaces another. */
+  readonly churn: number;
+  /** Absent if there is none. */
+  readonly store?: StorePlan | undefined;
+}
+
+/** Lengths of what is remembered for edges; each as in production if absent. */
+export interface ListsPlan {
+  readonly digestScopes?: number;
+  readonly listedChanges?: number;
+  readonly copiedUrls?: number;
+  readonly changedUrls?: number;
 }
 
 /** One-way delays in milliseconds, and shares of messages. */
@@ -170,6 +202,8 @@ export interface LinkPlan {
   readonly slow: number;
   /** The same for messages between shards and their hub. */
   readonly hubSlow: number;
+  /** Answers to edges that take up to five seconds longer. */
+  readonly held?: number;
   /**
    * The share of messages between hubs that arrive a second time after a minute, even over a link that is cut by then.
    */

@@ -2,6 +2,7 @@
 // batch on request. Modules are loaded once, so it can have only one mutant.
 
 import { enableCompileCache } from "node:module";
+import { addCounts, type EdgeCounts } from "./checks/copies.ts";
 import type { Family } from "./families.ts";
 import { MUTANTS } from "./mutants.ts";
 import { install } from "./mutate.node.ts";
@@ -20,6 +21,7 @@ export interface Outcome {
   readonly events: number;
   readonly requests: number;
   readonly purges: number;
+  readonly edge: Partial<EdgeCounts>;
   readonly failed: { readonly seed: number; readonly check: string; readonly detail: string } | undefined;
 }
 
@@ -42,13 +44,14 @@ process.on("message", (batch: Batch) => {
 
 /** Stops at the first seed that finds something. */
 async function run({ from, to, family }: Batch): Promise<Outcome> {
-  const sums = { runs: 0, events: 0, requests: 0, purges: 0 };
+  const sums = { runs: 0, events: 0, requests: 0, purges: 0, edge: {} };
   for (let seed = from; seed < to; seed++) {
-    const { findings, events, requests, purges } = await simulate(planOf(seed, family));
+    const { findings, events, requests, purges, edge } = await simulate(planOf(seed, family));
     sums.runs++;
     sums.events += events;
     sums.requests += requests;
     sums.purges += purges;
+    sums.edge = addCounts(sums.edge, edge);
     const [first] = findings;
     if (first !== undefined) return { ...sums, failed: { seed, check: first.check, detail: first.detail } };
   }

@@ -54,6 +54,7 @@ import type { ReleaseChecks } from "./checks/releases.ts";
 import { Disk } from "./disk.ts";
 import { Life, type Target } from "./links.ts";
 import { Arriving, type Fetch, type Origin, type OriginAnswer, objectAt, pathOf } from "./origin.ts";
+import type { ListsPlan, Plan } from "./plan.ts";
 import { asSent, letGo, ORIGIN_DOWN, received, type Sent, type ShardAnswer } from "./sent.ts";
 import { copy, type Site } from "./site.ts";
 import { readVersion } from "./versions.ts";
@@ -70,14 +71,14 @@ export interface Isolate {
 }
 
 let isolates = 0;
-export const newIsolate = (capacity: number): Isolate => {
+export const newIsolate = (capacity: number, lists: ListsPlan = {}): Isolate => {
   isolates += 1;
   const name = `isolate ${isolates}`;
   return {
     entries: new EntryStore(bytes(capacity)),
     predictor: new Predictor(),
     name,
-    permits: new CopyPermits(),
+    permits: new CopyPermits(lists),
     knowledge: undefined,
     versions: undefined,
   };
@@ -91,7 +92,9 @@ export interface ShardSurroundings {
   /** What a fetch with these options gets, from the origin or from a cache before it. */
   read(fetch: Fetch, request: Fields, options: ReturnType<typeof platformOptions>): OriginAnswer;
   readonly purgeRecords: number;
+  readonly digestScopes?: number | undefined;
   readonly thinks: number;
+  readonly slowObject?: Plan["slowObject"];
   readonly releases: ReleaseChecks;
   readonly fetches: FetchChecks;
   isolate(region: RegionId, shard: number): Isolate;
@@ -121,7 +124,10 @@ export class ShardNode {
   get instance(): Instance {
     const isolate = this.#around.isolate(this.site.region, this.index);
     // Like `dropIfMoved` in `edge/shard/isolate.worker.ts`.
-    if (this.#isolate !== undefined && this.#isolate !== isolate) isolate.permits.assumeCopies();
+    if (this.#isolate !== undefined && this.#isolate !== isolate) {
+      isolate.permits.assumeCopies();
+      isolate.entries.deleteWhere(`shard:${this.site.region}:${this.index}`, () => true);
+    }
     this.#isolate = isolate;
     this.#instance ??= new Instance(this.site, this.index, this.#around, this.#disk);
     return this.#instance;
@@ -151,7 +157,7 @@ export class ShardNode {
     return this.#target(async ({ core, versions, knowledge }) => {
       const config = await versions.configOf(message);
       const lease = config && (await core.leaseEdge(message, config));
-      return copy({ v: 1, lease, drained: knowledge.drained });
+      return copy({ v: 1, lease, drained: knowledge.drained, version: versions.newsFor(message) });
     });
   }
 
@@ -180,10 +186,10 @@ export class ShardNode {
     });
   }
 
-  /** Another shard passes on a change. */
-  forget(change: Change): Target<EdgesBefore> {
+  /** Another shard passes on a change. Undefined stands for the error with which the shell answers if its hub does not. */
+  forget(change: Change): Target<EdgesBefore | undefined> {
     const message = copy(change);
-    return this.#target(async (instance) => copy(await instance.forget(message)));
+    return this.#target((instance) => instance.forget(message).then(copy, () => undefined));
   }
 
   #target<T>(act: (instance: Instance) => Promise<T>): Target<T> {
@@ -224,7 +230,10 @@ export class Instance {
     this.#isolate = isolate;
     const limits = { records: around.purgeRecords, bytes: PURGE_LIMITS.purgeSetBytes };
     isolate.versions ??= new KnownVersions(config, () => isolate.knowledge?.purges.respell());
-    isolate.knowledge ??= new IsolateKnowledge(new PurgeSet(isolate.versions.canonicalUrls, limits));
+    isolate.knowledge ??= new IsolateKnowledge(
+      new PurgeSet(isolate.versions.canonicalUrls, limits),
+      around.digestScopes,
+    );
     this.knowledge = new Knowledge(
       async (vector, want, when) => {
         const message = {
@@ -352,7 +361,8 @@ export class Instance {
     // The owner has released it, for the time that it says. This shard is only on the way.
     if (this.#forwarded.has(answer.facts.answered)) return answer;
     const watched = releases.released(arrival, answer);
-    return { ...answer, fields: Fields.from(answer.fields), facts: copy(answer.facts), body: watched };
+    const version = this.versions.newsFor(request.context);
+    return { ...answer, fields: Fields.from(answer.fields), facts: copy({ ...answer.facts, version }), body: watched };
   }
 
   /** Like the shell. */
@@ -387,7 +397,7 @@ export class Instance {
         return this.#site.within(this.life, "forget", target, SHARD_LIMITS.forgetTimeoutMillis);
       }),
     );
-    const edges = notified.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+    const edges = notified.flatMap((one) => (one.status === "fulfilled" && one.value ? [one.value] : []));
     return { outcome: edges.length === notified.length ? "done" : "failed", edges };
   }
 
@@ -446,7 +456,9 @@ export class Instance {
           return;
         }
         const answer = this.#around.read(fetch, request.fields, platformOptions({}));
-        scheduler.at(chance.is(0.2) ? chance.between(100, 900) : chance.between(1, this.#around.thinks), () => {
+        const { thinks, slowObject } = this.#around;
+        const usual = chance.is(0.2) ? chance.between(100, 900) : chance.between(1, thinks);
+        scheduler.at(slowObject?.object === fetch.object ? slowObject.takes : usual, () => {
           if (this.life.ended) return;
           check.landed(answer);
           const body = this.#bodyFrom(answer, fetch, chance.between(1, 200), check.ended);

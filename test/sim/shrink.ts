@@ -83,6 +83,10 @@ function whatOf(step: Step): string {
       return `${step.region}'s hub and shards lose each other's messages for ${step.for} ms`;
     case "evict-shard":
       return `${step.region}'s shard ${step.shard} is reset`;
+    case "move-shard":
+      return `${step.region}'s shard ${step.shard} moves to isolate ${step.to}`;
+    case "detour":
+      return `${step.region}'s data centre prefers ${step.to} for ${step.for} ms`;
     case "deploy":
       return `${step.region}'s nodes go over to ${step.ring === "smaller" ? "a ring of fewer shards" : "the ring of all shards"}`;
     case "lose-isolate":

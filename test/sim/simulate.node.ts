@@ -56,10 +56,15 @@ async function searchSeeds(count: number, of: Mutant | undefined, from: Family |
     const pace = `${Math.round(runs / seconds())} a second, about ${left} s left`;
     console.log(`  ${runs} of ${count} runs, ${pace}; ${requests} requests, ${purges} purges`);
   };
-  const { failed, runs, events, requests, purges } = await search(first, count, of, cores(), progress, from);
+  const { failed, runs, events, requests, purges, edge } = await search(first, count, of, cores(), progress, from);
   const sums = `${runs} runs, ${events} events, ${requests} requests, ${purges} purges, ${seconds().toFixed(1)} s`;
   if (failed === undefined) {
     console.log(`Nothing found: ${sums}.`);
+    console.log(
+      `At the edge: ${Object.entries(edge)
+        .map(([how, responses]) => `${responses} ${how}`)
+        .join(", ")}.`,
+    );
     return;
   }
   console.log(`Seed ${failed.seed} breaks a promise (${sums}). Looking for the shortest run that does ...`);

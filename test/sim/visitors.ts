@@ -4,6 +4,9 @@
 import { Fields } from "../../edge/http/fields.ts";
 import { type BrowserFields, fetchFields, navigationFields, withCookie } from "../fixtures/browser-fields.ts";
 
+/** The cookie of the visitor `regular`. */
+export const REGULAR = "guest=regular";
+
 const FIELDS = {
   /** A first visit, without cookies. */
   new: () => navigationFields(),
@@ -13,6 +16,8 @@ const FIELDS = {
   reload: (number) => ({ ...navigationFields(number), "cache-control": "max-age=0" }),
   /** Has the cookie that the origin gives to guests. */
   guest: (number) => withCookie(navigationFields(number), `guest=${number}`),
+  /** The one guest who returns. */
+  regular: (number) => withCookie(navigationFields(number), REGULAR),
   session: (number) => withCookie(navigationFields(number), `PHPSESSID=${number}`),
   token: (number) => ({ ...fetchFields(number), authorization: `Bearer ${number}` }),
   /** Sends nothing that a shared fill would withhold. */
@@ -20,7 +25,8 @@ const FIELDS = {
 } satisfies Record<string, (number: number) => BrowserFields>;
 
 export type VisitorKind = keyof typeof FIELDS;
-export const VISITORS = Object.keys(FIELDS) as readonly VisitorKind[];
+/** Those who come once. */
+export const VISITORS = Object.keys(FIELDS).filter((kind) => kind !== "regular") as readonly VisitorKind[];
 /** Those who get a cacheable page from the store. */
 export const ANONYMOUS: readonly VisitorKind[] = ["new", "analytics", "campaign", "guest"];
 

@@ -17,6 +17,7 @@ import { covers, type Dot, parseDot } from "../../control-plane/purge/vector.ts"
 import { flightMemory } from "../../edge/body/flight-memory.ts";
 import { Chances } from "./chance.ts";
 import { ChangeChecks } from "./checks/changes.ts";
+import { CopyChecks, type EdgeCounts } from "./checks/copies.ts";
 import { FetchChecks } from "./checks/fetches.ts";
 import { HubChecks } from "./checks/hubs.ts";
 import { PurgeChecks } from "./checks/purges.ts";
@@ -41,6 +42,7 @@ export interface Result {
   readonly events: number;
   readonly requests: number;
   readonly purges: number;
+  readonly edge: EdgeCounts;
   /** The trace, line by line, if it was requested. */
   readonly story: readonly string[];
 }
@@ -60,6 +62,8 @@ interface Region {
   readonly edge: EdgeNode;
   /** One for all shards, or one for each. */
   isolates: readonly Isolate[];
+  /** For shards that have moved, the index of their isolate. */
+  readonly moved: Map<number, number>;
 }
 
 const configs = new Map<string, Config>();
@@ -79,6 +83,7 @@ class World {
   readonly #fetches: FetchChecks;
   readonly #sharing: SharingChecks;
   readonly #changes: ChangeChecks;
+  readonly #copies: CopyChecks;
   readonly #regions = new Map<RegionId, Region>();
   /** The configuration of each region's nodes: a deploy reaches them one after the other. */
   readonly #deployed = new Map<RegionId, Config>();
@@ -110,6 +115,7 @@ class World {
     this.#fetches = new FetchChecks(this.#findings, this.#time);
     this.#sharing = new SharingChecks(this.#findings, this.#time, this.#origin, plan);
     this.#changes = new ChangeChecks(this.#findings, this.#time, this.#origin);
+    this.#copies = new CopyChecks(this.#findings, this.#origin, plan);
     const around = { scheduler: this.#time, links: this.#links, chances, findings: this.#findings };
     for (const region of plan.regions) this.#regions.set(region.region, this.#build(region, around));
     for (const { hub } of this.#regions.values()) hub.start();
@@ -141,6 +147,7 @@ class World {
       events: this.#time.delivered,
       requests: this.#asked,
       purges: [...this.#purges.all()].length,
+      edge: this.#copies.counts,
       story: this.#findings.story,
     };
   }
@@ -167,6 +174,7 @@ class World {
         taken: (of, dots) => this.#hubs.taken(of, dots),
         applied: (of, dots) => this.#hubs.applied(dots, this.#region(of).shards),
         logEvents: this.#plan.logEvents,
+        listedChanges: this.#plan.lists?.listedChanges,
         servesWhenCutOff: this.#plan.whenCutOff === "serve",
         edgeLease: this.#plan.edgeCache ? this.#plan.edgeLease : undefined,
         ringOverlap: this.#plan.ringOverlap === undefined ? undefined : millis(this.#plan.ringOverlap),
@@ -185,10 +193,12 @@ class World {
       purgeRecords: this.#plan.purgeRecords,
       releases: this.#releases,
       fetches: this.#fetches,
+      digestScopes: this.#plan.lists?.digestScopes,
       thinks: this.#plan.thinks,
+      slowObject: this.#plan.slowObject,
       isolate: (of: RegionId, index: number) => {
-        const { isolates } = this.#region(of);
-        return isolates[index % isolates.length] as Isolate;
+        const { isolates, moved } = this.#region(of);
+        return isolates[(moved.get(index) ?? index) % isolates.length] as Isolate;
       },
       shard,
       sync: (of: RegionId, request: Parameters<HubNode["sync"]>[0]) => this.#region(of).hub.sync(request),
@@ -196,6 +206,8 @@ class World {
     };
     const edge = new EdgeNode(site(clocks.edge), {
       spread: this.#plan.spread,
+      edges: this.#plan.edges,
+      copies: this.#copies,
       config,
       hasVersions,
       releases: this.#releases,
@@ -207,11 +219,12 @@ class World {
     const shardSite = site(clocks.shards);
     const nodes = Array.from({ length: MOST_SHARDS }, (_, index) => new ShardNode(shardSite, index, around));
     this.#findings.trace(() => `${region} has ${shards} shards`);
-    return { region, hub, shards: nodes, edge, isolates: this.#newIsolates() };
+    return { region, hub, shards: nodes, edge, isolates: this.#newIsolates(), moved: new Map() };
   }
 
   #newIsolates(): readonly Isolate[] {
-    return Array.from({ length: this.#plan.shardsApart ? MOST_SHARDS : 1 }, () => newIsolate(this.#plan.capacity));
+    const { shardsApart, capacity, lists } = this.#plan;
+    return Array.from({ length: shardsApart ? MOST_SHARDS : 1 }, () => newIsolate(capacity, lists));
   }
 
   #take(step: Step): void {
@@ -261,6 +274,18 @@ class World {
       case "evict-shard":
         this.#evict(this.#region(step.region).shards[step.shard]);
         return;
+      case "move-shard":
+        this.#evict(this.#region(step.region).shards[step.shard]);
+        this.#region(step.region).moved.set(step.shard, step.to);
+        return;
+      case "detour": {
+        const { edge } = this.#region(step.region);
+        edge.prefers = step.to;
+        this.#time.at(step.for, () => {
+          edge.prefers = step.region;
+        });
+        return;
+      }
       case "lose-isolate": {
         const region = this.#region(step.region);
         for (const shard of region.shards) this.#evict(shard);
@@ -493,7 +518,7 @@ const withRegions = (plan: Plan, names: readonly RegionId[]): Plan => ({
 });
 
 function configOf(
-  { regions, shields, whenCutOff, edgeCache, edgeLease = 1, bypassed = [], ringOverlap }: Plan,
+  { regions, shields, whenCutOff, edgeCache, edgeLease = 1, residency, keyCookie, bypassed = [], ringOverlap }: Plan,
   ring: "whole" | "smaller" = "whole",
 ): Config {
   const weights = (shards: number): number[] =>
@@ -508,9 +533,10 @@ function configOf(
       {
         name: "pages",
         origin: "shop",
-        key,
+        key: keyCookie === undefined ? key : { ...key, cookies: [keyCookie] },
         ttl: { byStatus: { 404: 5 } },
         whenCutOff,
+        residency: residency && [...residency],
         edgeCache: edgeCache ? "auto" : "never",
         edgeLeaseSeconds: edgeCache ? edgeLease : 1,
       },

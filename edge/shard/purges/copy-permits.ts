@@ -21,7 +21,13 @@ export interface Recall {
 /** Stands for the copies that are not listed. No scope has this hash. */
 const UNLISTED = -1;
 
+interface PermitLimits {
+  readonly copiedUrls: number;
+  readonly changedUrls: number;
+}
+
 export class CopyPermits {
+  readonly #limits: PermitLimits;
   /** Counts permits and changes, to tell which came first. */
   #moment = 0;
   /** By the hash of a URL or group, the moment of its latest permit. */
@@ -37,10 +43,16 @@ export class CopyPermits {
     return changedAt !== undefined && Math.abs(now - changedAt) < SHARD_LIMITS.changedUncopiedMillis;
   }
 
+  /** `limits`: lower than usual in tests. */
+  constructor(limits: Partial<PermitLimits> = {}) {
+    const { copiedUrls = SHARD_LIMITS.copiedUrls, changedUrls = SHARD_LIMITS.changedUrls } = limits;
+    this.#limits = { copiedUrls, changedUrls };
+  }
+
   /** Whether edges may copy an entry. */
   permit({ target, response }: Entry, now: EpochMillis): boolean {
     if (this.isJustChanged(target.url, now)) return false;
-    if (this.#permitted.size >= SHARD_LIMITS.copiedUrls) this.assumeCopies();
+    if (this.#permitted.size >= this.#limits.copiedUrls) this.assumeCopies();
     this.#moment += 1;
     const groups = groupsIn(response.fields.get("cache-groups"));
     for (const scope of scopesOf({ urls: [target.url], groups })) this.#permitted.set(scope, this.#moment);
@@ -56,7 +68,7 @@ export class CopyPermits {
 
   /** A change by an unsafe method. Returns whether edges may have copies of what it invalidates. */
   change(change: Pick<Change, "urls" | "groups">, now: EpochMillis): boolean {
-    for (const url of change.urls) setLatest(this.#changedAt, scopeHash("url", url), now, SHARD_LIMITS.changedUrls);
+    for (const url of change.urls) setLatest(this.#changedAt, scopeHash("url", url), now, this.#limits.changedUrls);
     // mutant: only-own-permits, with false
     const isUnlisted = this.#permitted.has(UNLISTED);
     const copied = isUnlisted ? [UNLISTED] : scopesOf(change).filter((scope) => this.#permitted.has(scope));

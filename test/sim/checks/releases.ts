@@ -6,7 +6,8 @@
 // - a private response goes to no second client;
 // - no client gets "purged while filling" unless purges really kept coming;
 // - a hit without `cut-off` is based on everything that the region's hub knew one lease ago.
-// At the edge, when the first byte goes to a client, no response is older than a purge that was reported as complete.
+// At the edge, when the first byte goes to a client, no response is older than a purge that was reported as complete, or
+// that the client demanded. A copy is not older than one that the edge, or the shard that confirmed it, knew of.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
@@ -37,6 +38,14 @@ interface Release extends Arrival {
   readonly answer: TierResponse;
   /** What the tier knows at that moment, and the request's own vector. */
   readonly known: Vector;
+}
+
+/** A response, and the purges that the node which releases it has to respect. `demanded`: those of the request. */
+interface Knowing {
+  readonly by: string;
+  readonly answer: Pick<TierResponse, "fields" | "facts">;
+  readonly known: Vector;
+  readonly demanded: Vector;
 }
 
 /** What the site chose, and has to accept. */
@@ -97,7 +106,13 @@ export class ReleaseChecks {
   }
 
   /** A client received the head of its response at `at`, and now receives its first bytes. */
-  delivered(client: string, answer: UpstreamAnswer, at: number, bytes: Uint8Array): void {
+  delivered(client: string, answer: UpstreamAnswer, at: number, bytes: Uint8Array, demanded: Vector): void {
+    const { facts } = answer;
+    const isCopy = facts !== undefined && (facts.confirmed === true || facts.answered.by === "edge");
+    const known = isCopy ? join(facts.vector, demanded) : demanded;
+    if (facts !== undefined) {
+      this.#checkKnown({ by: `the edge of ${client}`, answer: { ...answer, facts }, known, demanded }, bytes);
+    }
     const content = this.#origin.contentOf(bytes);
     if (content?.fetch.audience === "all" && !isOwn(answer)) this.#checkComplete(client, answer, at, content);
     if (content?.fetch.audience !== "one") return;
@@ -130,7 +145,11 @@ export class ReleaseChecks {
     }
   }
 
-  #content(release: Release, bytes: Uint8Array): void {
+  #content({ instance, request, answer, known }: Release, bytes: Uint8Array): void {
+    this.#checkKnown({ by: instance.life.name, answer, known, demanded: request.context.vector }, bytes);
+  }
+
+  #checkKnown(release: Knowing, bytes: Uint8Array): void {
     const content = this.#origin.contentOf(bytes);
     // Meridian's own problems are not content, and the guarantee does not cover private responses.
     if (content?.fetch.audience !== "all" || isOwn(release.answer)) return;
@@ -140,7 +159,7 @@ export class ReleaseChecks {
       if (event.severity !== "hard" || !matches(event, object)) continue;
       const isOld = fetch.startedAt < issuedAt || (!this.#mayLag && version < (versions[object] ?? 0));
       if (!isOld || this.#outlivedDistrust(fetch, issuedAt)) continue;
-      const demanded = covers(release.request.context.vector, event.dot);
+      const demanded = covers(release.demanded, event.dot);
       const check = this.#hasLaterSoft(release, object, issuedAt)
         ? "soft-revives-hard"
         : demanded
@@ -148,7 +167,7 @@ export class ReleaseChecks {
           : "older-than-purge";
       this.#findings.report(
         check,
-        `${release.instance.life.name} releases ${pathOf(object)} v${version} of fetch ${fetch.id}, begun at ` +
+        `${release.by} releases ${pathOf(object)} v${version} of fetch ${fetch.id}, begun at ` +
           `${fetch.startedAt}, though it knows ${event.dot.hub}.${event.dot.counter} of ${issuedAt}`,
       );
       return;
@@ -177,7 +196,7 @@ export class ReleaseChecks {
     return this.#origin.lags || this.#site.otherCache;
   }
 
-  #hasLaterSoft({ known }: Release, object: number, after: number): boolean {
+  #hasLaterSoft({ known }: Knowing, object: number, after: number): boolean {
     for (const { event, issuedAt } of this.#purges.within(known)) {
       if (event.severity === "soft" && issuedAt > after && matches(event, object)) return true;
     }

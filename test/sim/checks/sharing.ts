@@ -12,7 +12,7 @@ import type { Fields } from "../../../edge/http/fields.ts";
 import type { Findings } from "../findings.ts";
 import { type Fetch, type Origin, pathOf } from "../origin.ts";
 import type { Scheduler } from "../scheduler.ts";
-import { ANONYMOUS, type HttpRequest, unkeyedInputOf, type VisitorKind } from "../visitors.ts";
+import { ANONYMOUS, type HttpRequest, REGULAR, unkeyedInputOf, type VisitorKind } from "../visitors.ts";
 
 /** A client's request. */
 export interface Visit extends HttpRequest {
@@ -63,6 +63,7 @@ export class SharingChecks {
 
   #checkInput(visit: Visit, status: number, fetch: Fetch): void {
     if (fetch.client === visit.id && fetch.input === unkeyedInputOf(visit)) return;
+    if (visit.kind === "regular" && fetch.input === REGULAR) return;
     const detail = `gets fetch ${fetch.id} for ${fetch.client}, made from "${fetch.input}"`;
     const { object, fields } = visit;
     const hasOwnPage =
