@@ -1,6 +1,7 @@
 // Limits of a hub: of its log, of its messages to other hubs and to shards, and of receipts.
 
 import { MiB } from "../../config/runtime/units.ts";
+import { PURGE_LIMITS } from "../purge/limits.ts";
 
 export const HUB_LIMITS = {
   // --- a shard
@@ -11,7 +12,7 @@ export const HUB_LIMITS = {
    */
   leaseMarginMillis: 400,
   /** Added to longer times, as a share of them: two clocks may drift apart by 3 %. */
-  driftMargin: 0.03,
+  driftMargin: PURGE_LIMITS.driftMargin,
   /** How long a sync waits for hubs that were not heard recently: two of the longest round trips on earth. */
   hearTimeoutMillis: 800,
   /** A hub that failed to answer is queried again after this long; until then no request waits for it. */

@@ -23,6 +23,8 @@ export const PURGE_LIMITS = {
   digestScopes: 512,
   /** The same for changes by unsafe methods. */
   listedChanges: 256,
+  /** By what share of a time two clocks may drift apart (docs/consistency.md). */
+  driftMargin: 0.03,
   /** Settle times of one scope, per hub. They differ by condition, and more of them within minutes is a mistake. */
   settlesPerScope: 16,
   /** Windows in which a shard stores no refills. Beyond that, a window over a host replaces those within it. */

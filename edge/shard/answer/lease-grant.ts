@@ -6,6 +6,7 @@
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { includesChanges } from "../../../control-plane/purge/changes.ts";
+import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
 import type { LeaseAsked, LeaseGrant, RequestContext } from "../../tier/wire.ts";
 import { ANY_LEASE, type Knowledge } from "../purges/purge-knowledge.ts";
@@ -31,9 +32,12 @@ export function grantLease(
   if (changes === undefined || valid === undefined) return undefined;
   // mutant: provisional-for-every-copy
   const isProvisional = knowledge.leaseLeftFor(ANY_LEASE) > knowledge.leaseLeft;
+  // The edge counts from its request. If a fill has taken long, less time may have passed by the edge's clock.
+  // mutant: slow-answers-without-drift, with between(arrivedAt, now())
+  const waited = Math.floor(between(arrivedAt, now()) * (1 - PURGE_LIMITS.driftMargin));
   return {
     provisional: isProvisional || undefined,
-    validFor: millis(Math.max(0, between(arrivedAt, now()) + valid)),
+    validFor: millis(Math.max(0, waited + valid)),
     longFor: knowledge.longLease,
     requires: { vector, changes: { hub: changes.hub, count: changes.count } },
     purges: known !== undefined && coversAll(known.vector, vector) ? undefined : knowledge.digestUnder(config),
