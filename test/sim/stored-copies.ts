@@ -32,7 +32,8 @@ export function storedCopies(chance: Chance): Partial<Plan> {
     // These bring leases to isolates that have no copy in memory.
     steps.push(...requests(chance, 1, 6, at - 1_000, at + 3_000));
     const from = chance.pick([NEAR, FAR]);
-    steps.push(...requests(chance, 0, 3, at - 700, at), purges(at, from, chance));
+    const waits = chance.pick(["complete", "accepted"] as const);
+    steps.push(...requests(chance, 0, 3, at - 700, at), { ...purges(at, from, chance), waits });
     for (let more = chance.between(0, 4); more > 0; more -= 1) {
       const scopes = [{ kind: "tag", tag: `unrelated-${more}` }] as const;
       steps.push({ ...purges(at + chance.between(-300, 900), from, chance), object: undefined, scopes });

@@ -32,8 +32,10 @@ export interface CopyRequest extends CacheKey {
 }
 
 /** Whether a copy could answer a request. An edge may be anywhere, so nothing under `residency` is copied. */
-export const mayUseCopies = ({ passage, route }: Admitted): boolean =>
-  passage === "cached" && route.edgeCache === "auto" && route.residency === undefined;
+export function mayUseCopies({ passage, route }: Admitted): boolean {
+  // mutant: copies-under-residency
+  return passage === "cached" && route.edgeCache === "auto" && route.residency === undefined;
+}
 
 export function copyOf(
   url: string,

@@ -89,6 +89,7 @@ export class EdgeCache {
     const { demanded, route } = serving.admitted;
     const lease = this.leaseOf(region);
     const vector = lease.newsFor(route)?.purges.vector;
+    // mutant: edges-ignore-demands
     if (vector === undefined || !coversAll(vector, demanded) || !lease.isAlive(copy)) return undefined;
     const now = this.#now();
     const { terms } = copy.response;

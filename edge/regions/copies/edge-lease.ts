@@ -81,6 +81,7 @@ export class EdgeLease {
     // The earlier lease holds only with all that it brought.
     const mayKeep =
       before && coversAll(purges.vector, before.purges.vector) && includesChanges(changes, before.changes);
+    // mutant: earlier-lease-without-its-news
     if (!mayKeep) [this.#terms, this.#long] = [{}, undefined];
     this.#takeLong(grant, requestedAt);
     const kind = grant.provisional ? "provisional" : "full";

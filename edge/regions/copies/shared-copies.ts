@@ -82,6 +82,7 @@ function nameOf(request: CopyRequest, vary: readonly string[]): string {
 function isPersonal({ serving, visitor }: CopyRequest, vary: readonly string[]): boolean {
   const { admitted, fields } = serving;
   const { route } = admitted;
+  // mutant: personal-copies-in-the-store
   if (keyCookieField(fields, route) !== undefined || (visitor.isTrusted && vary.includes("cookie"))) return true;
   const selecting = [...route.key.headers.map((name) => name.toLowerCase()), ...vary];
   return selecting.some((name) => isCredential(name) && fields.has(name));

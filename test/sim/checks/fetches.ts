@@ -57,7 +57,9 @@ export class FetchChecks {
     const version = handledUnder === undefined ? "" : ` under ${handledUnder.version}`;
     // A reload must not be answered by a fill that may come from the next tier's store.
     const reload = request.fields.has("cache-control") ? " for a reload" : "";
-    const place = `${anyLanguage} in ${language}${version}${reload}`;
+    // A fill has only the cookies of its key.
+    const cookie = fetch.sentAs === "fill" && sent.has("cookie") ? ` with ${sent.get("cookie")}` : "";
+    const place = `${anyLanguage} in ${language}${version}${reload}${cookie}`;
     const others = this.#underWay.get(place) ?? new Set();
     this.#underWay.set(place, others);
     const { requestId } = request.context;
