@@ -6,7 +6,7 @@
 // | share      | of 96 MiB | what holds it                                          | beyond it                                   |
 // |------------|-----------|--------------------------------------------------------|---------------------------------------------|
 // | entries    |        40 | stored responses, and which URLs are shareable         | large and rarely used ones are evicted      |
-// | flights    |        16 | waiting requests, their contents, arriving bodies      | entries are evicted for them; then 503      |
+// | flights    |        16 | waiting requests, their contents, bodies on their way  | entries are evicted for them; then 503      |
 // | encoders   |         8 | compression and decompression                          | text is sent plain                          |
 // | purges     |        16 | purge sets of the region's shards and of its hub       | purges of URLs become purges of their hosts |
 // | copies     |         8 | the edge's copies of responses                         | large and rarely used ones are evicted      |

@@ -6,7 +6,6 @@ import type { Environment } from "../../config/runtime/node/environment.worker.t
 import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
 import { perEdge } from "../../config/runtime/node/per-edge.worker.ts";
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
-import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { SHARD_LIMITS } from "../limits.ts";
@@ -17,7 +16,6 @@ import type { ShardPlace } from "../ring/known-rings.ts";
 import { knownRings } from "../ring/known-rings.worker.ts";
 import type { RegionChoice } from "../route/choose-region.ts";
 import { isHeadAnswer } from "../segments/head.ts";
-import { LargeResponse } from "../segments/large-response.ts";
 import { dataCentreStore, type StoreOutcome } from "../store/cache-api-store.worker.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
 import type { RegionReply, TierRequest, UpstreamAnswer } from "../tier/tier.ts";
@@ -25,7 +23,6 @@ import type { Change, EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.t
 import { askShard } from "../upstream/ask-shard.worker.ts";
 import { isAlive, type NodeRequest } from "../upstream/reach.worker.ts";
 import {
-  contextOf,
   type DrainedRegions,
   type EdgePorts,
   RegionAsker,
@@ -33,8 +30,9 @@ import {
   type RegionsReply,
 } from "./ask-regions.ts";
 import { heardOfVersion } from "./edge-version.worker.ts";
+import { joinSegments } from "./join-segments.ts";
 import { lostRegions } from "./lost-regions.worker.ts";
-import { nearSegmentsOf, segmentPorts } from "./segments.worker.ts";
+import { segmentPorts } from "./segments.worker.ts";
 
 const drained: DrainedRegions = { regions: new Set() };
 const askerOf = perEdge(() => new RegionAsker(now, { health: lostRegions, rings: knownRings, drained }));
@@ -82,27 +80,13 @@ export async function askRegions(
   };
   const reply = await askerOf(env).ask(serving, ports, only);
   if (reply.kind !== "answer" || !isHeadAnswer(reply.answer)) return reply;
-  return joinSegments(env, serving, reply, { ports, only, waitUntil });
-}
-
-/** `reply`, with the object in place of a head. If the head turns out to be of no use, its shard is asked for it. */
-async function joinSegments(
-  env: Environment,
-  serving: AdmittedRequest,
-  reply: RegionsReply,
-  asking: Asking & { readonly ports: RegionPorts },
-): Promise<RegionsReply> {
-  if (reply.kind !== "answer" || !isHeadAnswer(reply.answer)) return reply;
-  const { admitted, method, fields, changed = 0 } = serving;
-  const { ports, only, waitUntil } = asking;
-  const context = contextOf(serving, knownRings.of(admitted.config, reply.region).version, millis(0));
-  const near = nearSegmentsOf(reply.answer, ports.copies);
-  const owners = segmentPorts(env, serving, reply.region, { waitUntil, near });
-  const answer = await new LargeResponse(owners, { method, fields, context }, reply.answer).begin();
-  if (typeof answer !== "string") return { ...reply, answer };
-  const again = answer === "changed" ? { ...serving, changed: changed + 1 } : serving;
-  const copies = ports.copies && ({ ...ports.copies, mustConfirm: true } as const);
-  return joinSegments(env, again, await askerOf(env).ask(again, { ...ports, copies }, only), asking);
+  return joinSegments(serving, reply, {
+    now,
+    copies: ports.copies,
+    ask: (again, copies) => askerOf(env).ask(again, { ...ports, copies }, only),
+    ringOf: (region) => knownRings.of(serving.admitted.config, region).version,
+    ownersIn: (region) => segmentPorts(env, serving, region, waitUntil),
+  });
 }
 
 /** The data centre's store for one request. Its calls are counted for the client's best region. */

@@ -12,33 +12,20 @@ import { edgeTally, pushWhenQuiet } from "../observe/tally.worker.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import { knownRings } from "../ring/known-rings.worker.ts";
-import type { HeadAnswer } from "../segments/head.ts";
 import type { EdgeSegmentPorts } from "../segments/large-response.ts";
-import { NearSegments } from "../segments/near-segments.ts";
 import { ownedKey } from "../segments/segments.ts";
 import { SEGMENT_FAILURES } from "../tier/failures.ts";
 import { toNodeInit } from "../tier/message.worker.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { SegmentAsked } from "../tier/wire.ts";
 import { askShard } from "../upstream/ask-shard.worker.ts";
-import type { CopyPorts } from "./copies/edge-cache.ts";
-
-/** The segments of a head in the data centre's store; undefined if it must not have them. */
-export function nearSegmentsOf(
-  { segmentsName, facts }: HeadAnswer,
-  copies: CopyPorts | undefined,
-): NearSegments | undefined {
-  if (segmentsName === undefined || copies?.store === undefined) return undefined;
-  const { store, waitUntil } = copies;
-  return new NearSegments({ store, now, waitUntil }, segmentsName, facts.head.segments, facts.head.details.ttl);
-}
 
 /** The ports for one request. Without `waitUntil` it is no client's, and its bytes are not counted. */
 export function segmentPorts(
   env: Environment,
   { admitted, fields }: AdmittedRequest,
   region: RegionId,
-  { waitUntil, near }: Pick<EdgeSegmentPorts, "near"> & { readonly waitUntil: CopyPorts["waitUntil"] | undefined },
+  waitUntil: ((work: Promise<unknown>) => void) | undefined,
 ): EdgeSegmentPorts {
   const { key } = keyOfAdmitted(admitted, fields);
   const tally = edgeTally(region);
@@ -47,7 +34,6 @@ export function segmentPorts(
   return {
     now,
     after,
-    near,
     async segment(request) {
       const reply = await askShard(env, { region, shard: ownerOf(request.context.segment) }, request, { tally, after });
       if (reply.kind !== "answer") return SEGMENT_FAILURES[reply.kind === "overloaded" ? reply.kind : "lost"];
@@ -69,7 +55,6 @@ export function segmentPorts(
           for (const source of ["stored", "fetched"] as const)
             tally.count("meridian_body_bytes_total", { route: admitted.route.name, source }, share[source]);
           pushWhenQuiet(now(), { region, env, waitUntil });
-          return near?.close();
         }),
       ),
   };

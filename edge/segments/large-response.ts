@@ -135,6 +135,7 @@ export class LargeResponse {
     const answer = withContent(this.#request, this.#head, (range: ByteRange) => {
       const served = Promise.withResolvers<ServedBytes>();
       onOpen(served.promise);
+      near?.closeAfter(served.promise);
       return assemble(segments, range, open, served.resolve);
     });
     const source = sourceOf(answer.body);

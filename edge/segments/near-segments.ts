@@ -4,7 +4,7 @@
 // The store cannot list its records, so one more record says which segments it probably has. That is only a hint.
 
 import { addMillis, between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
-import { type BodyLoans, type Borrower, bodyLoans, collecting, type Sending, sending } from "../body/body-loans.ts";
+import { type Borrower, bodyLoans, collecting, type Sending, sending } from "../body/body-loans.ts";
 import type { ByteSource } from "../body/source.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
@@ -13,14 +13,12 @@ import { rangeOf } from "./segments.ts";
 
 export interface NearPorts extends Borrower {
   readonly store: DataCentreStore;
-  readonly loans?: BodyLoans;
 }
 
 const NO_BYTES = new Uint8Array();
 
 export class NearSegments {
   readonly #ports: NearPorts;
-  readonly #loans: BodyLoans;
   readonly #name: string;
   readonly #set: SegmentSet;
   readonly #until: EpochMillis;
@@ -36,7 +34,6 @@ export class NearSegments {
   /** `name`: that of the head's fill. `freshFor`: how long the head can still be used. */
   constructor(ports: NearPorts, name: string, set: SegmentSet, freshFor: Millis) {
     this.#ports = ports;
-    this.#loans = ports.loans ?? bodyLoans;
     this.#name = name;
     this.#set = set;
     this.#until = addMillis(ports.now(), millis(Math.min(freshFor, EDGE_LIMITS.copyStoredMillis)));
@@ -55,8 +52,8 @@ export class NearSegments {
     const { store, now } = this.#ports;
     const size = { byteLength: this.#lengthOf(index) };
     this.#lookups += 1;
-    if (!this.#loans.hasRoom(size, now())) return undefined;
-    const loan = this.#loans.lend<Sending>(size, { rest: NO_BYTES }, this.#ports);
+    if (!bodyLoans.hasRoom(size, now())) return undefined;
+    const loan = bodyLoans.lend<Sending>(size, { rest: NO_BYTES }, this.#ports);
     const record = await store.get(this.#nameOf(index));
     const lent = loan.use();
     const isFound = record?.body.byteLength === size.byteLength;
@@ -78,8 +75,8 @@ export class NearSegments {
   passing(index: number, source: ByteSource): ByteSource {
     const { store, now } = this.#ports;
     const byteLength = this.#lengthOf(index);
-    if (this.#seen.get(index) !== false || !this.#loans.hasRoom({ byteLength }, now())) return source;
-    const loan = this.#loans.lend({ byteLength }, new Uint8Array(byteLength), this.#ports);
+    if (this.#seen.get(index) !== false || !bodyLoans.hasRoom({ byteLength }, now())) return source;
+    const loan = bodyLoans.lend({ byteLength }, new Uint8Array(byteLength), this.#ports);
     const collected = collecting(source, loan, (body) => {
       const put = store.put(this.#nameOf(index), { head: "", body }, this.#keptFor);
       this.#inBackground(put.then((isWritten) => this.#seen.set(index, isWritten)));
@@ -93,8 +90,12 @@ export class NearSegments {
     return { read: collected.read, cancel };
   }
 
-  /** Corrects the list by what the response has seen, if it has used the list. Call it when the response has ended. */
-  async close(): Promise<void> {
+  /** Once the response has `ended`, corrects the list by what it has seen, if it has used the list. */
+  closeAfter(ended: Promise<unknown>): void {
+    this.#ports.waitUntil(ended.then(() => this.#correctList()));
+  }
+
+  async #correctList(): Promise<void> {
     while (this.#writing.size > 0) await Promise.all(this.#writing);
     const before = this.#listed;
     if (before === undefined || [...this.#seen].every(([index, isStored]) => before.has(index) === isStored)) return;

@@ -80,12 +80,24 @@ test("250 clients that request large files and read nothing leave an isolate wit
   expect(most - empty).toBeLessThan(BUDGET);
 }, 300_000);
 
-test("sixteen downloads of 40 MiB at once leave an isolate within its budget, fetched and stored", async () => {
+test("250 clients that read nothing from the data centre's store hold bounded memory, and return it when they leave", async () => {
+  isolate = await startIsolate(4);
+  expect(await isolate.get(numbered("object", 20))).toBe(20);
+  for (let round = 0; round < 3; round += 1) expect(await isolate.get(["/film/1"])).toBe(1);
+  const before = await isolate.liveBytes();
+  await isolate.leaveOpen(Array(250).fill("/film/1"));
+  // A segment for each of them would be 250 MiB.
+  for (let sample = 0; sample < 10; sample += 1) expect((await isolate.liveBytes()) - before).toBeLessThan(64 * MiB);
+  isolate.closeOpen();
+  await expect.poll(isolate.flightBytes).toBeLessThan(MiB);
+}, 300_000);
+
+test("sixteen downloads of 40 MiB at once leave an isolate within its budget: fetched, stored and near", async () => {
   const running = await startIsolate(4);
   isolate = running;
   expect(await running.get(numbered("object", 20))).toBe(20);
   const empty = await running.liveBytes();
-  for (const round of ["fetched", "stored"]) {
+  for (const round of ["fetched", "stored", "near"]) {
     let isDone = false;
     const downloads = running.get(numbered("film", 16)).finally(() => {
       isDone = true;

@@ -73,6 +73,7 @@ export async function startIsolate(shards: number): Promise<Isolate> {
     // Copies would depend on how fast the requests are; `/fill` makes them.
     routes: [
       { name: "bodies", match: { paths: ["/text/*", "/body/*"] }, origin: "bodies", edgeCache: "never" },
+      { name: "films", match: { paths: ["/film/*"] }, origin: "site" },
       { name: "all", origin: "site", edgeCache: "never" },
     ],
   };
@@ -90,7 +91,12 @@ export async function startIsolate(shards: number): Promise<Isolate> {
           modules: [{ type: "ESModule", path: "worker.js", contents: await bundleWorker(script) }],
           compatibilityDate: COMPATIBILITY.date,
           compatibilityFlags: [...COMPATIBILITY.flags],
-          bindings: { CLUSTER_KEY: "b".repeat(43), API_TOKENS: "[]", MERIDIAN_CONFIG: compiledText(config) },
+          bindings: {
+            CLUSTER_KEY: "b".repeat(43),
+            API_TOKENS: "[]",
+            VERSION: { id: "one" },
+            MERIDIAN_CONFIG: compiledText(config),
+          },
           durableObjects: {
             SHARD: { className: "Shard", useSQLite: true, unsafePreventEviction: true },
             HUB: { className: "Hub", useSQLite: true },

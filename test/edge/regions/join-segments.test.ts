@@ -1,0 +1,171 @@
+// Large and middle-sized bodies at an edge with a data centre's store, in front of a shard of production code.
+
+import { describe, expect, test } from "vitest";
+import { MiB } from "../../../config/runtime/units.ts";
+import { sourceOf } from "../../../edge/body/body-parts.ts";
+import { flightMemory } from "../../../edge/body/flight-memory.ts";
+import { discard } from "../../../edge/body/source.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
+import type { TierResponse } from "../../../edge/tier/tier.ts";
+import { EdgeWorld } from "../../fixtures/edge-world.ts";
+import { bytesOf, LargeOrigin, taken, untilDone } from "../../fixtures/large-origin.ts";
+import { statusOf } from "../../fixtures/shard-world.ts";
+
+const TOTAL = 4 * MiB + 3;
+const PAGE = { kind: "url", url: "http://site.test/page" } as const;
+
+function site(total = TOTAL) {
+  const origin = new LargeOrigin(total);
+  const world = new EdgeWorld();
+  const begin = async (range?: string, url?: string): Promise<TierResponse> => {
+    const reply = await untilDone(world, origin, world.reply(range === undefined ? {} : { range }, url ? { url } : {}));
+    if (reply.kind !== "answer") throw new Error(reply.code);
+    return reply.answer as TierResponse;
+  };
+  /** The `Cache-Status` of a download that has the origin's current bytes, without its lifetime. */
+  const download = async (first = 0, last = total - 1, url?: string): Promise<string> => {
+    const answer = await begin(first === 0 && last === total - 1 ? undefined : `bytes=${first}-${last}`, url);
+    const { bytes, broke } = await untilDone(world, origin, taken(answer));
+    await world.settle();
+    expect([broke, Buffer.compare(bytes, bytesOf(origin.version, first, last))]).toEqual([false, 0]);
+    return statusOf(answer).replace(/;ttl=\d+/, "");
+  };
+  const near = async (url?: string) => {
+    for (let round = 0; round < 2; round += 1) await download(0, total - 1, url);
+  };
+  const lose = (part: string) => {
+    for (const name of world.dataCentre.records.keys())
+      if (name.startsWith(`segment ${part}\n`)) world.dataCentre.records.delete(name);
+  };
+  return { origin, world, begin, download, near, lose };
+}
+
+describe("a large object that a shard has answered", () => {
+  test("comes from the data centre without the region, and counts as stored", async () => {
+    const { world, near, download } = site();
+    await near();
+    world.isLost = true;
+    const { stored, fetched } = world.served;
+    expect(await download()).toBe("meridian-edge;hit");
+    expect(await download(MiB - 1, MiB)).toBe("meridian-edge;hit");
+    expect(world.served).toEqual({ stored: stored + TOTAL + 2, fetched });
+  });
+
+  test("needs only a confirmation without a lease, even if the owners have lost its segments", async () => {
+    const { world, origin, near, download } = site();
+    await near();
+    await world.pass(SHARD_LIMITS.sentValidMillis);
+    Object.assign(world.owners, { segment: undefined, stored: undefined });
+    expect([await download(), origin.asked]).toEqual(["meridian-shard;hit;detail=confirmed", ["whole"]]);
+  });
+
+  test.each(["0", "list"])(
+    "is the shard's hit if the store has lost the record %s, which then returns",
+    async (part) => {
+      const { near, download, lose } = site();
+      await near();
+      lose(part);
+      expect([await download(), await download()]).toEqual([
+        "meridian-shard;hit;detail=confirmed",
+        "meridian-edge;hit",
+      ]);
+    },
+  );
+
+  test("arrives whole if the store has lost a later segment, which then returns", async () => {
+    const { near, download, lose } = site();
+    await near();
+    lose("2");
+    await download();
+    expect(await download(2 * MiB, 2 * MiB)).toBe("meridian-edge;hit");
+  });
+
+  test("is no hit of the edge after a download that was given up", async () => {
+    const { world, begin, download } = site(9 * MiB);
+    await download();
+    discard((await begin()).body);
+    await world.settle();
+    expect(await download(0, MiB - 1)).toBe("meridian-edge;hit");
+    expect(await download()).toMatch(/^meridian-shard;hit/);
+    expect(flightMemory.held).toBe(0);
+  });
+
+  test.each(["purge", "change"])(
+    "has no old segment after a %s, although the origin keeps its entity tag",
+    async (how) => {
+      const { world, origin, near, download } = site();
+      world.dataCentre.ignoresDeletions = true;
+      origin.fields = { etag: '"same"' };
+      await near();
+      origin.version = 2;
+      if (how === "change") await world.change();
+      else world.purge(PAGE);
+      world.push();
+      await world.pass(SHARD_LIMITS.sentValidMillis);
+      await download();
+      await world.pass(SHARD_LIMITS.changedUncopiedMillis);
+      await download();
+      expect(await download()).toBe("meridian-edge;hit");
+    },
+  );
+
+  test.each([
+    ["its own lease", 0],
+    ["a confirmation", SHARD_LIMITS.sentValidMillis],
+  ])("is not released under %s if a purge completes while the store answers", async (_what, pause) => {
+    const { world, origin, near, download } = site();
+    await near();
+    await world.pass(pause);
+    const { dataCentre } = world;
+    const get = dataCentre.get.bind(dataCentre);
+    dataCentre.get = async (name) => {
+      if (name.startsWith("segment 0") && origin.version === 1) {
+        origin.version = 2;
+        world.purge(PAGE);
+        world.push();
+        await world.pass(SHARD_LIMITS.sentValidMillis + 1);
+      }
+      return get(name);
+    };
+    await download();
+    expect(origin.version).toBe(2);
+  });
+
+  test("is fetched anew if its copy is outdated and a missing segment shows that", async () => {
+    const { origin, download } = site();
+    await download(0, 9);
+    await download(0, 9);
+    origin.version = 2;
+    await download(3 * MiB, 3 * MiB + 9);
+    await download();
+  });
+
+  test("continues from its owners after a client's long pause", async () => {
+    const { world, origin, near, begin, download } = site();
+    await near();
+    const answer = await begin();
+    await world.pass(EDGE_LIMITS.bodyLoanMillis);
+    await download();
+    const { bytes, broke } = await untilDone(world, origin, taken(answer));
+    expect([broke, Buffer.compare(bytes, bytesOf(1, 0, TOTAL - 1))]).toEqual([false, 0]);
+  });
+});
+
+describe("clients that read nothing", () => {
+  test.each([
+    ["large objects", TOTAL],
+    ["objects of 1 MiB", MiB],
+  ])("hold bounded memory for %s, and the others get theirs from the shard", async (_what, total) => {
+    const { world, near, begin, download } = site(total);
+    const urls = Array.from({ length: 20 }, (_, number) => `http://site.test/${total === MiB ? number : 0}.png`);
+    for (const url of new Set(urls)) await near(url);
+    const stalled: TierResponse[] = [];
+    for (const url of urls) stalled.push(await begin(undefined, url));
+    const sources = stalled.map(({ body }) => sourceOf(body));
+    expect(flightMemory.held).toBe(EDGE_LIMITS.bodyLoansBytes);
+    expect(await download(0, total - 1, urls.at(-1))).toMatch(/^meridian-shard;hit/);
+    for (const source of sources) source.cancel();
+    await world.settle();
+    expect(flightMemory.held).toBe(0);
+  });
+});
