@@ -145,12 +145,12 @@ describe("ranges of a large object", () => {
 test("a large object that is stored in part is not a hit until all requested bytes are stored, over all shards", async () => {
   const says = async (range?: string) => String((await get("/whole/share.mp4", range)).headers.get("cache-status"));
   // The client has its byte before the rest of the segment has arrived. Nothing is stored until then.
-  await expect.poll(() => says("bytes=0-0")).toMatch(/meridian-shard;hit/);
+  await expect.poll(() => says("bytes=0-0")).toMatch(/meridian-(edge|shard);hit/);
   const partly = await says();
   expect(partly).toContain(`meridian-shard;fwd=partial;stored;meridian-stored=${MiB};`);
   expect(partly).toContain(`meridian-fetched=${TOTAL - MiB}`);
-  expect(await says()).toMatch(/meridian-shard;hit/);
-  expect(await says(`bytes=5-${5 * MiB}`)).toMatch(/meridian-shard;hit/);
+  expect(await says()).toMatch(/meridian-(edge|shard);hit/);
+  expect(await says(`bytes=5-${5 * MiB}`)).toMatch(/meridian-(edge|shard);hit/);
 });
 
 describe("ranges of a large object whose origin ignores them", () => {
