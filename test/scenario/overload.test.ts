@@ -13,7 +13,7 @@ beforeAll(async () => {
   origin = await startPlainOrigin();
   const regions = { weur: { shards: 1 }, enam: { shards: 1 }, apac: { shards: 1 } };
   const shop = { url: origin.url, shield: "enam" as const };
-  // With copies, five requests within a second would add one for a lease.
+  // With copies, edges would answer some requests, and send others for leases.
   const routes = [{ name: "all", origin: "shop", edgeCache: "never" as const, ttl: { staleIfErrorSeconds: 60 } }];
   miniflare = await launchScript(new URL("./objects/recorded.worker.ts", import.meta.url), {
     origins: { shop },

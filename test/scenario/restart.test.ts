@@ -101,7 +101,7 @@ test("a page that changed while shards stored nothing on disk does not return wi
     origin.pages.set(path, { body: Buffer.from(text), fields: { "cache-control": "max-age=3600" } });
   /** Runs one release after the other on the same disk. */
   const release = async (shelfMiB: number, use: (running: Running) => Promise<void>): Promise<void> => {
-    const routes = [{ name: "all", origin: "site" }];
+    const routes = [{ name: "all", origin: "site", edgeCache: "never" as const }];
     const input = { origins: { site: { url: origin.url } }, regions: { weur: { shards: 1 } }, routes, shelfMiB };
     const running = await startCdn(25_150, { regions: ["weur"], stateFolder, input });
     await use(running).finally(() => running.end());
