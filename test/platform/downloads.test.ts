@@ -16,7 +16,8 @@ beforeAll(async () => {
     config: {
       origins: { site: { url: "https://origin.example.com", place: "weur" } },
       regions: { weur: {}, enam: {} },
-      routes: [{ name: "all", origin: "site" }],
+      // Segments from a data centre's store would reach no shard.
+      routes: [{ name: "all", origin: "site", edgeCache: "never" }],
     },
   });
 });

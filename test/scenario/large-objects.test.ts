@@ -6,7 +6,7 @@ import { type AddressInfo, connect } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
 import { fillBytes } from "../../origin/example/large-file.ts";
-import { cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { answerFilm } from "../fixtures/film-origin.node.ts";
 
 let cdn: Running;
@@ -25,6 +25,7 @@ beforeAll(async () => {
       regions: { weur: {}, enam: {} },
       routes: [
         { name: "films", match: { paths: ["/film.mp4"] }, origin: "files" },
+        { name: "shards", match: { paths: ["/whole/share.mp4"] }, origin: "files", edgeCache: "never" },
         { name: "files", origin: "files" },
       ],
     },
@@ -177,7 +178,7 @@ describe("a whole large object", () => {
     const first = await get("/whole/all.mp4");
     expect([first.status, same(first.bytes, 1, 0, TOTAL - 1)]).toEqual([200, true]);
     const again = await cdn.visit("/whole/all.mp4", "DE", { method: "HEAD" });
-    expect(cacheStatusOf(again)).toMatch(/meridian-shard;hit/);
+    expect(cacheStatusOf(again)).toMatch(HIT);
     for (const from of ["DE", "US"])
       expect(same((await get("/whole/all.mp4", undefined, from)).bytes, 1, 0, TOTAL - 1)).toBe(true);
     expect(askedFor("/whole/all.mp4")).toEqual(["whole"]);
