@@ -10,6 +10,7 @@ import { tagsOf } from "../http/tags.ts";
 import { ageAt, ttlOf } from "../http/terms.ts";
 import { variantKey } from "../http/vary.ts";
 import type { Entry } from "../store/entry.ts";
+import { fitsEdge } from "./answer/copy-grant.ts";
 import { siblingOf } from "./coding/siblings.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import type { CopyPermits } from "./purges/copy-permits.ts";
@@ -46,8 +47,8 @@ export interface Inspection {
   readonly wholeBy?: string | undefined;
   /** Whether a fresh response is stored in some coding, from which the tier that contacts the origin makes others. */
   readonly isInAnyCoding: boolean;
-  /** Set while edges get no copy, because an unsafe request has changed the URL. */
-  readonly isJustChanged?: true | undefined;
+  /** Why edges get no copy, if the reason is the fresh entry's size or a recent change by an unsafe method. */
+  readonly notCopied?: "large" | "changed" | undefined;
 }
 
 export function inspect(
@@ -79,6 +80,7 @@ export function inspect(
   const wholeBy = whyWhole(judge, shardRequest, own?.entry);
   const isPrivate = wholeBy !== undefined && wholeBy !== "scout";
   const lookup = isPrivate ? "unshared" : own && lookupOf(judge, shardRequest, own.entry);
+  const isLarge = own !== undefined && lookup === "fresh" && !fitsEdge(own.entry);
   return {
     v: 1,
     trust: judge.trust(shardRequest),
@@ -87,7 +89,7 @@ export function inspect(
     lookup: lookup ?? (stored.length > 0 ? "other-variant" : "absent"),
     wholeBy,
     isInAnyCoding: siblingOf(ports, { ...shardRequest, coding: undefined }) !== undefined,
-    isJustChanged: ports.permits.isJustChanged(shardRequest.url, now()) || undefined,
+    notCopied: isLarge ? "large" : ports.permits.isJustChanged(shardRequest.url, now()) ? "changed" : undefined,
   };
 }
 

@@ -358,7 +358,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     },
     "wholeBy?": "text",
     isInAnyCoding: "boolean",
-    "isJustChanged?": true,
+    "notCopied?": { large: "", changed: "" },
   },
   "/watch": watch,
   "/trace answer": tracedResponse,

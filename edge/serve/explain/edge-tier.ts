@@ -13,7 +13,7 @@ const NOT_COPIED: Readonly<Record<NotCopied, string>> = {
   residency: "the route has a residency, and an edge may be anywhere",
   private: "the response belongs to one client",
   "cut-off": "the region is cut off, and grants no leases",
-  large: `the body is larger than ${EDGE_LIMITS.copyBytes / MiB} MiB`,
+  large: `the body is larger than ${EDGE_LIMITS.copyBytes / MiB} MiB, and is not stored in segments`,
   changed: `an unsafe request has changed the URL in the last ${SHARD_LIMITS.changedUncopiedMillis / 1000} seconds`,
 };
 
@@ -42,8 +42,5 @@ function whyNotCopied(
   if (route.edgeCache === "never") return "route";
   if (typeof report !== "object") return undefined;
   if (report.lookup === "unshared") return "private";
-  if (report.trust !== "full") return "cut-off";
-  const { bytes = 0 } = report.stored.find(({ matches }) => matches) ?? {};
-  if (bytes > EDGE_LIMITS.copyBytes) return "large";
-  return report.isJustChanged ? "changed" : undefined;
+  return report.trust === "full" ? report.notCopied : "cut-off";
 }

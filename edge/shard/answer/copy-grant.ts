@@ -27,6 +27,11 @@ export interface CopyPorts {
   readonly now: () => EpochMillis;
 }
 
+/** Whether an entry is small enough for a copy, or is the head of an object whose segments are. */
+export const fitsEdge = (entry: Entry): boolean =>
+  isHead(entry) ||
+  (entry.body !== undefined && entry.part === undefined && entry.body.byteLength <= EDGE_LIMITS.copyBytes);
+
 /** What the request's edge must know to keep a fresh entry; undefined if it may not. */
 export function grantCopy(
   { store, knowledge, permits, now }: CopyPorts,
@@ -35,9 +40,7 @@ export function grantCopy(
 ): CopyGrant | undefined {
   const { changes, vector } = knowledge;
   if (!isFromEdge(request.context) || leaseState.kind !== "leased" || changes === undefined) return undefined;
-  const isWhole = entry.body !== undefined && entry.part === undefined;
-  const fits = isHead(entry) || (isWhole && entry.body.byteLength <= EDGE_LIMITS.copyBytes);
-  if (!fits || !permits.permit(entry, now())) return undefined;
+  if (!fitsEdge(entry) || !permits.permit(entry, now())) return undefined;
   // No purge that is known here invalidates the entry, so the copy may carry all of them (stamp.ts).
   const stamp = { vector: join(entry.seen, vector), changes: { hub: changes.hub, count: changes.count } };
   return { vary: store.varyOf(key) ?? [], terms: entry.response.terms, id: idOf(entry), stamp };

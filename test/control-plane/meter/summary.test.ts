@@ -59,6 +59,20 @@ test.each([
   expect(summarise({ counters, distributions: {}, gauges: {} })).toMatchObject({ requests: 1, hits, cacheable });
 });
 
+test("only what an edge has answered from its copies is a hit at the edge", () => {
+  const counters = {
+    "meridian_requests_total|edge|hit|2xx|all": 5,
+    "meridian_requests_total|edge|collapsed|2xx|all": 1,
+    "meridian_requests_total|shard|hit|2xx|all": 3,
+    "meridian_confirmed_hits_total|all": 2,
+  };
+  expect(summarise({ counters, distributions: {}, gauges: {} })).toMatchObject({
+    hits: 9,
+    edgeHits: 5,
+    confirmedHits: 2,
+  });
+});
+
 test("only answers with 5xx are errors, and not those of a waiting room", () => {
   const counters = {
     "meridian_requests_total|none|refused|5xx|all": 16,

@@ -5,6 +5,7 @@ import { millis } from "../../../config/runtime/units.ts";
 import type { Scope } from "../../../control-plane/purge/event.ts";
 import { identityFields } from "../../../edge/http/compression.ts";
 import { Fields } from "../../../edge/http/fields.ts";
+import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import type { Inspection } from "../../../edge/shard/inspect.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
@@ -35,6 +36,17 @@ async function inspected(world: ShardWorld, path: string, fields: Record<string,
   expect(world.asked).toEqual([]);
   return found ?? expect.unreachable();
 }
+
+test.each([
+  [EDGE_LIMITS.copyBytes, undefined],
+  [EDGE_LIMITS.copyBytes + 1, "large"],
+])("of a body of %i bytes, the reason against copies is %s", async (length, notCopied) => {
+  const world = new ShardWorld();
+  const answer = world.send("/a");
+  (await world.only()).answer(200, FRESH, "x".repeat(length));
+  await answer;
+  expect(await inspected(world, "/a")).toMatchObject({ lookup: "fresh", notCopied });
+});
 
 test("a stored response is described with its tier, age, freshness, size and tags", async () => {
   const world = new ShardWorld();

@@ -52,6 +52,12 @@ it("prints aligned lines, what is not shown, and regions that do not answer", as
   ]);
 });
 
+it("says where a hit was answered", async () => {
+  const address = await api.start(() => stream({ ...REQUEST, hitFrom: "edge" }, { ...REQUEST, hitFrom: "confirmed" }));
+  const { out } = await runCommand(register, ["tail", "--api", address]);
+  expect(out).toMatch(/JP {2}at the edge\n.*JP {2}the edge's copy, confirmed by its shard$/);
+});
+
 it("continues where a stream has ended, and stops after the given number of requests", async () => {
   const address = await api.start((_, count) => stream(LISTENING, REQUEST, { kind: "ended", after: `end ${count}` }));
   const run = await runCommand(register, ["tail", "--count", "3", "--json", "--api", address]);

@@ -1,9 +1,7 @@
 // Whether an explanation expects copies at the edge, for every reason against them.
 
 import { expect, test } from "vitest";
-import type { StoredVariant } from "../../../../config/runtime/explanation.ts";
 import { routeSchema } from "../../../../config/schema/schema.ts";
-import { EDGE_LIMITS } from "../../../../edge/limits.ts";
 import type { Admitted } from "../../../../edge/request/admit.ts";
 import { edgeTier } from "../../../../edge/serve/explain/edge-tier.ts";
 import type { Inspection } from "../../../../edge/shard/inspect.ts";
@@ -12,24 +10,11 @@ const on = (settings: object = {}, passage: Admitted["passage"] = "cached") => (
   passage,
   route: routeSchema.parse({ name: "all", origin: "site", ...settings }) as Admitted["route"],
 });
-const sized = (bytes: number): StoredVariant[] => [
-  {
-    tiers: ["memory"],
-    matches: true,
-    selectedBy: {},
-    status: 200,
-    bytes,
-    ageSeconds: 1,
-    freshSeconds: 1,
-    tags: [],
-    purges: [],
-  },
-];
 const report = (over: Partial<Inspection> = {}): Inspection => ({
   v: 1,
   trust: "full",
   drained: [],
-  stored: sized(EDGE_LIMITS.copyBytes),
+  stored: [],
   lookup: "fresh",
   isInAnyCoding: true,
   ...over,
@@ -41,15 +26,15 @@ test.each([
   ["residency", on({ residency: ["weur"] }), report()],
   ["private", on(), report({ lookup: "unshared" })],
   ["cut-off", on(), report({ trust: "serve" })],
-  ["large", on(), report({ stored: sized(EDGE_LIMITS.copyBytes + 1) })],
-  ["changed", on(), report({ isJustChanged: true })],
+  ["large", on(), report({ notCopied: "large" })],
+  ["changed", on(), report({ notCopied: "changed" })],
 ])("there is no copy for the reason %s", (because, admitted, inspected) => {
   expect(edgeTier(admitted, inspected)).toMatchObject({ copies: false, because });
 });
 
 test("a fresh hit is copied, a fill only by the hit after it", () => {
   expect(edgeTier(on(), report()).text).toMatch(/^Keeps a copy of the next response/);
-  expect(edgeTier(on(), report({ lookup: "absent", stored: [] })).text).toMatch(/^Asks the region/);
+  expect(edgeTier(on(), report({ lookup: "absent" })).text).toMatch(/^Asks the region/);
 });
 
 test("without a report only the route is judged", () => {
