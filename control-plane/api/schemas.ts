@@ -58,7 +58,7 @@ export const receiptSchema = z
     id: z.string().meta({ description: "The purge's dot: region, incarnation and number in its hub's log" }),
     state: z.enum(["accepted", "applied", "complete", "partial"]).meta({
       description:
-        "accepted: durable in two hubs; applied: the shards known to each hub have acknowledged it; complete: no node can serve an older response; partial: a region is unreachable (not final)",
+        "accepted: durable in two hubs; applied: the shards known to each hub have acknowledged it, and edges' long leases have expired; complete: no node can serve an older response; partial: a region is unreachable (not final)",
     }),
     soft: z.boolean(),
     scopes: receiptScopesSchema,

@@ -83,7 +83,10 @@ export class MeridianClient {
     const receipt = this.#read<Receipt>(answer, "signature");
     if (answer.status === 200) return receipt;
     if (request.timeoutSeconds === undefined && receipt.edgeLeasesUntil !== undefined) {
-      return this.purge({ ...request, idempotencyKey, timeoutSeconds: CLIENT_LIMITS.clientEdgeLeasesSeconds });
+      const longer = { ...request, idempotencyKey, timeoutSeconds: CLIENT_LIMITS.clientEdgeLeasesSeconds };
+      // The purge is accepted, whatever becomes of this request: the error below says so.
+      const later = await this.purge(longer).catch(() => undefined);
+      if (later !== undefined) return later;
     }
     const { id, state, missing, edgeLeasesUntil } = receipt;
     const edges = edgeLeasesUntil === undefined ? "" : ` It waits for edgeLeaseSeconds until ${edgeLeasesUntil}.`;

@@ -63,6 +63,16 @@ async function deploy(answering: Answering, inputs: Record<string, string>) {
 const ended = { kind: "ended", warm: 2, unstored: 0, passedOver: 0, failed: 1, bytes: 9, left: [], omitted: 0 };
 const failed = { kind: "failed", url: "https://h/b", region: "weur", detail: "no answer\nfrom it" };
 
+test.each([
+  ["", 0, 2],
+  ["60", 1, 1],
+])("a purge that waits for long leases, with the timeout %j, exits with %i", async (timeout, exit, requests) => {
+  const waiting = { status: 202, body: { ...RECEIPT, state: "accepted", edgeLeasesUntil: "2026-11-20T10:16:12.000Z" } };
+  const answering = () => (api.asked.length > 1 ? { status: 200, body: { ...RECEIPT, state: "complete" } } : waiting);
+  expect((await deploy(answering, { tags: "blog", "timeout-seconds": timeout })).exit).toBe(exit);
+  expect(api.asked.map(({ body }) => body)).toEqual(Array(requests).fill(api.asked[0]?.body));
+});
+
 test("a deployment purges what changed, waits, and then warms what is newer", async () => {
   const run = await deploy(
     ({ url }) =>

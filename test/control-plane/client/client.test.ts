@@ -71,6 +71,14 @@ describe("a purge", () => {
     expect(error?.message).toContain("It waits for edgeLeaseSeconds until 2026-11-20T10:16:12.000Z.");
   });
 
+  test("that waits for long leases is not reported as failed if the API stops answering", async () => {
+    const { value } = await outcomeOf(clientAs("purge").purge({ tags: ["a"] }));
+    const waiting = () => Response.json({ ...value, edgeLeasesUntil: "2026-11-20T10:16:12.000Z" }, { status: 202 });
+    faults = [waiting, noAnswer, noAnswer, noAnswer, noAnswer];
+    const { error } = await outcomeOf(clientAs("purge").purge({ tags: ["a"], wait: "complete" }));
+    expect(error).toMatchObject({ code: "not-reached", receipt: { id: value?.id } });
+  });
+
   test("without an answer is repeated with the same key, and so is one purge", async () => {
     faults = [noAnswer, () => new Response("", { status: 502 })];
     const { value } = await outcomeOf(clientAs("purge").purge({ tags: ["a"] }));

@@ -59,7 +59,9 @@ export function provePurge(
   if (applied) proven.push("The hubs report that their shards have acknowledged it.");
   if (lacking.length > 0) notProven.push(`These hubs do not have it yet: ${lacking.join(", ")}.`);
   if (silent.length > 0) notProven.push(`These hubs did not answer: ${silent.join(", ")}.`);
-  if (!applied)
+  if (!applied && receipt.edgeLeasesUntil !== undefined)
+    notProven.push(`The receipt is ${receipt.state}: edges have long leases until ${receipt.edgeLeasesUntil}.`);
+  else if (!applied)
     notProven.push(`The receipt is ${receipt.state}: as far as is known, some shards have not acknowledged it.`);
   if (receipt.state === "complete")
     proven.push("Every lease from before it has expired: no node serves an older response any more.");
