@@ -13,6 +13,7 @@ import type { LogLimits } from "../../../control-plane/hub/log/compaction.ts";
 import { answers, messages } from "../../../control-plane/hub/messages.ts";
 import type { HubMemory, HubNote, HubPlace, HubPorts, Timer } from "../../../control-plane/hub/ports.ts";
 import type { CountsByRegion } from "../../../control-plane/hub/rollout/trial.ts";
+import type { RegionChanges } from "../../../control-plane/purge/changes.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { SyncResponse } from "../../../control-plane/purge/wire.ts";
@@ -48,6 +49,9 @@ export class FakeShard {
   isolate: string;
   purges = new PurgeSet();
   drained: readonly RegionId[] = [];
+  changes: RegionChanges | undefined;
+  /** How long its edges may still answer without what it is told. */
+  appliesIn: Millis | undefined;
   answering = true;
 
   constructor(isolate: string) {
@@ -259,7 +263,9 @@ export class Network {
               this.at(1, () => {
                 shard.purges.merge(copy(request));
                 if (request.drained !== undefined) shard.drained = request.drained;
-                const answer = { v: 1, isolate: shard.isolate, vector: shard.purges.vector } as const;
+                shard.changes = request.changes ?? shard.changes;
+                const { isolate, purges, appliesIn } = shard;
+                const answer = { v: 1, isolate, vector: purges.vector, appliesIn } as const;
                 this.at(1, () => lives() && resolve(answer));
               });
             }
