@@ -69,6 +69,12 @@ export class Book {
   readonly breaches: Breach[] = [];
   /** Responses with a page, by the bounds that applied to them. */
   readonly counts = { checked: 0, bounded: 0, demanding: 0, cutOff: 0 };
+  /** Those from an edge's copy: hits in its memory and its data centre's store, and copies that a shard confirmed. */
+  readonly copies = {
+    memory: { checked: 0, bounded: 0 },
+    store: { checked: 0, bounded: 0 },
+    confirmed: { checked: 0, bounded: 0 },
+  };
 
   /** The origin's current version. */
   version(page: Page): number {
@@ -106,6 +112,9 @@ export class Book {
     this.counts.checked += 1;
     if (hard !== undefined) this.counts.bounded += 1;
     if (demanded !== undefined) this.counts.demanding += 1;
+    const copy = copyIn(seen.cacheStatus);
+    if (copy !== undefined) this.copies[copy].checked += 1;
+    if (copy !== undefined && hard !== undefined) this.copies[copy].bounded += 1;
     const isUnasked = isHitWithoutLease(seen.cacheStatus);
     if (isUnasked) this.counts.cutOff += 1;
     if (version === "mixed") return void this.breaches.push({ promise: "one version", seen, bound: undefined });
@@ -122,6 +131,13 @@ export class Book {
 }
 
 const isOlder = (version: number, bound: Bound | undefined): boolean => bound !== undefined && version < bound.version;
+
+/** How an edge's copy has answered, if one did. */
+function copyIn(cacheStatus: string): keyof Book["copies"] | undefined {
+  if (/detail=confirmed/.test(cacheStatus)) return "confirmed";
+  if (!/meridian-edge; ?hit/.test(cacheStatus)) return undefined;
+  return /detail=store/.test(cacheStatus) ? "store" : "memory";
+}
 
 /** Whether some tier served a stored response without a lease and without revalidation. */
 const isHitWithoutLease = (cacheStatus: string): boolean =>

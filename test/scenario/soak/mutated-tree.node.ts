@@ -10,6 +10,10 @@ import type { Mutant } from "../../sim/mutants.ts";
 import { mutatedFile } from "../../sim/mutate.node.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
+const ENTRY = "test/scenario/soak/forgetful.worker.ts";
+
+/** The entry that the launcher bundles for a soak without a mutant. */
+export const SOAK_ENTRY = join(ROOT, ENTRY);
 
 export interface MutatedTree {
   /** The entry that the launcher bundles. */
@@ -20,12 +24,12 @@ export interface MutatedTree {
 /** Copies the tree, with `mutant` in it. Throws unless exactly one tag has its name. */
 export async function mutatedTree(mutant: Mutant): Promise<MutatedTree> {
   const folder = await mkdtemp(join(tmpdir(), "meridian-mutant-"));
-  for (const part of ["edge", "origin", "control-plane", "config"]) {
+  for (const part of ["edge", "origin", "control-plane", "config", ENTRY]) {
     await cp(join(ROOT, part), join(folder, part), { recursive: true });
   }
   await symlink(join(ROOT, "node_modules"), join(folder, "node_modules"));
   const { file, source } = mutatedFile(mutant);
   await writeFile(join(folder, file), source);
-  const workerEntry = join(folder, "edge/local/local.worker.ts");
+  const workerEntry = join(folder, ENTRY);
   return { workerEntry, remove: () => rm(folder, { recursive: true, force: true }) };
 }

@@ -4,7 +4,7 @@
 import type { Config } from "../../../config/schema/schema.ts";
 
 export type Policy = Config["routes"][number]["whenCutOff"];
-/** One for each policy, and one with copies at edges. */
+/** One for each policy, and two with copies at edges. */
 export const ROUTES: readonly {
   readonly name: string;
   readonly policy: Policy;
@@ -14,6 +14,7 @@ export const ROUTES: readonly {
   { name: "serve", policy: "serve", edgeCache: "never" },
   { name: "refuse", policy: "refuse", edgeCache: "never" },
   { name: "copied", policy: "revalidate", edgeCache: "auto" },
+  { name: "copied-serve", policy: "serve", edgeCache: "auto" },
 ];
 const HOSTS = ["a.test", "b.test"] as const;
 const SECTIONS = ["one", "two"] as const;

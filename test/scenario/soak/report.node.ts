@@ -34,6 +34,8 @@ export function soakTable(outcome: SoakOutcome): string {
   const took = (purges: readonly Purge[]): readonly number[] =>
     purges.map(({ completeAfterMillis }) => completeAfterMillis ?? 0);
   const soft = purger.purges.filter(({ severity }) => severity === "soft").length;
+  const copies = (how: keyof typeof book.copies): string =>
+    `${book.copies[how].checked}, of which a complete purge bounded ${book.copies[how].bounded}`;
   const rows: readonly (readonly [string, string])[] = [
     ["purges asked for", `${purger.asked} in ${outcome.seconds} s`],
     ["accepted", `${purger.accepted.size} (${soft} of them soft)`],
@@ -47,6 +49,9 @@ export function soakTable(outcome: SoakOutcome): string {
     ["pages checked", `${book.counts.checked}`],
     ["... of which a complete purge bounded", `${book.counts.bounded}`],
     ["... which named a purge to be read after", `${book.counts.demanding}`],
+    ["... hits in an edge's memory", copies("memory")],
+    ["... hits in a data centre's store", copies("store")],
+    ["... copies that a shard confirmed", copies("confirmed")],
     ["answers without a page", told(clients.without)],
     ["served without a lease, and said so", `${book.counts.cutOff}`],
     ["links cut, processes killed, disks lost", `${faults.cuts}, ${faults.kills}, ${faults.disksLost}`],

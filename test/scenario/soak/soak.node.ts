@@ -10,7 +10,7 @@ import { MUTANTS } from "../../sim/mutants.ts";
 import { Book } from "./book.ts";
 import { Clients } from "./clients.node.ts";
 import { Faults, nextFault } from "./faults.node.ts";
-import { mutatedTree } from "./mutated-tree.node.ts";
+import { mutatedTree, SOAK_ENTRY } from "./mutated-tree.node.ts";
 import { PAGES } from "./pages.ts";
 import { Purger, wishBy } from "./purger.node.ts";
 import { configurationFor, type Site, startSite } from "./site.node.ts";
@@ -65,7 +65,7 @@ export async function soak(options: SoakOptions): Promise<SoakOutcome> {
       regions: options.regions,
       distances: "emulated",
       input: configurationFor(site.url, options.regions),
-      ...(tree === undefined ? {} : { workerEntry: tree.workerEntry }),
+      workerEntry: tree?.workerEntry ?? SOAK_ENTRY,
       onEvent: (event) => event.kind === "step" && options.say(event.step),
     });
     return await run(options, { cdn, site, book, chances });
@@ -121,8 +121,15 @@ async function run(options: SoakOptions, { cdn, site, book, chances }: World): P
   await purger.stop();
   if (book.breaches.length === 0) problems.push(...(await afterHealing(options, { cdn, book, purger, clients }, said)));
   await clients.stop();
+  if (book.breaches.length === 0) problems.push(...untested(book));
   return { book, purger, clients, faults, originRequests: site.requests(), seconds: seconds(), problems };
 }
+
+/** A soak shows nothing about a way of answering that no complete purge has bounded. */
+const untested = ({ copies }: Book): string[] =>
+  Object.entries(copies)
+    .filter(([, { bounded }]) => bounded === 0)
+    .map(([how]) => `no edge answered a purged page from a copy (${how}): the soak was too short, or copies fail`);
 
 /** Sends many purges to one region at once, and resolves when the first are accepted. */
 async function burst(purger: Purger, region: RegionId, chance: Chance): Promise<void> {
