@@ -77,6 +77,7 @@ export const FAMILIES = [
  * request one page at once. `outages`: the same, while the origin answers with errors. `quiet`, `quiet-cut`: a
  * region's first requests after a pause (pauses.ts).
  * `long-leases`: an edge gets a long lease right before a purge, while hubs restart or their configuration changes.
+ * The families of copies and their leases are described in stored-copies.ts.
  */
 export type Family = (typeof FAMILIES)[number];
 

@@ -13,12 +13,13 @@ const described = (failed: Awaited<ReturnType<typeof search>>["failed"]): string
   failed && `${failed.check}: ${failed.detail}\nThe story: npm run simulate -- --seed ${failed.seed}`;
 
 test(`${SEEDS} seeds from ${FIRST} find no broken guarantee`, async () => {
-  const { runs, purges, requests, failed } = await search(FIRST, SEEDS, undefined, 2);
+  const { runs, purges, requests, edge, failed } = await search(FIRST, SEEDS, undefined, 2);
   expect(described(failed)).toBeUndefined();
   expect(runs).toBe(SEEDS);
   // The runs must contain the relevant events.
   expect(purges).toBeGreaterThan(3 * SEEDS);
   expect(requests).toBeGreaterThan(30 * SEEDS);
+  for (const [how, responses] of Object.entries(edge)) expect(responses, how).toBeGreaterThan(SEEDS / 20);
 });
 
 // One process for each: a process that loads the product takes as long as dozens of seeds.
