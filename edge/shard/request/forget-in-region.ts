@@ -8,7 +8,7 @@ import type { After } from "../../../config/runtime/timers.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import type { OwnRing } from "../../ring/own-ring.ts";
 import type { Change, EdgesBefore } from "../../tier/wire.ts";
-import type { Knowledge } from "../purges/purge-knowledge.ts";
+import { ANY_LEASE, type Knowledge } from "../purges/purge-knowledge.ts";
 
 /** Whether all shards have confirmed a change, and what edges may still do with responses from before. */
 export interface Notified {
@@ -18,7 +18,7 @@ export interface Notified {
 
 export interface RegionShards {
   readonly ring: Pick<OwnRing, "shards" | "isChanging">;
-  readonly knowledge: Pick<Knowledge, "ensure" | "newsAge">;
+  readonly knowledge: Pick<Knowledge, "consult" | "newsAge">;
   readonly after: After;
   /** Notifies shards by index, the own one included. Never rejects. */
   readonly notify: (shards: readonly number[], change: Change) => Promise<Notified>;
@@ -30,7 +30,8 @@ export async function forgetInRegion(
   change: Change,
 ): Promise<"done" | "failed"> {
   const notifyAll = (): Promise<Notified> => notify([...new Array(ring.shards).keys()], change);
-  await knowledge.ensure({});
+  // The hub's answer has the ring. Whether it has heard other hubs does not matter here.
+  await knowledge.consult({}, ANY_LEASE);
   const rounds = [await notifyAll()];
   // mutant: changes-sent-once
   if (ring.isChanging || rounds.some(wasRead)) rounds.push(await notifyAll());

@@ -19,7 +19,7 @@ async function notified(
   const result = await forgetInRegion(
     {
       ring,
-      knowledge: { ensure: async () => ({ kind: "leased" }), newsAge: millis(newsAge) },
+      knowledge: { consult: async () => ({ kind: "leased" }), newsAge: millis(newsAge) },
       after: () => () => undefined,
       notify: async (shards): Promise<Notified> => {
         rounds.push(shards);
