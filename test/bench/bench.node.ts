@@ -14,6 +14,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
   uncached    requests that no cache can answer: uploads and bypassed ones, from three regions at their distances
   overload    responses in time while a shard gets up to four times as many requests as it can process; --local: the
               same for a region of the local run
+  crowd       ten thousand clients on one cold page in one region: answers, origin requests, memory
   healthy-origin  cold pages, cold images and a private page, as multiples of the time without Meridian
   slow-origin how many requests an origin gets at a time while it is slow, in virtual time
   hedging     whether a second request to an origin would help when the first one takes long
@@ -31,6 +32,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
 const PARTS: Readonly<Record<string, readonly [script: string, ...options: string[]]>> = {
   alarms: ["./equal-runs.node.ts"],
   connections: ["./connections.node.ts"],
+  crowd: ["./crowd.node.ts"],
   deploy: ["./deploy.node.ts"],
   door: ["./door.node.ts"],
   "healthy-origin": ["./healthy-origin.node.ts"],

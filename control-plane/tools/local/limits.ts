@@ -37,6 +37,15 @@ export const LOCAL_LIMITS = {
    * stall before it counts as unresponsive.
    */
   regionOverloadMillis: 3_000,
+  /** So many requests for one URL that wait for an origin are a crowd. Hits rarely wait, and never so many. */
+  crowdRequests: 64,
+  /** How long after its fill a crowd's requests are no overload: a busy process answers a full door in that time. */
+  crowdMillis: 20_000,
+  /**
+   * Requests of a crowd that a region gets before it answers one; the others wait at the door, without a second
+   * connection. It is as many as an edge sends straight to an origin, so long polls are not held back.
+   */
+  crowdParkedRequests: 4_096,
   /**
    * How long a region may take to start before the launcher reports a failure. A fault of the runtime shows at once, so
    * this is only for one that hangs. Five regions have taken half a minute to start on two busy cores.
@@ -73,9 +82,9 @@ export const LOCAL_LIMITS = {
   requestLogBytes: 64 * MiB,
   requestLogBatchBytes: 4 * MiB,
   /**
-   * Client connections of a door; more get 503, and beyond the second value are closed. Each takes at least two file
-   * descriptors.
+   * Client connections of a door; more get 503, and beyond the second value are closed. Each takes a file descriptor,
+   * and another while its request is at a region.
    */
-  doorConnections: 4_096,
+  doorConnections: 12_288,
   doorConnectionsRefused: 1_024,
 } as const;

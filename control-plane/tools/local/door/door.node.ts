@@ -217,7 +217,8 @@ function refuse(response: ServerResponse, { status, fields, body }: DoorProblem)
 
 /** Opens a server on 127.0.0.1. Returns its port. Throws `PortInUse` if the port is unavailable. */
 export async function openOn(server: Server, port: number, purpose = "door"): Promise<number> {
-  server.listen(port, "127.0.0.1");
+  // With Node's default of 511, most clients of a crowd would have to connect again, after pauses that double.
+  server.listen({ port, host: "127.0.0.1", backlog: LOCAL_LIMITS.doorConnections });
   try {
     await once(server, "listening");
   } catch (error) {

@@ -71,7 +71,8 @@ export async function hand(request: IncomingMessage, response: ServerResponse, p
     place?.leave();
   });
   for (const target of passage.targets) {
-    place = target.queue?.enter();
+    place?.leave();
+    place = target.queue?.enter(`${request.headers.host}${request.url}`);
     const turn = await place?.turn;
     if (abandoned) return { kind: "abandoned" };
     if (turn === "overloaded") return { kind: "overloaded" };

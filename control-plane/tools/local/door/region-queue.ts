@@ -5,6 +5,9 @@
 // Requests that wait for an origin do not count. The door recognizes them by a probe that is sent after them: once the
 // process has answered it, it has done for them what it could. So the door neither measures how fast a region is, nor
 // limits how many requests wait for a slow origin.
+//
+// Many requests for one URL that wait for an origin are a *crowd*. They pile up at the door because they arrive at
+// once, and one fill answers all. So they are no overload: they wait in a queue of their own, after all others.
 
 import { between, type EpochMillis } from "../../../../config/runtime/units.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
@@ -15,25 +18,42 @@ export type Turn = "send" | "overloaded" | "silent" | "left";
 export interface QueuePlace {
   /** Never rejects. */
   readonly turn: Promise<Turn>;
-  /** Must be called when the client leaves. That frees no place at the region, which processes the request anyway. */
+  /**
+   * Must be called when the client leaves or the request fails. That frees no place at the region, which processes the
+   * request anyway.
+   */
   readonly leave: () => void;
   /** Must be called when the region has answered. */
   readonly answered: () => void;
 }
 
 interface Queued {
+  readonly url: string;
   readonly since: EpochMillis;
   readonly resolve: (turn: Turn) => void;
+}
+
+/** The requests for one URL, once one of them has waited for an origin. */
+interface OfOneUrl {
+  /** Those that the region has, and that do not need its process. */
+  readonly parked: Set<Queued>;
+  /** Those of a crowd that wait at the door, oldest first. */
+  readonly waiting: Queued[];
+  /** When so many were last parked that they were a crowd. */
+  crowdedAt: EpochMillis | undefined;
 }
 
 /** The requests of one door to one region. */
 export class RegionQueue {
   readonly #now: () => EpochMillis;
   readonly #probe: () => Promise<boolean>;
-  /** Requests that were sent, and may still need the process. */
-  readonly #sent = new Set<Queued>();
+  /** Requests that were sent, and may still need the process; false once their client has left. */
+  readonly #sent = new Map<Queued, boolean>();
   /** Oldest first; at most one for each connection of the door. */
-  readonly #waiting: Queued[] = [];
+  #waiting: Queued[] = [];
+  /** URLs with parked requests, and those of crowds. */
+  readonly #urls = new Map<string, OfOneUrl>();
+  readonly #crowds = new Map<string, OfOneUrl>();
   /** When the region last kept up with its clients: only late requests were waiting, or none. */
   #keptUpAt: EpochMillis;
   #isProbing = false;
@@ -46,53 +66,119 @@ export class RegionQueue {
   }
 
   /** Queues a request. */
-  enter(): QueuePlace {
+  enter(url: string): QueuePlace {
     const { promise: turn, resolve } = Promise.withResolvers<Turn>();
-    const queued: Queued = { since: this.#now(), resolve };
+    const queued: Queued = { url, since: this.#now(), resolve };
     if (this.#waiting.length === 0) this.#keptUpAt = queued.since;
-    this.#waiting.push(queued);
+    const crowd = this.#crowds.get(url);
+    (crowd !== undefined && this.#isCrowded(crowd) ? crowd.waiting : this.#waiting).push(queued);
     this.#advance();
+    let isAnswered = false;
     return {
       turn,
       leave: () => {
-        const index = this.#waiting.indexOf(queued);
-        if (index >= 0) this.#waiting.splice(index, 1);
+        if (isAnswered) return;
+        for (const waiting of [this.#waiting, this.#crowds.get(url)?.waiting ?? []]) {
+          const index = waiting.indexOf(queued);
+          if (index >= 0) waiting.splice(index, 1);
+        }
+        if (this.#sent.has(queued)) this.#sent.set(queued, false);
         resolve("left");
+        if (this.#unpark(queued)) this.#advance();
       },
       answered: () => {
-        if (this.#sent.delete(queued)) this.#advance();
+        isAnswered = true;
+        if (this.#sent.delete(queued) || this.#unpark(queued)) this.#advance();
       },
     };
   }
 
   #advance(): void {
     const now = this.#now();
-    /** The index of the oldest request that is not late; -1 if there is none. */
-    const timely = (): number =>
-      this.#waiting.findIndex(({ since }) => between(since, now) <= LOCAL_LIMITS.regionQueueMillis);
     while (this.#sent.size < LOCAL_LIMITS.regionRequests) {
+      const waiting = this.#nextQueue();
       // Late requests come last. If the oldest always came first, all would be late, and their clients about to leave.
-      const [next] = this.#waiting.splice(Math.max(0, timely()), 1);
+      const [next] = waiting?.splice(Math.max(0, firstTimely(waiting, now)), 1) ?? [];
       if (next === undefined) break;
-      this.#sent.add(next);
+      this.#sent.set(next, true);
       next.resolve("send");
     }
     // After a burst, however large, late requests have their turn. In an overload, newer ones always come first.
-    const firstTimely = timely();
-    if (firstTimely < 0) this.#keptUpAt = now;
-    else if (between(this.#keptUpAt, now) > LOCAL_LIMITS.regionOverloadMillis) {
-      for (const { resolve } of this.#waiting.splice(0, firstTimely)) resolve("overloaded");
+    const timely = firstTimely(this.#waiting, now);
+    if (timely < 0) this.#keptUpAt = now;
+    const isOverloaded = between(this.#keptUpAt, now) > LOCAL_LIMITS.regionOverloadMillis;
+    if (isOverloaded) dismiss(this.#waiting.splice(0, timely), "overloaded");
+    for (const [url, crowd] of this.#crowds) {
+      if (this.#isCrowded(crowd)) continue;
+      if (isOverloaded) dismiss(crowd.waiting.splice(0), "overloaded");
+      if (crowd.waiting.length === 0) this.#crowds.delete(url);
     }
-    if (this.#waiting.length > 0 && !this.#isProbing) void this.#waitForProcess();
+    if (this.#nextQueue() !== undefined && !this.#isProbing) void this.#waitForProcess();
+  }
+
+  /** The queue whose turn it is; undefined if no request may be sent. */
+  #nextQueue(): Queued[] | undefined {
+    if (this.#waiting.length > 0) return this.#waiting;
+    for (const { waiting, parked } of this.#crowds.values())
+      if (waiting.length > 0 && parked.size < LOCAL_LIMITS.crowdParkedRequests) return waiting;
+    return undefined;
+  }
+
+  #isCrowded({ parked, crowdedAt }: OfOneUrl): boolean {
+    if (parked.size >= LOCAL_LIMITS.crowdRequests) return true;
+    return crowdedAt !== undefined && between(crowdedAt, this.#now()) <= LOCAL_LIMITS.crowdMillis;
+  }
+
+  #park(queued: Queued): void {
+    const { url } = queued;
+    const ofUrl = this.#urls.get(url) ??
+      this.#crowds.get(url) ?? { parked: new Set(), waiting: [], crowdedAt: undefined };
+    this.#urls.set(url, ofUrl);
+    ofUrl.parked.add(queued);
+    if (ofUrl.parked.size !== LOCAL_LIMITS.crowdRequests) return;
+    this.#crowds.set(url, ofUrl);
+    for (const other of this.#waiting) if (other.url === url) ofUrl.waiting.push(other);
+    this.#waiting = this.#waiting.filter((other) => other.url !== url);
+  }
+
+  /** Whether the request was parked. */
+  #unpark(queued: Queued): boolean {
+    const ofUrl = this.#urls.get(queued.url);
+    if (ofUrl === undefined || !ofUrl.parked.has(queued)) return false;
+    if (ofUrl.parked.size >= LOCAL_LIMITS.crowdRequests) ofUrl.crowdedAt = this.#now();
+    ofUrl.parked.delete(queued);
+    if (ofUrl.parked.size === 0) this.#urls.delete(queued.url);
+    return true;
   }
 
   async #waitForProcess(): Promise<void> {
     this.#isProbing = true;
-    const before = [...this.#sent];
+    const before = [...this.#sent.keys()];
     const isAlive = await this.#probe();
     this.#isProbing = false;
-    for (const queued of before) this.#sent.delete(queued);
-    if (!isAlive) for (const { resolve } of this.#waiting.splice(0)) resolve("silent");
+    for (const queued of before) {
+      if (this.#sent.get(queued) === true) this.#park(queued);
+      this.#sent.delete(queued);
+    }
+    if (!isAlive) {
+      dismiss(this.#waiting.splice(0), "silent");
+      for (const { waiting } of this.#crowds.values()) dismiss(waiting.splice(0), "silent");
+    }
     this.#advance();
   }
+}
+
+function dismiss(requests: readonly Queued[], turn: Turn): void {
+  for (const { resolve } of requests) resolve(turn);
+}
+
+/** The index of the oldest request that is not late; -1 if there is none. */
+function firstTimely(waiting: readonly Queued[], now: EpochMillis): number {
+  let [low, high] = [0, waiting.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (between((waiting[middle] as Queued).since, now) <= LOCAL_LIMITS.regionQueueMillis) high = middle;
+    else low = middle + 1;
+  }
+  return low === waiting.length ? -1 : low;
 }

@@ -15,9 +15,20 @@ interface Endpoint {
  */
 export function watch(target: Endpoint, onSilent: () => void): () => void {
   const probing = setTimeout(async () => {
-    if (!(await answersProbe(target, LIMITS.aliveProbeTimeoutMillis))) onSilent();
+    if (!(await sharedProbe(target))) onSilent();
   }, LIMITS.aliveProbeAfterMillis);
   return () => clearTimeout(probing);
+}
+
+/** The probes under way, by target. With one for each request, a crowd would make its own target look hung. */
+const probes = new Map<string, Promise<boolean>>();
+
+function sharedProbe(target: Endpoint): Promise<boolean> {
+  const name = `${target.host}:${target.port}`;
+  const probe =
+    probes.get(name) ?? answersProbe(target, LIMITS.aliveProbeTimeoutMillis).finally(() => probes.delete(name));
+  probes.set(name, probe);
+  return probe;
 }
 
 /**

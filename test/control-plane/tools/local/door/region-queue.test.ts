@@ -49,7 +49,7 @@ class Client {
 
   constructor(world: World, { queued }: { readonly queued: boolean }) {
     this.#since = world.now;
-    this.#place = queued ? world.queue.enter() : undefined;
+    this.#place = queued ? world.queue.enter("/page") : undefined;
     void this.#ask(world);
   }
 
@@ -121,7 +121,7 @@ describe("a region of the local run", () => {
   test("refuses nobody because it stalls after a quiet time", async () => {
     const world = new World();
     // They wait for an origin.
-    for (let sent = 0; sent < LOCAL_LIMITS.regionRequests; sent += 1) world.queue.enter();
+    for (let sent = 0; sent < LOCAL_LIMITS.regionRequests; sent += 1) world.queue.enter("/page");
     await world.pass(10_000);
     for (let work = 0; work < 800; work += COST_MILLIS) void world.process();
     await world.pass(2 * STEP_MILLIS);
@@ -130,6 +130,58 @@ describe("a region of the local run", () => {
     const second = new Client(world, { queued: true });
     await world.pass(1_000);
     expect([first.outcome, second.outcome]).toEqual(["answered", "answered"]);
+  });
+});
+
+describe("a crowd", () => {
+  /** Requests for one cold page arrive at twice the process's capacity, and wait until the fill ends. */
+  async function crowd(urlOf: (index: number) => string): Promise<Set<Outcome>> {
+    const world = new World();
+    const fill = Promise.withResolvers<void>();
+    const outcomes: Outcome[] = [];
+    const visit = async (index: number): Promise<void> => {
+      outcomes[index] = "waiting";
+      const place = world.queue.enter(urlOf(index));
+      outcomes[index] = await place.turn;
+      if (outcomes[index] !== "send") return;
+      await world.process();
+      await fill.promise;
+      place.answered();
+      outcomes[index] = "answered";
+    };
+    const arrive = () => void (world.now % (COST_MILLIS / 2) === 0 && visit(outcomes.length));
+    await world.pass(2_500, arrive);
+    fill.resolve();
+    await world.pass(5_000, arrive);
+    await world.pass(15_000);
+    return new Set(outcomes);
+  }
+
+  test("is no overload, although as many requests for different pages are", async () => {
+    expect(await crowd(() => "/cold")).toEqual(new Set(["answered"]));
+    expect(await crowd((index) => `/page-${index}`)).toContain("overloaded");
+  });
+
+  test("waits at the door once the region has enough of it, and holds up no other page", async () => {
+    const queue = new RegionQueue(
+      () => epochMillis(0),
+      async () => true,
+    );
+    const sent: QueuePlace[] = [];
+    const enter = (url: string): void => {
+      const place = queue.enter(url);
+      void place.turn.then(() => sent.push(place));
+    };
+    const { crowdParkedRequests, regionRequests } = LOCAL_LIMITS;
+    for (let count = 0; count < 2 * crowdParkedRequests; count += 1) enter("/cold");
+    await new Promise(setImmediate);
+    const before = sent.length;
+    expect(before).toBeLessThanOrEqual(crowdParkedRequests + 2 * regionRequests);
+    expect(await queue.enter("/other").turn).toBe("send");
+    for (const place of sent.slice(0, 1_000)) place.answered();
+    for (const place of sent.slice(1_000, 2_000)) place.leave();
+    await new Promise(setImmediate);
+    expect(sent.length - before).toBeGreaterThan(2_000 - 2 * regionRequests);
   });
 });
 
@@ -143,7 +195,7 @@ describe("a place at the region", () => {
     );
     const turns: Turn[] = [];
     const places = Array.from({ length: requests }, () => {
-      const place = queue.enter();
+      const place = queue.enter("/page");
       void place.turn.then((turn) => turns.push(turn));
       return place;
     });

@@ -1,0 +1,135 @@
+// `npm run bench -- crowd`: many clients of one region request one cold page at once, each on its own connection and
+// with a browser's fields and cookies. For each kind of page it reports the answers, the origin's requests, the slowest
+// client, and how much the region's process has grown. It reports and never fails because of a number.
+
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer, get, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { parseArgs } from "node:util";
+import { navigationFields } from "../fixtures/browser-fields.ts";
+
+const FRESH = { "content-type": "text/html", "cache-control": "max-age=600" };
+const whole = (length: number) => (response: ServerResponse) =>
+  void response.writeHead(200, { ...FRESH, "content-length": length }).end(Buffer.alloc(length, "x"));
+
+/** How the origin answers, by the page's name. */
+const PAGES: Readonly<Record<string, (response: ServerResponse) => void>> = {
+  plain: whole(1_000),
+  "no-copies": whole(1_000),
+  large: whole(300_000),
+  languages: (response) => whole(1_000)(response.setHeader("vary", "Accept-Language")),
+  streamed: (response) => {
+    response.writeHead(200, FRESH).write("head ".repeat(400));
+    setTimeout(() => response.end("foot"), 2_000);
+  },
+  failing: (response) => void response.writeHead(502, { "content-length": 4 }).end("down"),
+};
+const LANGUAGES = ["en", "de", "fr", "es"];
+
+const HELP = `Usage: npm run bench -- crowd [options]
+
+  --clients N     (default 10000)
+  --pages NAMES   (default ${Object.keys(PAGES).join(",")})
+  --origin-ms N   how long the origin takes (default 1000)
+  --edge          connect to the region's own port instead of the front door
+  --port N        of the front door (default 24687)
+  --help          show this`;
+
+interface Crowd {
+  readonly url: string;
+  readonly clients: number;
+}
+interface Answers {
+  readonly counts: Record<string, number>;
+  readonly slowest: number;
+}
+
+/** Sends a crowd. It runs in a process of its own, because the front door needs the launcher's. */
+async function send({ url, clients }: Crowd): Promise<Answers> {
+  const counts: Record<string, number> = {};
+  const startedAt = performance.now();
+  const visit = (visitor: number) =>
+    new Promise<string>((resolve) => {
+      const headers = { ...navigationFields(visitor), "accept-language": LANGUAGES[visitor % LANGUAGES.length] };
+      get(url, { headers, agent: false }, (response) => {
+        const { statusCode, headers } = response;
+        const why = /detail=([\w-]+)$/.exec(`${headers["cache-status"]}`)?.[1] ?? headers["proxy-status"] ?? "";
+        const outcome = statusCode === 200 ? "200" : `${statusCode} ${why}`.trim();
+        response.resume().on("close", () => resolve(response.complete ? outcome : "truncated"));
+      }).on("error", ({ code }: NodeJS.ErrnoException) => resolve(code ?? "failed"));
+    });
+  for (const outcome of await Promise.all(Array.from({ length: clients }, (_, visitor) => visit(visitor))))
+    counts[outcome] = (counts[outcome] ?? 0) + 1;
+  return { counts, slowest: performance.now() - startedAt };
+}
+
+/** The most resident memory that a process has had, in MB. */
+const peakOf = (pid: number | undefined): number =>
+  Math.round(Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) / 1024);
+
+async function measure(): Promise<void> {
+  const { values } = parseArgs({
+    options: {
+      clients: { type: "string", default: "10000" },
+      pages: { type: "string", default: Object.keys(PAGES).join() },
+      "origin-ms": { type: "string", default: "1000" },
+      edge: { type: "boolean" },
+      port: { type: "string", default: "24687" },
+      help: { type: "boolean", short: "h" },
+    },
+  });
+  const pages = values.pages.split(",");
+  if (values.help || pages.some((page) => !(page in PAGES))) {
+    console.log(HELP);
+    process.exit(values.help ? 0 : 2);
+  }
+  let fetches = 0;
+  const origin = createServer((request, response) => {
+    const page = PAGES[request.url?.split("/")[1] ?? ""];
+    if (page === undefined) return void response.end();
+    fetches += 1;
+    setTimeout(page, Number(values["origin-ms"]), response);
+  });
+  await once(origin.listen(0, "127.0.0.1"), "listening");
+  const { startCdn } = await import("../fixtures/cluster.node.ts");
+  const cdn = await startCdn(Number(values.port), {
+    regions: ["weur"],
+    waits: "as-deployed",
+    input: {
+      origins: { site: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}` } },
+      regions: { weur: {} },
+      routes: [
+        { name: "no-copies", origin: "site", match: { paths: ["/no-copies/*"] }, edgeCache: "never" },
+        { name: "all", origin: "site" },
+      ],
+    },
+  });
+  const sender = fork(fileURLToPath(import.meta.url), [], { env: { ...process.env, CROWD_SENDER: "1" } });
+  try {
+    const pid = cdn.cluster.regions()[0]?.pid;
+    console.log(`${values.clients} clients; the region's process has ${peakOf(pid)} MB at the start`);
+    console.log("page       origin requests  slowest ms  peak MB  answers");
+    for (const [round, page] of pages.entries()) {
+      fetches = 0;
+      const url = `${values.edge ? cdn.cluster.edges.weur : cdn.cluster.frontDoor}/${page}/${round}`;
+      sender.send({ url, clients: Number(values.clients) } satisfies Crowd);
+      const [{ counts, slowest }] = (await once(sender, "message")) as [Answers];
+      const figures = [`${fetches}`.padStart(15), slowest.toFixed(0).padStart(11), `${peakOf(pid)}`.padStart(8)];
+      console.log(`${page.padEnd(10)} ${figures.join(" ")}  ${JSON.stringify(counts)}`);
+      // The door's idle connections close meanwhile.
+      await sleep(5_000);
+    }
+  } finally {
+    sender.kill();
+    await cdn.end();
+    origin.closeAllConnections();
+    origin.close();
+  }
+}
+
+if (process.env.CROWD_SENDER === undefined) await measure();
+else process.on("message", async (crowd: Crowd) => process.send?.(await send(crowd)));
