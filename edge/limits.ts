@@ -111,6 +111,38 @@ export const EDGE_LIMITS = {
   /** So much room that no request has used shows that the overload is over. */
   roomUnused: 20,
 
+  // --- requests of an edge that wait for each other
+  /** Requests for one object that go to its shard at once if its hits are not copied. Others wait for the next of them. */
+  leadersOfHits: 16,
+  /** The same if each needs its own response: an eighth of the requests that a shard has memory for. */
+  leadersOfOwn: 256,
+  /** A leader renews its place at this interval. One that has not for the second time has vanished. */
+  placeRenewedMillis: 1_000,
+  placeLapsesMillis: 3_000,
+  /** How often a request leads if its responses are late while others wait. */
+  leaderAttempts: 3,
+  /** The longest pause between a follower's checks for that, in a long line. */
+  lineCheckedMillis: 10_000,
+  /** How long a leader without a client keeps its place. The platform ends it after 30 s, and another must be waiting. */
+  leadsWithoutClientMillis: 20_000,
+  /** Followers that are answered before the isolate does other work: they take it about 50 ms. */
+  calledTogether: 256,
+  /** What a follower keeps in the heap, besides the text of its URL and fields, and what the runtime needs for it. */
+  followerBytes: 4 * KiB,
+  /** Followers leave so much of the flights' memory to fills and bodies. Further requests get 503. */
+  leftByFollowersBytes: 6 * MiB,
+  /** The longest body that followers get from their edge. By default, longer ones are stored in segments. */
+  sharedBodyBytes: 2 * MiB,
+  /** How long a leader waits for the end of a body that is stored, and of one that the origin is still sending. */
+  storedBodyMillis: 400,
+  arrivingBodyMillis: 50,
+  /** How long a request that reads a slower or longer body from the shard keeps its place. */
+  streamKeepsPlaceMillis: 1_000,
+  /** Objects of which an isolate remembers, by hash, how many leaders they need, and what they vary by. */
+  crowdHints: 2_048,
+  /** An edge's clock measures at least this part of a time that a shard's clock has measured: each may be 3 % off. */
+  slowestClock: 0.94,
+
   // --- regions that fail
   /** How long a failed or slow region is asked last, until one request tries it. */
   regionAvoidedMillis: 5_000,

@@ -1,7 +1,7 @@
 // How the memory of an isolate is divided. The platform gives an isolate 128 MB, and resets it beyond that, with every
 // request in it. Shards, hub and edge of a region may share one, so everything that grows has a share of `memoryMiB`.
-// What the budget leaves of the 128 MB is for the code, for requests that the edge sends straight to an origin, and for
-// garbage that V8 has not collected yet.
+// What the budget leaves of the 128 MB is for the code, for requests that the edge sends straight to an origin, for the
+// runtime's own part of requests that wait at the edge (under 3 KB each), and for garbage that V8 has not collected yet.
 //
 // | share      | of 96 MiB | what holds it                                          | beyond it                                   |
 // |------------|-----------|--------------------------------------------------------|---------------------------------------------|

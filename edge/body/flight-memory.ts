@@ -44,6 +44,11 @@ export class FlightMemory {
     return this.#held > this.#shares.flights;
   }
 
+  /** Bytes that flights could still take, if all entries were evicted. */
+  get free(): number {
+    return this.#shares.flights + this.#shares.entries - this.#held;
+  }
+
   /** Whether flights hold all memory that entries could leave them. */
   get isFull(): boolean {
     return this.excess >= this.#shares.entries;
@@ -56,8 +61,7 @@ export class FlightMemory {
    */
   get allowance(): Bytes {
     if (!this.isCrowded) return bytes(Number.POSITIVE_INFINITY);
-    const free = this.#shares.flights + this.#shares.entries - this.#held;
-    return bytes(Math.max(0, Math.floor(free * EDGE_LIMITS.bodyPartOfFree)));
+    return bytes(Math.max(0, Math.floor(this.free * EDGE_LIMITS.bodyPartOfFree)));
   }
 
   /** Size of the buffer for the next chunk of a body. Large ones take less processor time. */

@@ -77,3 +77,10 @@ const textOrToken = (text: string): string =>
 
 /** A structured string (RFC 9651 section 3.3.3) is ASCII without control characters; other characters appear as "?". */
 const quoted = (text: string): string => `"${text.replace(/[^\x20-\x7e]/g, "?").replace(/["\\]/g, "\\$&")}"`;
+
+/** The last member of a response that an edge has taken from another request. */
+export const COLLAPSED_AT_EDGE = "meridian-edge;fwd=uri-miss;collapsed";
+
+/** Whether a response with these members was taken from another request at its edge. */
+export const isCollapsedAtEdge = (members: readonly string[] | undefined): boolean =>
+  members?.at(-1) === COLLAPSED_AT_EDGE;

@@ -2,6 +2,8 @@
 // `Cache-Status` has as `detail`. The control API explains each word and says what to do
 // (config/runtime/causes.ts).
 
+import { isCollapsedAtEdge } from "../http/cache-status.ts";
+
 /**
  * Undefined if the store has answered. `members`: of `Cache-Status`, the region's own last. `hasQuery`: whether the URL
  * in the cache key has a query. `isTooLarge`: whether the response is too large to be stored.
@@ -12,6 +14,7 @@ export function causeOf(
   { hasQuery, isTooLarge }: { readonly hasQuery: () => boolean; readonly isTooLarge: boolean },
 ): string | undefined {
   if (ANSWERED.has(outcome)) return undefined;
+  if (isCollapsedAtEdge(members)) return causeOf({ outcome, by }, members.slice(0, -1), { hasQuery, isTooLarge });
   const own = members.at(-1) ?? "";
   // The shield got no response either, and its own member says why.
   const member = (detailOf(own) === "shield-error" && members.at(-2)) || own;

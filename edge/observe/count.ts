@@ -3,6 +3,7 @@
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import { addTop, type TopList, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { toSeconds } from "../../config/runtime/units.ts";
+import { isCollapsedAtEdge } from "../http/cache-status.ts";
 import { tagsOf } from "../http/tags.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Answered } from "../tier/wire.ts";
@@ -14,6 +15,8 @@ interface RequestGroup {
   readonly like: Pick<RecordedResponse, "route" | "status" | "answered">;
   /** The shard counts the origin of their bytes itself. */
   readonly inSegments: boolean;
+  /** Where they have waited, if they are collapsed. */
+  readonly waitedAt: "edge" | "shard";
   requests: number;
   /** Those whose body was the edge's own copy. */
   confirmed: number;
@@ -36,11 +39,12 @@ export class RequestSums {
   add({ response, took }: RequestRecord): void {
     const { route, status, answered, bytes = 0, given } = response;
     const inSegments = given?.facts?.inSegments === true;
-    const name = `${answered?.outcome} ${answered?.by} ${status} ${inSegments} ${route}`;
+    const waitedAt = isCollapsedAtEdge(given?.facts?.cacheStatus) ? "edge" : "shard";
+    const name = `${answered?.outcome} ${answered?.by} ${status} ${inSegments} ${waitedAt} ${route}`;
     let group = this.#groups.get(name);
     if (group === undefined) {
       if (this.#groups.size >= EDGE_LIMITS.requestGroups) this.flush();
-      group = { like: { route, status, answered }, inSegments, requests: 0, confirmed: 0, bytes: 0 };
+      group = { like: { route, status, answered }, inSegments, waitedAt, requests: 0, confirmed: 0, bytes: 0 };
       this.#groups.set(name, group);
     }
     group.requests += 1;
@@ -56,13 +60,13 @@ export class RequestSums {
   }
 }
 
-function count(tally: Tally, { like, inSegments, requests, confirmed, bytes }: RequestGroup): void {
+function count(tally: Tally, { like, inSegments, waitedAt, requests, confirmed, bytes }: RequestGroup): void {
   const { route, status, answered } = like;
   const tier = answered?.by ?? "none";
   const outcome = answered?.outcome ?? "error";
   const statusClass = `${Math.floor(status / 100)}xx` as "2xx";
   tally.count("meridian_requests_total", { tier, outcome, status: statusClass, route }, requests);
-  if (outcome === "collapsed") tally.count("meridian_coalesced_followers_total", { tier: "shard" }, requests);
+  if (outcome === "collapsed") tally.count("meridian_coalesced_followers_total", { tier: waitedAt }, requests);
   if (confirmed > 0) tally.count("meridian_confirmed_hits_total", { route }, confirmed);
   tally.count("meridian_client_bytes_total", { route }, bytes);
   const source = inSegments ? undefined : sourceOf(outcome);

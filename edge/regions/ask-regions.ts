@@ -12,7 +12,7 @@ import type { VersionId } from "../../config/version/version.ts";
 import { discard } from "../body/source.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import type { Admitted, AdmittedRequest, RefusedRequest } from "../request/admit.ts";
+import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import { KnownRings, type ShardPlace } from "../ring/known-rings.ts";
 import type { Ring } from "../ring/ring.ts";
@@ -26,8 +26,9 @@ import { type CacheKey, type RegionReply, type TierRequest, timeOnTheWay, type U
 import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, RequestContext } from "../tier/wire.ts";
 import { hasRoomFor, whileConfirming } from "./copies/copied-body.ts";
 import { type Copy, type CopyRequest, mayUseCopies } from "./copies/copy.ts";
-import { type CopyPorts, EdgeCache } from "./copies/edge-cache.ts";
-import { REGION_FAILURES } from "./region-failures.ts";
+import { type CopyPorts, EdgeCache, type FoundCopy } from "./copies/edge-cache.ts";
+import { type CrowdPorts, Crowds, type Leading } from "./crowds/crowds.ts";
+import { REGION_FAILURES, type RegionsReply } from "./region-failures.ts";
 
 /** What an edge needs to answer from copies. */
 export interface EdgePorts extends CopyPorts {
@@ -41,19 +42,21 @@ export interface EdgePorts extends CopyPorts {
 export interface RegionPorts {
   /**
    * Sends a request; its context limits the time until the response's header. `patience`: see `RegionQuestion`. Never
-   * rejects.
+   * rejects. `leading`: if other requests may wait for this one.
    */
-  readonly request: (to: ShardPlace, request: TierRequest, patience: Millis) => Promise<RegionReply<UpstreamAnswer>>;
+  readonly request: (
+    to: ShardPlace,
+    request: TierRequest,
+    patience: Millis,
+    leading?: Leading,
+  ) => Promise<RegionReply<UpstreamAnswer>>;
   /** Whether a shard answers at all, within `patience`. Never rejects. */
   readonly isAlive: (place: ShardPlace, patience: Millis) => Promise<boolean>;
   /** Absent for requests that are no client's, which neither use nor make copies. */
   readonly copies?: EdgePorts | undefined;
+  /** Absent for the same requests, which wait for no others either. */
+  readonly crowds?: CrowdPorts | undefined;
 }
-
-export type RegionsReply =
-  | { readonly kind: "answer"; readonly answer: UpstreamAnswer; readonly region: RegionId }
-  /** `region`: the region that refused it, if one did. */
-  | (RefusedRequest & { readonly region?: RegionId });
 
 /** One request to the regions. */
 interface RegionRequest {
@@ -61,6 +64,7 @@ interface RegionRequest {
   readonly keyed: CacheKey;
   readonly cache: EdgeCache;
   readonly ports: RegionPorts;
+  readonly leading?: Leading | undefined;
   /** Absent if no copy takes part. `held`: one that a shard of its region may confirm. */
   readonly copying?: { readonly request: CopyRequest; readonly held: Copy | undefined; readonly ports: EdgePorts };
 }
@@ -86,6 +90,7 @@ export class RegionAsker {
   readonly #rings: KnownRings;
   /** Copies under the latest version of the configuration: another one may have other keys, and may forbid some. */
   #copies: { readonly version: VersionId | undefined; readonly cache: EdgeCache };
+  readonly #crowds: Crowds;
   readonly #roundTrips = new RoundTrips();
   readonly #spreadKeys = new SpreadKeys();
   readonly #drained: DrainedRegions;
@@ -96,6 +101,7 @@ export class RegionAsker {
     this.#health = health;
     this.#rings = rings;
     this.#drained = options.drained ?? { regions: new Set() };
+    this.#crowds = new Crowds(now);
     this.#copies = { version: undefined, cache: new EdgeCache(now) };
   }
 
@@ -139,22 +145,31 @@ export class RegionAsker {
     const [best] = choices;
     if (best === undefined) return REGION_FAILURES.noRegion;
     const keyed = keyOfAdmitted(admitted, fields);
-    const { copies } = ports;
-    if (copies === undefined || only !== undefined || !mayUseCopies(admitted)) {
-      return this.#askShards({ serving, keyed, cache, ports }, choices);
-    }
+    const { copies, crowds } = ports;
+    const asking = { serving, keyed, cache, ports };
+    if (only !== undefined || admitted.passage !== "cached") return this.#askShards(asking, choices);
     const { region } = best;
     const request = { ...keyed, serving, region, visitor: visitorOf(fields, admitted, admitted.route) };
-    const kept = cache.inMemory(request, copies) ?? (await cache.inStore(request, copies));
-    const found = kept && hasRoomFor(kept.copy.body, this.#now) ? kept : undefined;
-    const answer = found && !copies.mustConfirm ? cache.answer(found, request, copies) : undefined;
-    if (answer === undefined) {
+    if (copies === undefined || !mayUseCopies(admitted)) {
+      const ask = (leading?: Leading) => this.#askShards({ ...asking, leading }, choices);
+      return crowds ? this.#crowds.answer({ request, hasCopies: false, look: () => undefined, ask }, crowds) : ask();
+    }
+    let found: FoundCopy | undefined;
+    const from = (kept: FoundCopy | undefined): RegionsReply | undefined => {
+      found = kept && hasRoomFor(kept.copy.body, this.#now) ? kept : undefined;
+      const answer = found && !copies.mustConfirm ? cache.answer(found, request, copies) : undefined;
+      if (answer !== undefined) this.#renewLease(cache, request, copies);
+      return answer && { kind: "answer", answer, region };
+    };
+    const look = () => from(cache.inMemory(request, copies));
+    const ask = async (leading?: Leading): Promise<RegionsReply> => {
+      const stored = found === undefined ? from(await cache.inStore(request, copies)) : undefined;
+      if (stored !== undefined) return stored;
       const copying = { request, held: found?.copy, ports: copies };
       const loan = found && whileConfirming(found.copy.body, { now: this.#now, waitUntil: copies.waitUntil });
-      return this.#askShards({ serving, keyed, cache, ports, copying }, choices).finally(loan?.end);
-    }
-    this.#renewLease(cache, request, copies);
-    return { kind: "answer", answer, region };
+      return this.#askShards({ ...asking, copying, leading }, choices).finally(loan?.end);
+    };
+    return look() ?? (crowds ? this.#crowds.answer({ request, hasCopies: true, look, ask }, crowds) : ask());
   }
 
   async #askShards(request: RegionRequest, choices: readonly { readonly region: RegionId }[]): Promise<RegionsReply> {
@@ -253,7 +268,7 @@ export class RegionAsker {
   }
 
   async #askRegion(request: RegionRequest, region: RegionId, patience: Millis): Promise<RegionReply<UpstreamAnswer>> {
-    const { serving, keyed, cache, ports, copying } = request;
+    const { serving, keyed, cache, ports, copying, leading } = request;
     const { admitted, method, fields, upload, content, arrivedAt } = serving;
     const requestAt = this.#now();
     const budget = millis(Math.max(0, LIMITS.requestBudgetMillis - (requestAt - arrivedAt)));
@@ -263,7 +278,13 @@ export class RegionAsker {
     const lease = copying && cache.leaseOf(region).request();
     const askedAs = shard === ring.owner(keyed.key) ? undefined : "replica";
     const context = { ...contextOf(serving, ring.version, budget), lease, has: held?.id, askedAs } as const;
-    const reply = await ports.request({ region, shard }, { method, fields, context, content, upload }, patience);
+    leading?.onSend();
+    const reply = await ports.request(
+      { region, shard },
+      { method, fields, context, content, upload },
+      patience,
+      leading,
+    );
     if (reply.kind !== "answer") return reply;
     this.#rings.learn(region, reply.answer.facts?.ring);
     this.#spreadKeys.learn(region, ring, keyed.key, reply.answer.facts?.spread, requestAt);
@@ -274,7 +295,7 @@ export class RegionAsker {
     if (answer === undefined) return { kind: "refused" };
     // An upload takes time on the way, however near the region is.
     const onTheWay = upload === undefined ? timeOnTheWay(answer) : undefined;
-    return { kind: "answer", answer, onTheWay };
+    return { kind: "answer", answer: leading ? await leading.gather(answer) : answer, onTheWay };
   }
 }
 

@@ -1,6 +1,14 @@
 // The errors that a client gets when no region answers a request.
 
-import { refused } from "../request/admit.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { type RefusedRequest, refused } from "../request/admit.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+
+/** The response of a region, or the error that a client gets instead. */
+export type RegionsReply =
+  | { readonly kind: "answer"; readonly answer: UpstreamAnswer; readonly region: RegionId }
+  /** `region`: the region that refused it, if one did. */
+  | (RefusedRequest & { readonly region?: RegionId });
 
 export const REGION_FAILURES = {
   noRegion: refused(
@@ -31,6 +39,12 @@ export const REGION_FAILURES = {
     503,
     "region-overloaded",
     "The region has more requests than it can process. Try again in a moment.",
+    "connection_limit_reached",
+  ),
+  crowded: refused(
+    503,
+    "too-many-waiting",
+    "More requests are waiting for responses than the edge has memory for. Try again in a moment.",
     "connection_limit_reached",
   ),
   "other-release": refused(

@@ -20,18 +20,13 @@ import { dataCentreStore, type StoreOutcome } from "../store/cache-api-store.wor
 import type { DataCentreStore } from "../store/data-centre-store.ts";
 import type { RegionReply, TierRequest, UpstreamAnswer } from "../tier/tier.ts";
 import type { Change, EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
-import { askShard } from "../upstream/ask-shard.worker.ts";
-import { isAlive, type NodeRequest } from "../upstream/reach.worker.ts";
-import {
-  type DrainedRegions,
-  type EdgePorts,
-  RegionAsker,
-  type RegionPorts,
-  type RegionsReply,
-} from "./ask-regions.ts";
+import { askShard, type ShardCall } from "../upstream/ask-shard.worker.ts";
+import { isAlive } from "../upstream/reach.worker.ts";
+import { type DrainedRegions, type EdgePorts, RegionAsker, type RegionPorts } from "./ask-regions.ts";
 import { heardOfVersion } from "./edge-version.worker.ts";
 import { joinSegments } from "./join-segments.ts";
 import { lostRegions } from "./lost-regions.worker.ts";
+import type { RegionsReply } from "./region-failures.ts";
 import { segmentPorts } from "./segments.worker.ts";
 
 const drained: DrainedRegions = { regions: new Set() };
@@ -70,13 +65,20 @@ export async function askRegions(
 ): Promise<RegionsReply> {
   const { only, signal, waitUntil } = asking;
   const ports: RegionPorts = {
-    request: (to, request, patience) => ask(env, to, request, { patience, signal: signal?.(), waitUntil }),
+    request: (to, request, patience, leading) =>
+      ask(env, to, request, {
+        patience,
+        signal: leading?.signal ?? signal?.(),
+        isForAll: leading?.isForAll(),
+        waitUntil,
+      }),
     isAlive: ({ region, shard }, patience) => isAlive(nodesOf(env).shard(region, shard), after, patience),
     copies: waitUntil && {
       renew: (to, request) => leaseEdge(env, to, request, waitUntil),
       store: storeFor(env, serving.admitted),
       waitUntil,
     },
+    crowds: waitUntil && { after, waitUntil, signal },
   };
   const reply = await askerOf(env).ask(serving, ports, only);
   if (reply.kind !== "answer" || !isHeadAnswer(reply.answer)) return reply;
@@ -103,9 +105,9 @@ async function ask(
   env: Environment,
   to: ShardPlace,
   request: TierRequest,
-  { patience, signal, waitUntil }: Pick<NodeRequest, "patience" | "signal"> & Pick<Asking, "waitUntil">,
+  { waitUntil, ...call }: Pick<ShardCall, "patience" | "signal" | "isForAll"> & Pick<Asking, "waitUntil">,
 ): Promise<RegionReply<UpstreamAnswer>> {
-  const reply = await askShard(env, to, request, { tally: edgeTally(to.region), patience, signal, after });
+  const reply = await askShard(env, to, request, { tally: edgeTally(to.region), after, ...call });
   // Only shields say so.
   if (reply.kind === "behind") return { kind: "refused" };
   if (reply.kind !== "answer") return reply;

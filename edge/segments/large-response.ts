@@ -10,7 +10,7 @@ import { EMPTY_VECTOR, join } from "../../control-plane/purge/vector.ts";
 import { sourceOf } from "../body/body-parts.ts";
 import { waitFor } from "../body/in-flight.ts";
 import { type ByteSource, discard } from "../body/source.ts";
-import { cacheStatusMember } from "../http/cache-status.ts";
+import { cacheStatusMember, isCollapsedAtEdge } from "../http/cache-status.ts";
 import type { ByteRange } from "../http/range.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { releaseFailure } from "../store/release.ts";
@@ -227,7 +227,7 @@ export class LargeResponse {
     const by = isFetched ? first.answered.by : "origin";
     if (facts.answered.by !== "shard") {
       if (!isFetched || by !== "origin") return facts;
-      const cacheStatus = [...above, ...facts.cacheStatus.slice(-1)];
+      const cacheStatus = [...above, ...facts.cacheStatus.slice(isCollapsedAtEdge(facts.cacheStatus) ? -2 : -1)];
       return { ...facts, answered: { ...facts.answered, by }, cacheStatus };
     }
     // The only segment counted as stored until now; its response shows that it was fetched.

@@ -12,7 +12,7 @@
 // release repeats the lookup `SHARD_LIMITS.fillAttempts` times and then fails.
 
 import type { After } from "../../config/runtime/timers.ts";
-import { type Millis, millis } from "../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { lengthOf } from "../body/body-parts.ts";
 import { waitFor } from "../body/in-flight.ts";
@@ -29,12 +29,14 @@ import type { TierResponse, UpstreamFailure } from "../tier/tier.ts";
 import { withDemand } from "../upstream/demand.ts";
 import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./answer/copy-grant.ts";
 import type { Relayed, Releaser } from "./answer/releaser.ts";
-import { type FillResult, withWholeBody } from "./fill/flight.ts";
+import { withShare } from "./answer/share-grant.ts";
+import { type FillResult, type Flight, isCurrent, withWholeBody } from "./fill/flight.ts";
 import { type Flights, type JoinedFlight, joinFailure, type Sharing } from "./fill/flights.ts";
 import { fillForOthers } from "./fill/for-others.ts";
 import { applyHead } from "./fill/freshen-by-head.ts";
 import { lessonOfAnswer } from "./fill/learn.ts";
 import { answersFromPart, howToFill } from "./fill/part-wanted.ts";
+import { selection } from "./fill/selection.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import { type Found, forwardReason, usesOf } from "./request/lookup-result.ts";
 import { impersonal, type ShardRequest, timeLeft } from "./request/shard-request.ts";
@@ -95,6 +97,10 @@ export class CachedRequest {
   #sharing: Sharing | undefined;
   #scoutsLeft: number = SHARING_LIMITS.scoutWaits;
   #learned: readonly string[] = [];
+  /** The fields that selected the variant at the last lookup. */
+  #vary: readonly string[] = [];
+  /** The last instant at which an arriving request would have found the same entry, or joined the same flight. */
+  #joinableAt: EpochMillis;
   /** How often a large object changed during this request. */
   readonly #changed: number;
   #attemptsLeft: number = SHARD_LIMITS.fillAttempts;
@@ -106,6 +112,7 @@ export class CachedRequest {
     this.#parts = parts;
     this.#request = shardRequest;
     this.#signal = signal;
+    this.#joinableAt = shardRequest.arrivedAt;
     this.#changed = shardRequest.request.context.changed ?? 0;
   }
 
@@ -131,8 +138,10 @@ export class CachedRequest {
 
   #look(): RequestState {
     const shardRequest = this.#request;
-    const { judge, flights, releaser } = this.#parts;
+    const { ports, judge, flights } = this.#parts;
     const { found, travel, vary } = judge.plan(shardRequest);
+    this.#vary = ports.store.varyOf(shardRequest.key) ?? [];
+    this.#joinableAt = ports.now();
     this.#learned = [...new Set([...this.#learned, ...vary])];
     if (found.kind !== "entry" || !answersFromPart(shardRequest.request, found.entry))
       return this.#toFill(travel, found);
@@ -144,10 +153,10 @@ export class CachedRequest {
     }
     switch (reuse.kind) {
       case "fresh":
-        return done(this.#hit(found, reuse.ttl));
+        return this.#shared(this.#hit(found, reuse.ttl), entry);
       case "stale-while-revalidate":
         flights.refresh(withDemand(impersonal(shardRequest), { uses: entry.uses, waits: false }), entry);
-        return done(releaser.stored(shardRequest, entry, { kind: "stale", ttl: reuse.ttl, detail: "refreshing" }));
+        return this.#stale(entry, "refreshing", reuse.ttl);
       case "revalidate":
       case "unusable":
         return this.#toFill(travel, found);
@@ -224,6 +233,7 @@ export class CachedRequest {
       // The fill continues as if its first request still waited. Otherwise a slow page would never be refreshed.
       const rest = joined.isLeader ? timeLeft(shardRequest, ports.now()) : millis(0);
       void flights.wait(joined, rest).then((result) => discardUnused({ found, joined, result }));
+      this.#waitedFor(joined.flight);
       return this.#stale(found.entry, "late");
     }
     const waitedFor = await flights.wait(joined, timeLeft(shardRequest, ports.now()), this.#signal);
@@ -238,6 +248,14 @@ export class CachedRequest {
     const result = waitedFor && withWholeBody(waitedFor);
     // Must run in this turn of the event loop: a body that has ended may no longer be readable in the next.
     return this.#conclude({ found, joined, result });
+  }
+
+  /** Notes until when others could have joined a flight. If a change or a purge has closed it, that is not known. */
+  #waitedFor(flight: Flight): void {
+    const { knowledge, now } = this.#parts.ports;
+    // mutant: shared-after-a-change
+    if (!isCurrent(flight, knowledge.purges)) return;
+    this.#joinableAt = epochMillis(Math.max(this.#joinableAt, flight.endedAt ?? now()));
   }
 
   /** Whether a fill takes so long that a stale response is better, and the shard may still release one. */
@@ -260,12 +278,23 @@ export class CachedRequest {
       else if (result?.kind === "relay" && joined.flight.shared) recallIfReplaced(ports, found.entry, result.answer);
     }
     const decision = this.#decide(outcome);
+    this.#waitedFor(joined.flight);
+    // A scout's error may be caused by its own input.
+    const isForAll = joined.flight.shared && !joined.flight.isWhole;
     switch (decision.do) {
-      case "release":
-        return done(releaser.kept(shardRequest, decision.result, why));
-      case "relay":
+      case "release": {
+        const { entry, vary } = decision.result;
+        const answer = releaser.kept(shardRequest, decision.result, why);
+        return joined.flight.shared ? this.#shared(answer, entry, vary) : done(answer);
+      }
+      case "relay": {
         if (joined.isLeader) this.#useForOthers(joined, decision.result);
-        return done(releaser.relayed(shardRequest, decision.result, why));
+        const answer = releaser.relayed(shardRequest, decision.result, why);
+        // mutant: own-responses-shared
+        if (!isForAll || !decision.result.shared) return done(answer);
+        const { vary } = selection(this.#parts.ports, shardRequest, decision.result.answer);
+        return this.#shared(answer, undefined, [...new Set([...vary, ...this.#learned])].sort());
+      }
       case "serve-stale":
         discardUnused(outcome);
         return this.#stale(decision.entry, decision.detail);
@@ -286,7 +315,9 @@ export class CachedRequest {
         return this.#toFill(decision.travel, { kind: "miss", reason: "vary-miss" });
       case "fail":
         discardUnused(outcome);
-        return this.#fail(decision.failure);
+        if (!isForAll || result?.kind !== "failed" || result.failure !== decision.failure)
+          return this.#fail(decision.failure);
+        return this.#shared(releaser.failed(shardRequest, decision.failure), undefined);
     }
   }
 
@@ -372,9 +403,13 @@ export class CachedRequest {
     return this.#isPending ? LEASE : this.#stale(found.entry, detail);
   }
 
-  #stale(entry: Entry, detail: string): RequestState {
-    const ttl = ttlOf(entry.response.terms, this.#parts.ports.now());
-    return done(this.#parts.releaser.stored(this.#request, entry, { kind: "stale", ttl, detail }));
+  #stale(entry: Entry, detail: string, ttl = ttlOf(entry.response.terms, this.#parts.ports.now())): RequestState {
+    return this.#shared(this.#parts.releaser.stored(this.#request, entry, { kind: "stale", ttl, detail }), entry);
+  }
+
+  /** Ends with a response that other requests would have got, too: from `entry`, or an error of a shared flight. */
+  #shared(answer: TierResponse, entry: Entry | undefined, vary = this.#vary): RequestState {
+    return done(withShare(this.#request, answer, { response: entry?.response, vary, joinableAt: this.#joinableAt }));
   }
 
   #fail(failure: UpstreamFailure): RequestState {

@@ -130,6 +130,21 @@ export type Timings = Readonly<Partial<Record<"route" | "shard" | "shield" | "or
 export const timeSpent = (timings: Timings): Millis =>
   millis(Object.values(timings).reduce<number>((sum, part) => sum + (part ?? 0), 0));
 
+/**
+ * The next tiers' times as far as they fall into the last `most`. A request that joined a fill has not waited for all
+ * of it, and with more than that, the tier below would think that the response spent no time on its way.
+ */
+export function lastOf(timings: Timings, most: Millis): Timings {
+  if (timeSpent(timings) <= most) return timings;
+  let left: number = most;
+  const parts = Object.entries(timings).map(([tier, time]) => {
+    const part = Math.min(left, time);
+    left -= part;
+    return [tier, millis(part)] as const;
+  });
+  return Object.fromEntries(parts);
+}
+
 /** How a request was answered and by which tier, for metrics. */
 export interface Answered {
   readonly outcome: "hit" | "partial" | "stale" | "revalidated" | "miss" | "collapsed" | "bypass" | "refused" | "error";
@@ -172,6 +187,16 @@ export interface CopyGrant {
   readonly stamp: CopyStamp;
 }
 
+/** Permits the edge to give a response to other requests with the same question (regions/crowds/likeness.ts). */
+export interface ShareGrant {
+  /** Request fields that selected it, sorted. */
+  readonly vary: readonly string[];
+  /** For how long after the request's arrival at the shard another one would have got it, too. */
+  readonly joinableFor: Millis;
+  /** The names of the cookies that a visitor must have (edge/sharing/guest-cookies.ts). */
+  readonly cookies?: readonly string[];
+}
+
 export interface ResponseFacts {
   readonly v: 1;
   readonly answered: Answered;
@@ -194,6 +219,8 @@ export interface ResponseFacts {
   /** This is no response: the copy that the edge has is the right one. */
   readonly confirmed?: true;
   readonly lease?: LeaseGrant | undefined;
+  /** The edge may give this response to requests that wait for it. */
+  readonly share?: ShareGrant;
   /**
    * Request fields by which the answering tier selected it, sorted. A tier that stores the response must select by them
    * as well.

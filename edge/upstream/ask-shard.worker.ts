@@ -15,9 +15,12 @@ import { type BehindResponse, OTHER_RELEASE_STATUS } from "../tier/wire.ts";
 import { type NodeRequest, reach } from "./reach.worker.ts";
 import { SheddingByNode } from "./shedding.ts";
 
-interface ShardCall extends Pick<NodeRequest, "patience" | "signal" | "after"> {
+/** How a request is sent. */
+export interface ShardCall extends Pick<NodeRequest, "patience" | "signal" | "after"> {
   /** Counts refusals because of overload. */
   readonly tally: Tally;
+  /** Several clients wait for this one request, so refusing it would spare the shard next to nothing. */
+  readonly isForAll?: boolean | undefined;
 }
 
 /** What this isolate's requests show of each shard's load. */
@@ -28,7 +31,7 @@ export async function askShard(
   env: Environment,
   place: ShardPlace,
   request: TierRequest,
-  { tally, patience, signal, after }: ShardCall,
+  { tally, patience, signal, after, isForAll }: ShardCall,
 ): Promise<ShardReply> {
   const { region, shard } = place;
   const { budgetMillis, segment, demand } = request.context;
@@ -36,7 +39,7 @@ export async function askShard(
   const load = shedding.of(`${region}:${shard}`);
   // Each download waits for its segment before it requests another, and refusing one would waste all before it.
   const isContinued = segment !== undefined && demand?.waits !== false;
-  if (!isContinued && !load.admits(requestAt)) return overloaded(request, tally);
+  if (!isContinued && !isForAll && !load.admits(requestAt)) return overloaded(request, tally);
   const { init, arrived } = sendAlong(place, toNodeInit(request));
   const isAnswering = (): boolean => load.isAnswering(now());
   const call = { path: "/request", init, budgetMillis, patience, signal, after, isAnswering };

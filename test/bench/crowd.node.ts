@@ -1,10 +1,10 @@
 // `npm run bench -- crowd`: many clients of one region request one cold page at once, each on its own connection and
 // with a browser's fields and cookies. For each kind of page it reports the answers, the origin's requests, the slowest
-// client, and how much the region's process has grown. It reports and never fails because of a number.
+// client, and the time and memory of the region's process. It reports and never fails because of a number.
 
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { createServer, get, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -35,7 +35,7 @@ const HELP = `Usage: npm run bench -- crowd [options]
   --clients N     (default 10000)
   --pages NAMES   (default ${Object.keys(PAGES).join(",")})
   --origin-ms N   how long the origin takes (default 1000)
-  --edge          connect to the region's own port instead of the front door
+  --edge          connect to the region's own port instead of the front door; it takes two file descriptors for each
   --port N        of the front door (default 24687)
   --help          show this`;
 
@@ -56,10 +56,15 @@ async function send({ url, clients }: Crowd): Promise<Answers> {
     new Promise<string>((resolve) => {
       const headers = { ...navigationFields(visitor), "accept-language": LANGUAGES[visitor % LANGUAGES.length] };
       get(url, { headers, agent: false }, (response) => {
-        const { statusCode, headers } = response;
-        const why = /detail=([\w-]+)$/.exec(`${headers["cache-status"]}`)?.[1] ?? headers["proxy-status"] ?? "";
-        const outcome = statusCode === 200 ? "200" : `${statusCode} ${why}`.trim();
-        response.resume().on("close", () => resolve(response.complete ? outcome : "truncated"));
+        const { statusCode } = response;
+        let problem = "";
+        response.on("data", (chunk) => {
+          if (statusCode !== 200) problem += chunk;
+        });
+        response.on("close", () => {
+          const code = /"code": ?"([\w-]+)"/.exec(problem)?.[1] ?? "";
+          resolve(response.complete ? `${statusCode} ${code}`.trim() : "truncated");
+        });
       }).on("error", ({ code }: NodeJS.ErrnoException) => resolve(code ?? "failed"));
     });
   for (const outcome of await Promise.all(Array.from({ length: clients }, (_, visitor) => visit(visitor))))
@@ -68,8 +73,18 @@ async function send({ url, clients }: Crowd): Promise<Answers> {
 }
 
 /** The most resident memory that a process has had, in MB. */
-const peakOf = (pid: number | undefined): number =>
-  Math.round(Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) / 1024);
+function peakOf(pid: number | undefined): number | "crashed" {
+  const path = `/proc/${pid}/status`;
+  if (!existsSync(path)) return "crashed";
+  return Math.round(Number(/VmHWM:\s+(\d+)/.exec(readFileSync(path, "utf8"))?.[1]) / 1024);
+}
+
+/** The processor time of a process in milliseconds, at the usual 100 ticks a second. */
+function processorOf(pid: number | undefined): number {
+  const path = `/proc/${pid}/stat`;
+  const [user, system] = existsSync(path) ? readFileSync(path, "utf8").split(" ").slice(13, 15) : [];
+  return 10 * (Number(user) + Number(system));
+}
 
 async function measure(): Promise<void> {
   const { values } = parseArgs({
@@ -99,6 +114,7 @@ async function measure(): Promise<void> {
   const cdn = await startCdn(Number(values.port), {
     regions: ["weur"],
     waits: "as-deployed",
+    onEvent: (event) => event.kind === "notice" && console.log(event.text),
     input: {
       origins: { site: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}` } },
       regions: { weur: {} },
@@ -112,13 +128,19 @@ async function measure(): Promise<void> {
   try {
     const pid = cdn.cluster.regions()[0]?.pid;
     console.log(`${values.clients} clients; the region's process has ${peakOf(pid)} MB at the start`);
-    console.log("page       origin requests  slowest ms  peak MB  answers");
+    console.log("page       origin requests  slowest ms  processor ms  peak MB  answers");
     for (const [round, page] of pages.entries()) {
       fetches = 0;
+      const before = processorOf(pid);
       const url = `${values.edge ? cdn.cluster.edges.weur : cdn.cluster.frontDoor}/${page}/${round}`;
       sender.send({ url, clients: Number(values.clients) } satisfies Crowd);
       const [{ counts, slowest }] = (await once(sender, "message")) as [Answers];
-      const figures = [`${fetches}`.padStart(15), slowest.toFixed(0).padStart(11), `${peakOf(pid)}`.padStart(8)];
+      const figures = [
+        `${fetches}`.padStart(15),
+        slowest.toFixed(0).padStart(11),
+        `${processorOf(pid) - before}`.padStart(13),
+        `${peakOf(pid)}`.padStart(8),
+      ];
       console.log(`${page.padEnd(10)} ${figures.join(" ")}  ${JSON.stringify(counts)}`);
       // The door's idle connections close meanwhile.
       await sleep(5_000);

@@ -298,6 +298,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
       stamp: copyStamp,
     },
     "confirmed?": true,
+    "share?": { vary: [text], joinableFor: "milliseconds", "cookies?": [text] },
     "lease?": leaseGrant,
     "selectedBy?": [text],
     "withheld?": [text],

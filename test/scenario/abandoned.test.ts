@@ -2,6 +2,7 @@
 // front door, an edge, a shard and a shield in another region, and returns its turn. The runtime notices a reset but
 // not a close, so each hop could fail to cancel.
 
+import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -48,6 +49,40 @@ function ask(port: number, path: string): Socket {
   socket.write(`GET ${path} HTTP/1.1\r\nHost: site.test\r\n\r\n`);
   return socket;
 }
+
+/** Requests for one page at an edge. They have all arrived when a request that was sent after them is answered. */
+async function crowd(path: string, count: number): Promise<Socket[]> {
+  const edge = cdn.cluster.edges.weur ?? "";
+  const first = ask(Number(new URL(edge).port), path);
+  await expect.poll(() => open.size, { timeout: 20_000 }).toBe(1);
+  const others = Array.from({ length: count - 1 }, () => ask(Number(new URL(edge).port), path));
+  await Promise.all(others.map((socket) => once(socket, "connect")));
+  await passEdge();
+  return [first, ...others];
+}
+
+const passEdge = () => cdn.ask(`${cdn.cluster.edges.weur}/answered/own`);
+
+test("requests that wait at an edge get the response to the first one, whose client has reset its connection", async () => {
+  const [leader, ...followers] = await crowd("/silent/crowd/page", 5);
+  leader?.resetAndDestroy();
+  await passEdge();
+  // Whether a body is shared depends on how fast it arrives.
+  for (const response of open) response.writeHead(204, { "cache-control": "max-age=600" }).end();
+  const heads = await Promise.all(followers.map(async (socket) => `${(await once(socket, "data"))[0]}`));
+  // If the first request had ended with its client, one of the others would have had to ask.
+  for (const head of heads) expect(head).toMatch(/^HTTP\/1.1 204 .*, meridian-edge;fwd=uri-miss;collapsed/s);
+  for (const socket of followers) socket.destroy();
+  await expect.poll(() => open.size).toBe(0);
+});
+
+test("their fill is given up when the last of them has left", async () => {
+  for (const socket of await crowd("/silent/left-crowd/page", 3)) {
+    socket.resetAndDestroy();
+    await passEdge();
+  }
+  await expect.poll(() => open.size, { timeout: 15_000 }).toBe(0);
+});
 
 test.each([
   ["shared page, by a close at the front door", "front", "page", "destroy", 3],

@@ -3,7 +3,7 @@
 
 import type { Chance } from "./chance.ts";
 import type { ObjectKind } from "./origin.ts";
-import type { Plan, Step } from "./plan.ts";
+import type { LinkPlan, Plan, Step } from "./plan.ts";
 import { asks, BEGINS, FAR, inOrder, NEAR, purges } from "./steps.ts";
 import { ANONYMOUS, VISITORS, type VisitorKind } from "./visitors.ts";
 
@@ -99,3 +99,34 @@ export const outages = (chance: Chance): Partial<Plan> => ({
     ...[BEGINS, LATER, LATER + 3_000].flatMap((at) => crowd(chance, at, VISITORS)),
   ]),
 });
+
+/**
+ * The family `followers`. Each purge makes the page cold, and a change follows while it is fetched or on its way to the
+ * edge. Clients keep arriving.
+ */
+export function followers(chance: Chance, links: LinkPlan): Partial<Plan> {
+  const object = chance.pick(["tagged", "varied", "private", "members", "by-cookie", "guest"] as const);
+  const edge = chance.pick([1, 150, 300]);
+  const steps = [3_000, BEGINS, LATER].flatMap((at): Step[] => [
+    { ...purges(at, NEAR, chance), waits: "accepted" },
+    { at: at + chance.between(0, 2_000), kind: "change", region: NEAR, object: 0, shard: 0 },
+    ...Array.from({ length: 16 }, () => ({
+      ...asks(at + chance.between(0, 3_000)),
+      visitor: chance.is(0.6) ? ("analytics" as const) : chance.pick(VISITORS),
+      language: chance.pick(["en", "en", "de"] as const),
+      demands: chance.is(0.2),
+    })),
+  ]);
+  return {
+    coalesces: true,
+    // Only this region is told of the changes.
+    shields: [NEAR],
+    objects: [object],
+    edgeCache: true,
+    links: { ...links, edge },
+    thinks: chance.pick([60, 2_000]),
+    // Over a long link, a body in several pieces may outlast its lease.
+    answersAll: edge === 1,
+    steps: inOrder(steps),
+  };
+}

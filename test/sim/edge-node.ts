@@ -6,6 +6,7 @@ import { hash32 } from "../../config/runtime/hash.ts";
 import type { Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
+import { Cancellation } from "../../edge/body/in-flight.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
 import { RegionAsker, type RegionPorts } from "../../edge/regions/ask-regions.ts";
@@ -54,6 +55,8 @@ export interface EdgeSurroundings {
   /** The share of requests for which a shard answers that does not own the key. */
   readonly spread?: number | undefined;
   readonly edges?: EdgesPlan | undefined;
+  /** See `Plan`. */
+  readonly coalesces?: boolean | undefined;
   config(): Config;
   /** Whether versions of the configuration are applied in this run. */
   readonly hasVersions?: boolean;
@@ -128,16 +131,18 @@ export class EdgeNode {
       () =>
         `client ${id} (${wish.visitor ?? "analytics"}) asks ${isolate.name} for ${urlOf(wish.object)}${wish.minPurge === undefined ? "" : ` since ${wish.minPurge}`}`,
     );
+    const signal = new Cancellation();
     if (wish.leavesAfter !== undefined) {
       scheduler.at(wish.leavesAfter, () => {
+        signal.abort();
         if (client.outcome === "waiting") client.outcome = "left";
       });
     }
-    void this.#serve(isolate, client, wish);
+    void this.#serve(isolate, client, wish, signal);
     return client;
   }
 
-  async #serve(isolate: EdgeIsolate, client: Client, wish: Wish): Promise<void> {
+  async #serve(isolate: EdgeIsolate, client: Client, wish: Wish, signal: Cancellation): Promise<void> {
     const { asker } = isolate;
     const config = this.#around.hasVersions ? await this.#present(isolate) : this.#around.config();
     const visit = this.#visitOf(client, wish);
@@ -168,6 +173,9 @@ export class EdgeNode {
     } as const;
     const served = await asker.ask(serving, {
       ...this.#ports,
+      crowds: this.#around.coalesces
+        ? { after: this.site.after(this.#life), waitUntil: () => undefined, signal: () => signal }
+        : undefined,
       copies: {
         renew: (to, request) => this.#askForLease(to, request),
         store: this.#store,

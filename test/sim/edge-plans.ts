@@ -22,11 +22,12 @@ export const shortLists = (chance: Chance): ListsPlan => ({
 });
 
 /** The usual edges and lists, which a family may replace. */
-export function edgesOf(seed: number): Pick<Plan, "edges" | "lists"> {
+export function edgesOf(seed: number): Pick<Plan, "edges" | "lists" | "coalesces"> {
   const chance = new Chance(seed + EDGES);
   const store = chance.pick([undefined, RELIABLE, UNRELIABLE, UNRELIABLE]);
   const edges = { isolates: chance.pick([1, 2, 2, 3]), churn: chance.pick([0, 0.15]), store };
-  return chance.is(0.4) ? { edges, lists: shortLists(chance) } : { edges };
+  const lists = chance.is(0.4) ? { lists: shortLists(chance) } : {};
+  return { edges, ...lists, coalesces: chance.is(0.4) };
 }
 
 /**

@@ -7,7 +7,7 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import { Chance } from "./chance.ts";
-import { crowds, outages } from "./crowds.ts";
+import { crowds, followers, outages } from "./crowds.ts";
 import { edgesOf, withPages } from "./edge-plans.ts";
 import { longLeases } from "./long-leases.ts";
 import { PARTITIONS } from "./partitions.ts";
@@ -52,6 +52,7 @@ export const FAMILIES = [
   "stays-complete",
   "crowds",
   "outages",
+  "followers",
 ] as const;
 
 /**
@@ -78,6 +79,7 @@ export const FAMILIES = [
  * region's first requests after a pause (pauses.ts).
  * `long-leases`: an edge gets a long lease right before a purge, while hubs restart or their configuration changes.
  * The families of copies and their leases are described in stored-copies.ts.
+ * `followers`: requests wait for each other at a distant edge, while clients change and purge their page.
  */
 export type Family = (typeof FAMILIES)[number];
 
@@ -121,6 +123,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
   crowds,
   outages,
   "long-leases": longLeases,
+  followers: (chance) => followers(chance, common(0, chance).links),
 
   "stored-copies": storedCopies,
   "changed-copies": changedCopies,

@@ -163,6 +163,8 @@ export interface Plan {
   readonly isCutOffCovered?: boolean;
   /** No message, node or stored response is lost (checks/sharing.ts). */
   readonly isCalm?: boolean;
+  /** Requests at an edge wait for each other. Otherwise they meet at their shard, like those of different isolates. */
+  readonly coalesces?: boolean;
   /** The most origin requests in the safety phase: in all, or without those that edges send themselves. */
   readonly mostFetches?: { readonly all?: number; readonly byShards?: number };
   readonly steps: readonly Step[];

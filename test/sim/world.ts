@@ -208,6 +208,7 @@ class World {
       spread: this.#plan.spread,
       edges: this.#plan.edges,
       copies: this.#copies,
+      coalesces: this.#plan.coalesces,
       config,
       hasVersions,
       releases: this.#releases,

@@ -116,6 +116,11 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
   ],
   Load: [
     ["Fills under way in a shard", count(SHARD_LIMITS.flights), "503"],
+    [
+      "Memory of a request that waits at an edge, besides its fields",
+      size(EDGE_LIMITS.followerBytes),
+      "503 once the flights' memory is full",
+    ],
     ["Requests that wait for one fill", count(SHARD_LIMITS.followers), "503"],
     [
       "Clients whose `rateLimit` an isolate tracks",

@@ -1,7 +1,7 @@
 // Builds a shard's responses: from an entry, from a fill that is being stored, from a response that is only relayed, or
 // from an error. It decides nothing about freshness or purges: its caller has just checked both.
 
-import { between, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import { sourceOf } from "../../body/body-parts.ts";
 import { type Body, NO_BODY } from "../../body/source.ts";
 import { bodyFrom } from "../../body/spool.ts";
@@ -11,7 +11,7 @@ import { ttlOf } from "../../http/terms.ts";
 import { type Entry, isHead } from "../../store/entry.ts";
 import { factsOf, type ReleaseFacts, releaseEntry, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
-import { type Timings, timeSpent } from "../../tier/wire.ts";
+import { lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
 import type { FillResult } from "../fill/flight.ts";
 import { bodyOf } from "../fill/part-wanted.ts";
 import { selectionFacts } from "../fill/selection.ts";
@@ -137,21 +137,6 @@ export class Releaser {
     const facts = { ...released.facts, head: this.#large.factsOf(shardRequest, entry, ttl) };
     return { status, fields: fields.only((name) => name !== "content-length"), body: NO_BODY, facts };
   }
-}
-
-/**
- * The next tiers' times as far as they fall into the last `most`. A request that joined a fill has not waited for all
- * of it, and with more than that, the tier below would think that the response spent no time on its way.
- */
-function lastOf(timings: Timings, most: Millis): Timings {
-  if (timeSpent(timings) <= most) return timings;
-  let left: number = most;
-  const parts = Object.entries(timings).map(([tier, time]) => {
-    const part = Math.min(left, time);
-    left -= part;
-    return [tier, millis(part)] as const;
-  });
-  return Object.fromEntries(parts);
 }
 
 /** A request, and when it arrived. */

@@ -2,8 +2,9 @@
 // leave. A request joins unless a matching purge is newer than what the flight knew when it began; purges of other
 // objects never split a flight. Tags are known only from the answer, so each request checks them itself at release.
 
+import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
-import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Spool } from "../../body/spool.ts";
 import type { Entry } from "../../store/entry.ts";
@@ -58,6 +59,8 @@ export interface Flight {
   abandoned: boolean;
   /** An unsafe method changed the resource meanwhile: no request joins any more and nothing is stored. */
   invalidated: boolean;
+  /** From when no request could join it any more, because it had ended. */
+  endedAt?: EpochMillis;
   /** Whether other requests may find it; if not, it is one client's own. */
   readonly shared: boolean;
   /** Whether it sends its first client's whole request. */
@@ -81,3 +84,7 @@ export function mayJoin(flight: Flight, target: PurgeTarget, purges: PurgeSet): 
   // mutant: join-any-flight
   return purges.verdict(target, flight.vector) === "alive";
 }
+
+/** Whether neither a change nor a purge of its URL has come after `flight` began. */
+export const isCurrent = ({ invalidated, url, vector }: Flight, purges: PurgeSet): boolean =>
+  !invalidated && purges.verdict(purgeTarget(url, []), vector) === "alive";

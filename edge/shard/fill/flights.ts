@@ -14,7 +14,7 @@ import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { CancelSignal } from "../../../origin/ports.ts";
 import { flightMemory } from "../../body/flight-memory.ts";
-import { InFlight, waitFor } from "../../body/in-flight.ts";
+import { Cancellation, InFlight, waitFor } from "../../body/in-flight.ts";
 import { discard } from "../../body/source.ts";
 import { loopOf } from "../../http/forwardable.ts";
 import type { Terms } from "../../http/terms.ts";
@@ -266,6 +266,7 @@ export class Flights {
 
   #end(cacheKey: string, flight: Flight): void {
     this.#inFlight.end(flight);
+    flight.endedAt ??= this.#ports.now();
     const members = this.#byKey.get(cacheKey)?.members;
     const shardRequest = members?.get(flight);
     if (shardRequest !== undefined) this.#ports.hold(-contentOf(shardRequest));
@@ -293,34 +294,6 @@ const hasPassedHere = ({ request }: ShardRequest): boolean => loopOf(request.fie
 /** Why a request may not join: it may be part of what it would wait for, or there is no room. */
 export const joinFailure = (shardRequest: ShardRequest): UpstreamFailure =>
   hasPassedHere(shardRequest) ? FAILURES.loop : FAILURES.overloaded;
-
-// Cancels a request across tiers: the platform's `AbortController` for code without a platform. A request is cancelled
-// when its client disconnects, or when a flight is abandoned. It decides nothing.
-
-export class Cancellation implements CancelSignal {
-  readonly #listeners = new Set<() => void>();
-  #aborted = false;
-
-  get aborted(): boolean {
-    return this.#aborted;
-  }
-
-  addEventListener(_type: "abort", listener: () => void): void {
-    this.#listeners.add(listener);
-  }
-
-  removeEventListener(_type: "abort", listener: () => void): void {
-    this.#listeners.delete(listener);
-  }
-
-  /** Cancels; each listener is called once. */
-  abort(): void {
-    if (this.#aborted) return;
-    this.#aborted = true;
-    for (const listener of this.#listeners) listener();
-    this.#listeners.clear();
-  }
-}
 
 // Postpones the fills that follow scouts while many scouts are still under way, as after a cold start. Visitors wait
 // for the scouts, and nobody waits for these fills, which would double the work of the shard and of its origin.

@@ -2,9 +2,9 @@
 
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
+import { Cancellation } from "../../../edge/body/in-flight.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
-import { Cancellation } from "../../../edge/shard/fill/flights.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
 import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 

@@ -3,9 +3,10 @@
 
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../../config/runtime/units.ts";
+import { Cancellation } from "../../../../edge/body/in-flight.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../../../edge/limits.ts";
-import { Cancellation, Flights } from "../../../../edge/shard/fill/flights.ts";
+import { Flights } from "../../../../edge/shard/fill/flights.ts";
 import { type ShardRequest, shardRequestOf } from "../../../../edge/shard/request/shard-request.ts";
 import { Predictor } from "../../../../edge/shard/store/predictor.ts";
 import { SHARING_LIMITS } from "../../../../edge/sharing/limits.ts";

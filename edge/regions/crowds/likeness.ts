@@ -1,0 +1,96 @@
+// Which requests of an edge ask a shard the same question, and which of them may take the response to another one.
+// **Decided: conditions, ranges and request directives are a part of the question.** So a response is passed on as it
+// is, even a 304 or a 206, and the first request is sent unchanged, as a scout must be. The shard decides whether a
+// response may be shared at all (shard/answer/share-grant.ts). Invariant: a request takes only what the shard would
+// have sent to it.
+
+import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { COLLAPSED_AT_EDGE } from "../../http/cache-status.ts";
+import { loopOf } from "../../http/forwardable.ts";
+import { candidateNames, variantKey } from "../../http/vary.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
+import type { AdmittedRequest } from "../../request/admit.ts";
+import { lacksAny } from "../../sharing/decision.ts";
+import type { UpstreamAnswer } from "../../tier/tier.ts";
+import { lastOf, type ResponseFacts, type ShareGrant } from "../../tier/wire.ts";
+import { type CopyRequest, variantOf } from "../copies/copy.ts";
+
+/** A response that waiting requests may take. It is plain data, because a stream belongs to the request that has it. */
+export interface SharedAnswer {
+  readonly answer: UpstreamAnswer & { readonly facts: ResponseFacts };
+  readonly region: RegionId;
+  readonly grant: ShareGrant;
+  /** The variant of the request that received it, by the grant's fields. */
+  readonly variant: string;
+}
+
+const CONDITIONS = ["range", "if-range", "if-match", "if-none-match", "if-modified-since", "if-unmodified-since"];
+const WITH_DIRECTIVES = [...CONDITIONS, "cache-control", "pragma"];
+
+/**
+ * What requests must have in common besides their cache key and variant. Undefined for a request that waits for no
+ * other: its response is its own, or it may be a part of what it would wait for (RFC 8586).
+ */
+export function questionOf(request: CopyRequest): string | undefined {
+  const { admitted, method, fields, upload, sharing, changed } = request.serving;
+  const { route, config, demanded } = admitted;
+  if (method !== "GET" || sharing?.referable !== true) return undefined;
+  // The boundary between several ranges has the request's id.
+  if (upload !== undefined || changed !== undefined || fields.get("range")?.includes(",")) return undefined;
+  if (loopOf(fields.get("cdn-loop")) > 0) return undefined;
+  // Every other fact about a visitor must be equal. Cookies' names are checked by `mayTake`.
+  const { url: _url, cookies: _cookies, parameters, ...visitor } = request.visitor;
+  const isLoggedIn = visitor.unkeyed === "session" || visitor.unkeyed === "credentials";
+  if (visitor.isTrusted || visitor.wants === "events" || (isLoggedIn && visitor.wants === "page")) return undefined;
+  const asked = (route.clientCacheControl === "ignore" ? CONDITIONS : WITH_DIRECTIVES).map((name) => fields.get(name));
+  // mutant: crowds-of-all-visitors
+  const kind = [Object.values(visitor), parameters.length > 0];
+  const negotiated = variantKey(candidateNames(route), fields);
+  return JSON.stringify([config.handledUnder?.version, route.name, kind, demanded, asked, negotiated]);
+}
+
+/**
+ * Whether a request certainly arrived while it could have joined the response at the shard. A later one may follow a
+ * change by an unsafe method that the response lacks.
+ */
+export const arrivedInTime = ({ answer, grant }: SharedAnswer, arrivedAt: EpochMillis): boolean =>
+  arrivedAt - answer.requestAt < Math.floor(grant.joinableFor * EDGE_LIMITS.slowestClock) - 1;
+
+/**
+ * Until when the response may be released: rule 2 in docs/consistency.md. One that needs no lease is not kept for
+ * longer than others.
+ */
+export const releasableUntil = ({
+  answer: { facts, requestAt, responseAt },
+}: Pick<SharedAnswer, "answer">): EpochMillis =>
+  epochMillis(facts.validFor === undefined ? responseAt + SHARD_LIMITS.sentValidMillis : requestAt + facts.validFor);
+
+/** Whether a request with the same question may take the response now, or why not. */
+export function mayTake(
+  shared: SharedAnswer,
+  request: CopyRequest,
+  now: EpochMillis,
+): "yes" | "other-variant" | "lacks-cookie" | "expired" {
+  const { vary, cookies = [] } = shared.grant;
+  if (variantOf(request, vary) !== shared.variant) return "other-variant";
+  if (lacksAny(request.visitor, cookies)) return "lacks-cookie";
+  return now > releasableUntil(shared) ? "expired" : "yes";
+}
+
+/** The response for a request that has waited for it. Its times are those of its own wait. */
+export function collapsed({ answer }: SharedAnswer, { arrivedAt }: AdmittedRequest): UpstreamAnswer {
+  const { facts, responseAt } = answer;
+  const requestAt = epochMillis(Math.min(responseAt, Math.max(arrivedAt, answer.requestAt)));
+  const timings = lastOf(facts.timings, millis(responseAt - requestAt));
+  const { outcome, by } = facts.answered;
+  const own: ResponseFacts = {
+    ...facts,
+    // A hit stays a hit, and an error an error. Only one request has caused the fill.
+    answered: { outcome: outcome === "miss" || outcome === "revalidated" ? "collapsed" : outcome, by },
+    cacheStatus: [...facts.cacheStatus, COLLAPSED_AT_EDGE],
+    validFor: facts.validFor === undefined ? undefined : millis(facts.validFor - (requestAt - answer.requestAt)),
+    timings,
+  };
+  return { ...answer, facts: own, requestAt, timings };
+}

@@ -1,0 +1,156 @@
+// The requests of one isolate that ask the same question: a few *leaders* have a place and ask the region, and the
+// *followers* wait in the order of their arrival. It knows nothing of HTTP.
+//
+// Requests of a Worker are separate invocations, and the platform may end each without running any more of its code. So
+// a follower waits on a promise and a timer of its own, others only resolve that promise with plain data, and a place
+// lapses unless its leader renews it. Invariant: whichever requests vanish, every other one gets a call.
+
+import type { After } from "../../../config/runtime/timers.ts";
+import { addMillis, type EpochMillis, millis } from "../../../config/runtime/units.ts";
+import type { CancelSignal } from "../../../origin/ports.ts";
+import type { Hold } from "../../body/flight-memory.ts";
+import { EDGE_LIMITS } from "../../limits.ts";
+
+/** The right to ask the region. */
+export interface Place {
+  lapsesAt: EpochMillis;
+  /** Set once the leader's own client has left. It is called when no follower waits either. */
+  onUnwanted?: () => void;
+}
+
+/** Why a follower stops waiting: it gets a place, `News` from a leader, or its client or its time is gone. */
+export type Call<News> =
+  | { readonly kind: "lead"; readonly place: Place }
+  | { readonly kind: "news"; readonly news: News }
+  | { readonly kind: "gone" };
+
+/** What a line must know of a follower. */
+export interface Waiting {
+  readonly deadline: EpochMillis;
+  /** The memory that it takes. */
+  readonly bytes: number;
+}
+
+export class Line<Follower extends Waiting, News> {
+  /** How many leaders may ask at once. */
+  width: number;
+  readonly #now: () => EpochMillis;
+  readonly #hold: Hold;
+  readonly #onEmpty: () => void;
+  readonly #places = new Set<Place>();
+  readonly #followers = new Map<Follower, (call: Call<News>) => void>();
+
+  /** `onEmpty` is called when the last request has left the line. */
+  constructor(width: number, now: () => EpochMillis, hold: Hold, onEmpty: () => void) {
+    this.width = width;
+    this.#now = now;
+    this.#hold = hold;
+    this.#onEmpty = onEmpty;
+  }
+
+  get leaders(): number {
+    return this.#places.size;
+  }
+
+  get followers(): number {
+    return this.#followers.size;
+  }
+
+  /** A place, if one is free. */
+  enter(): Place | undefined {
+    if (this.#places.size >= this.width) this.#dropLapsed();
+    if (this.#places.size >= this.width) return undefined;
+    const place = { lapsesAt: this.#now() };
+    this.renew(place);
+    this.#places.add(place);
+    return place;
+  }
+
+  renew(place: Place): void {
+    place.lapsesAt = addMillis(this.#now(), millis(EDGE_LIMITS.placeLapsesMillis));
+  }
+
+  /** Returns a place, and gives the free ones to the followers that have waited longest. */
+  leave(place: Place): void {
+    this.#places.delete(place);
+    this.advance();
+  }
+
+  /** Gives the free places to the followers that have waited longest. */
+  advance(): void {
+    for (const follower of this.#followers.keys()) {
+      const place = this.enter();
+      if (place === undefined) return;
+      this.#call(follower, { kind: "lead", place });
+    }
+    if (this.#places.size === 0) this.#onEmpty();
+  }
+
+  /** Waits for a call. `after` and `signal` must be the follower's own. */
+  wait(follower: Follower, after: After, signal: CancelSignal | undefined): Promise<Call<News>> {
+    if (signal?.aborted) return Promise.resolve({ kind: "gone" });
+    const { promise, resolve } = Promise.withResolvers<Call<News>>();
+    const giveUp = (): void => this.#call(follower, { kind: "gone" });
+    let stopTimer = (): void => undefined;
+    const check = (): void => {
+      // The longer the line, the rarer each follower's checks: one of them is enough to replace a leader.
+      const pause = Math.min(EDGE_LIMITS.placeRenewedMillis + 5 * this.followers, EDGE_LIMITS.lineCheckedMillis);
+      stopTimer = after(millis(Math.max(0, Math.min(pause, follower.deadline - this.#now()))), () => {
+        if (!this.#followers.has(follower)) return;
+        // The follower takes a place itself, because those before it may have vanished as well.
+        const isLate = this.#now() >= follower.deadline;
+        const place = isLate ? undefined : this.enter();
+        if (isLate) giveUp();
+        else if (place === undefined) check();
+        else this.#call(follower, { kind: "lead", place });
+      });
+    };
+    check();
+    this.#followers.set(follower, resolve);
+    this.#hold(follower.bytes);
+    signal?.addEventListener("abort", giveUp);
+    // This runs in the follower's invocation, the only one that may touch its timer and signal.
+    return promise.finally(() => {
+      stopTimer();
+      signal?.removeEventListener("abort", giveUp);
+    });
+  }
+
+  /**
+   * Calls the present followers for which `newsFor` has news, some at a time. In between the isolate does its other
+   * work, and a response that has expired is offered to no more of them. `after` is the leader's.
+   */
+  async tell(newsFor: (follower: Follower) => News | undefined, after: After): Promise<void> {
+    let called = 0;
+    for (const follower of [...this.#followers.keys()]) {
+      const news = this.#followers.has(follower) ? newsFor(follower) : undefined;
+      if (news === undefined) continue;
+      this.#call(follower, { kind: "news", news });
+      called += 1;
+      if (called % EDGE_LIMITS.calledTogether === 0) await new Promise<void>((go) => after(millis(1), go));
+    }
+  }
+
+  /** Forgets requests that have vanished. */
+  sweep(): void {
+    const now = this.#now();
+    for (const follower of this.#followers.keys()) if (now >= follower.deadline) this.#call(follower, { kind: "gone" });
+    this.#dropLapsed();
+    if (this.#places.size + this.#followers.size === 0) this.#onEmpty();
+  }
+
+  #dropLapsed(): void {
+    const now = this.#now();
+    for (const place of this.#places) if (now >= place.lapsesAt) this.#places.delete(place);
+  }
+
+  #call(follower: Follower, call: Call<News>): void {
+    const resolve = this.#followers.get(follower);
+    if (resolve === undefined) return;
+    this.#followers.delete(follower);
+    this.#hold(-follower.bytes);
+    resolve(call);
+    // A follower that is called for another reason may return, and a new leader is about to join the fill.
+    if (call.kind === "gone" && this.followers === 0) for (const place of this.#places) place.onUnwanted?.();
+  }
+}

@@ -1,0 +1,406 @@
+// Requests of one edge isolate that wait for each other, in front of a real shard.
+
+import { afterEach, describe, expect, test } from "vitest";
+import { LIMITS } from "../../../../config/limits.ts";
+import type { After } from "../../../../config/runtime/timers.ts";
+import { flightMemory } from "../../../../edge/body/flight-memory.ts";
+import { Cancellation } from "../../../../edge/body/in-flight.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../../../edge/limits.ts";
+import type { RegionsReply } from "../../../../edge/regions/region-failures.ts";
+import type { UpstreamAnswer } from "../../../../edge/tier/tier.ts";
+import { navigationFields, withCookie } from "../../../fixtures/browser-fields.ts";
+import { EdgeWorld, FRESH, PAGE } from "../../../fixtures/edge-world.ts";
+import { textOf } from "../../../fixtures/shard-world.ts";
+
+type Fields = Record<string, string>;
+
+/** A client's request, as an invocation of its own. */
+class Client {
+  readonly signal = new Cancellation();
+  reply: RegionsReply | undefined;
+  /** The platform has ended the invocation, so its timers never fire. */
+  hasVanished = false;
+
+  constructor(world: EdgeWorld, fields: Fields = {}, url = PAGE) {
+    const after: After = (delay, act) => world.after(delay, () => void (this.hasVanished || act()));
+    const crowds = { after, waitUntil: () => undefined, signal: () => this.signal };
+    void world.reply(fields, { url, crowds }).then((reply) => {
+      this.reply = reply;
+    });
+  }
+
+  get answer(): UpstreamAnswer {
+    return this.reply?.kind === "answer" ? this.reply.answer : expect.unreachable(this.reply?.code ?? "no answer");
+  }
+
+  /** Its status and body, or why it has none. */
+  async got(): Promise<string> {
+    if (this.reply?.kind !== "answer") return this.reply?.code ?? "waits";
+    const { answer } = this;
+    const facts = answer.facts ?? expect.unreachable();
+    return facts.referred ? "referred" : `${answer.status} ${await textOf({ ...answer, facts })}`.trim();
+  }
+}
+
+/** Clients that arrive at once. */
+async function arrive(world: EdgeWorld, count: number, fieldsOf: (index: number) => Fields = () => ({})) {
+  const clients = Array.from({ length: count }, (_, index) => new Client(world, fieldsOf(index)));
+  await world.settle();
+  return clients;
+}
+
+/** What the clients have got, with the number of each. */
+async function tally(clients: readonly Client[]): Promise<Record<string, number>> {
+  const counts: Record<string, number> = {};
+  for (const got of await Promise.all(clients.map((client) => client.got()))) counts[got] = (counts[got] ?? 0) + 1;
+  return counts;
+}
+
+/** Answers the origin's only request, and runs what follows at once. */
+async function answer(world: EdgeWorld, body: string, fields: Fields = FRESH, status = 200): Promise<void> {
+  (await world.only()).answer(status, fields, body);
+  await world.settle();
+  await world.settle();
+}
+
+async function pass(world: EdgeWorld, millis: number, step = 500): Promise<void> {
+  for (let passed = 0; passed < millis; passed += step) await world.pass(step);
+}
+
+const browser = (index: number): Fields => ({ ...navigationFields(index), "accept-encoding": "identity" });
+
+describe("a crowd on a cold page", () => {
+  test("sends one request to the shard, and only one client counts as a miss", async () => {
+    const world = new EdgeWorld();
+    const clients = await arrive(world, 1);
+    await world.pass(100);
+    clients.push(...(await arrive(world, 99)));
+    await world.pass(400);
+    await answer(world, "page");
+    expect([world.came, await tally(clients)]).toEqual([1, { "200 page": 100 }]);
+    const [first, second] = clients.map(({ answer }) => answer);
+    expect(first?.facts?.answered.outcome).toBe("miss");
+    expect(second?.facts?.answered).toEqual({ outcome: "collapsed", by: "origin" });
+    expect(second?.facts?.cacheStatus.at(-1)).toBe("meridian-edge;fwd=uri-miss;collapsed");
+    expect(second?.facts?.timings.shard).toBe(400);
+  });
+
+  test("of 10,000 browsers costs a scout and a fill, and fits into the flights' memory", async () => {
+    const world = new EdgeWorld();
+    const held = flightMemory.held;
+    const clients = await arrive(world, 10_000, browser);
+    await answer(world, "scout's");
+    await answer(world, "page");
+    await pass(world, 10_000 / EDGE_LIMITS.calledTogether + 1, 1);
+    expect([world.came, await tally(clients)]).toEqual([2, { "200 scout's": 1, "200 page": 9_999 }]);
+    expect(flightMemory.held).toBe(held);
+  });
+
+  test.each([{ edgeCache: "never" as const }, { residency: ["weur" as const] }])(
+    "is answered on a route without copies: %j",
+    async (route) => {
+      const world = new EdgeWorld(route);
+      const clients = await arrive(world, 200);
+      await world.pass(100);
+      await answer(world, "page");
+      expect([world.came, await tally(clients)]).toEqual([EDGE_LIMITS.leadersOfHits, { "200 page": 200 }]);
+    },
+  );
+
+  test("has one leader for each variant, as soon as a scout has shown them", async () => {
+    const world = new EdgeWorld();
+    const varies = { ...FRESH, vary: "Accept-Language" };
+    const clients = await arrive(world, 41, (index) => ({
+      ...browser(index),
+      "accept-language": index % 2 ? "de" : "en",
+    }));
+    await answer(world, "en", varies);
+    expect(world.asked).toHaveLength(2);
+    for (const asked of world.asked.splice(0)) asked.answer(200, varies, asked.request.fields.get("accept-language"));
+    await world.settle();
+    expect([world.came, await tally(clients)]).toEqual([3, { "200 en": 21, "200 de": 20 }]);
+  });
+
+  test("shares a 304 and a range only among requests with the same conditions", async () => {
+    const world = new EdgeWorld();
+    const kinds: Fields[] = [{}, { "if-none-match": '"1"' }, { "if-none-match": '"0"' }, { range: "bytes=1-2" }];
+    const clients = await arrive(world, 40, (index) => kinds[index % 4] ?? {});
+    await answer(world, "page", { ...FRESH, etag: '"1"' });
+    expect([world.came, await tally(clients)]).toEqual([4, { "200 page": 20, "304": 10, "206 ag": 10 }]);
+  });
+
+  test("shares an error that the shard gives to all who wait", async () => {
+    const world = new EdgeWorld();
+    const clients = await arrive(world, 50);
+    await answer(world, "down", {}, 502);
+    const later = await arrive(world, 50);
+    (await world.only()).fail();
+    await world.settle();
+    expect([world.came, await tally(clients)]).toEqual([2, { "502 down": 50 }]);
+    expect(new Set(later.map(({ answer }) => answer.facts?.answered.outcome))).toEqual(new Set(["error"]));
+  });
+
+  test("is not refused as excess load", async () => {
+    const world = new EdgeWorld();
+    world.isShedding = true;
+    const clients = await arrive(world, 50);
+    await answer(world, "page");
+    expect(await tally(clients)).toEqual({ "200 page": 50 });
+  });
+
+  test("is answered, with its leader, although the leader's responses were late twice", async () => {
+    const world = new EdgeWorld();
+    const stall = async (): Promise<void> => {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      await world.pass(SHARD_LIMITS.sentValidMillis + 1);
+      const release = releases.shift();
+      world.slow = releases.length > 0 ? promise : undefined;
+      if (releases.length > 0) releases[0] = resolve;
+      release?.();
+      await world.settle();
+    };
+    const first = Promise.withResolvers<void>();
+    const releases = [first.resolve, first.resolve];
+    world.slow = first.promise;
+    const clients = await arrive(world, 20);
+    await answer(world, "page", { "cache-control": "max-age=600" });
+    await stall();
+    await stall();
+    expect(await tally(clients)).toEqual({ "200 page": 20 });
+  });
+});
+
+describe("a follower does not take", () => {
+  test("a response of another variant", async () => {
+    const world = new EdgeWorld({ detectVary: true });
+    const varies = { ...FRESH, vary: "X-Mode" };
+    const clients = await arrive(world, 2, (index) => ({ "x-mode": `${index}` }));
+    for (let round = 0; round < 3; round += 1) {
+      for (const asked of world.asked.splice(0)) asked.answer(200, varies, asked.request.fields.get("x-mode"));
+      await world.settle();
+    }
+    expect(await tally(clients)).toEqual({ "200 0": 1, "200 1": 1 });
+    // A new isolate does not know what the page varies by.
+    world.newIsolate();
+    world.dataCentre.records.clear();
+    expect(await tally(await arrive(world, 2, (index) => ({ "x-mode": `${index}` })))).toEqual({
+      "200 0": 1,
+      "200 1": 1,
+    });
+  });
+
+  test("a response for visitors with a guest cookie that it lacks", async () => {
+    const world = new EdgeWorld();
+    const guest = (index: number) => withCookie(browser(index), `guest=${index}`);
+    await arrive(world, 1, guest);
+    await answer(world, "scout's");
+    const [known] = await arrive(world, 1, guest);
+    const [unknown] = await arrive(world, 1, (index) => withCookie(browser(index), "theme=dark"));
+    await world.pass(100);
+    await answer(world, "page", { ...FRESH, "set-cookie": "guest=new" });
+    expect([await known?.got(), await unknown?.got()]).toEqual(["200 page", "referred"]);
+  });
+
+  test("a response from before a purge that it demands", async () => {
+    const world = new EdgeWorld().joined();
+    const [first] = await arrive(world, 1);
+    const old = await world.only();
+    const [[hub, counter] = []] = Object.entries(world.purge({ kind: "url", url: PAGE }, "soft"));
+    const [second] = await arrive(world, 1, () => ({ "meridian-min-purge": `${hub}.${counter}` }));
+    expect(world.came).toBe(2);
+    old.answer(200, FRESH, "old");
+    await answer(world, "new");
+    expect([await first?.got(), await second?.got()]).toEqual(["200 old", "200 new"]);
+  });
+
+  test("a response whose lease has ended before its turn", async () => {
+    const world = new EdgeWorld();
+    const clients = await arrive(world, EDGE_LIMITS.calledTogether + 11);
+    await answer(world, "old");
+    world.purge({ kind: "url", url: PAGE });
+    await world.pass(LIMITS.leaseMillis + 1);
+    await answer(world, "new");
+    expect(await tally(clients)).toEqual({ "200 old": EDGE_LIMITS.calledTogether + 1, "200 new": 10 });
+  });
+
+  test("a response that was released before a change, which it follows", async () => {
+    const world = new EdgeWorld();
+    const way = Promise.withResolvers<void>();
+    world.slow = way.promise;
+    const [first] = await arrive(world, 1);
+    await world.pass(200);
+    await answer(world, "old");
+    await world.change();
+    const [second] = await arrive(world, 1);
+    way.resolve();
+    await answer(world, "new");
+    expect([await first?.got(), await second?.got()]).toEqual(["200 old", "200 new"]);
+  });
+});
+
+describe("requests that gain nothing from waiting", () => {
+  test("go to the shard together once their page is known to be private", async () => {
+    const world = new EdgeWorld();
+    const clients = await arrive(world, 20, browser);
+    await answer(world, "mine", { "cache-control": "private" });
+    expect(await tally(clients)).toEqual({ "200 mine": 1, referred: 19 });
+    world.slow = new Promise(() => undefined);
+    await arrive(world, 20, browser);
+    expect(world.came).toBe(40);
+  });
+
+  test.each([
+    ["session pages", (index: number) => withCookie(browser(index), "sessionid=1")],
+    ["event streams", () => ({ accept: "text/event-stream" })],
+    ["requests that have passed Meridian before", () => ({ "cdn-loop": "meridian" })],
+  ])("never wait: %s", async (_name, fieldsOf) => {
+    const world = new EdgeWorld();
+    world.slow = new Promise(() => undefined);
+    await arrive(world, 5, fieldsOf);
+    expect(world.came).toBe(5);
+  });
+
+  test("go to the shard together if its hits are not copied", async () => {
+    const world = new EdgeWorld();
+    await world.fetched("page", { "cache-control": "max-age=1, stale-while-revalidate=600" });
+    await world.pass(2_000);
+    await arrive(world, 1);
+    world.slow = new Promise(() => undefined);
+    await arrive(world, 10);
+    expect(world.came).toBe(12);
+  });
+
+  test("each find out at once that the regions are lost", async () => {
+    const world = new EdgeWorld();
+    world.isLost = true;
+    expect(await tally(await arrive(world, 20))).toEqual({ "regions-lost": 20 });
+  });
+});
+
+describe("a body", () => {
+  test("without a length, or a long one, is shared", async () => {
+    const world = new EdgeWorld();
+    const clients = await arrive(world, 10);
+    const pipe = (await world.only()).stream(200, FRESH);
+    await world.settle();
+    pipe.write("x".repeat(300_000));
+    pipe.end();
+    await world.settle();
+    expect([world.came, await tally(clients)]).toEqual([1, { [`200 ${"x".repeat(300_000)}`]: 10 }]);
+  });
+
+  test("that is slow streams from the shard to a limited number, and the others get it once it is stored", async () => {
+    const world = new EdgeWorld();
+    const clients = await arrive(world, 2 * EDGE_LIMITS.leadersOfOwn);
+    const pipe = (await world.only()).stream(200, FRESH);
+    pipe.write("head ");
+    await world.settle();
+    await world.pass(EDGE_LIMITS.arrivingBodyMillis);
+    expect(clients.filter(({ reply }) => reply !== undefined)).toHaveLength(EDGE_LIMITS.leadersOfOwn);
+    pipe.write("foot");
+    pipe.end();
+    await world.settle();
+    await world.pass(EDGE_LIMITS.streamKeepsPlaceMillis);
+    expect(await tally(clients)).toEqual({ "200 head foot": clients.length });
+  });
+
+  test("is not waited for until the response's lease has ended", async () => {
+    const world = new EdgeWorld();
+    const way = Promise.withResolvers<void>();
+    world.slow = way.promise;
+    const [first] = await arrive(world, 2);
+    (await world.only()).stream(200, FRESH).write("head ");
+    await world.settle();
+    await world.pass(SHARD_LIMITS.sentValidMillis - 20);
+    way.resolve();
+    await world.settle();
+    await pass(world, EDGE_LIMITS.arrivingBodyMillis, 10);
+    expect(first?.answer.facts?.answered.outcome).toBe("miss");
+  });
+
+  test("that breaks off fails for the leader's client, and reaches no follower", async () => {
+    const world = new EdgeWorld();
+    const [first, second] = await arrive(world, 2);
+    const pipe = (await world.only()).stream(200, FRESH);
+    pipe.write("half");
+    await world.settle();
+    pipe.break();
+    await answer(world, "whole");
+    await expect(first?.got()).rejects.toThrow();
+    expect(await second?.got()).toBe("200 whole");
+  });
+});
+
+describe("requests that end", () => {
+  test("the leader's request continues for its followers after its client has left", async () => {
+    const world = new EdgeWorld();
+    const [leader, ...followers] = await arrive(world, 5);
+    leader?.signal.abort();
+    await pass(world, 5_000);
+    await answer(world, "page");
+    expect([world.came, await tally(followers)]).toEqual([1, { "200 page": 4 }]);
+  });
+
+  test("the fill is cancelled after the last client has left", async () => {
+    const world = new EdgeWorld();
+    const clients = await arrive(world, 3);
+    const { request } = await world.only();
+    for (const client of clients) {
+      await pass(world, 2 * SHARD_LIMITS.abandonedAfterMillis);
+      expect(request.signal?.aborted).toBe(false);
+      client.signal.abort();
+      await world.settle();
+    }
+    await pass(world, SHARD_LIMITS.abandonedAfterMillis);
+    expect(request.signal?.aborted).toBe(true);
+  });
+
+  test("a leader without a client gets a successor before the platform ends it", async () => {
+    const world = new EdgeWorld();
+    const [leader] = await arrive(world, 5);
+    leader?.signal.abort();
+    await pass(world, EDGE_LIMITS.leadsWithoutClientMillis + 1_000);
+    expect(world.came).toBe(2);
+  });
+
+  test("a follower leads if the leader and all before it have vanished", async () => {
+    const world = new EdgeWorld();
+    world.slow = new Promise(() => undefined);
+    const clients = await arrive(world, 10);
+    for (const client of clients.slice(0, 8)) client.hasVanished = true;
+    await answer(world, "page");
+    world.slow = undefined;
+    await pass(world, EDGE_LIMITS.placeLapsesMillis + 2_000);
+    expect(await tally(clients.slice(8))).toEqual({ "200 page": 2 });
+  });
+
+  test("a follower gives up when its time is over, and the memory of one that has vanished is returned", async () => {
+    const world = new EdgeWorld();
+    world.slow = new Promise(() => undefined);
+    await arrive(world, 1);
+    await answer(world, "page");
+    const held = flightMemory.held;
+    const [waiting, vanished] = await arrive(world, 2);
+    if (vanished !== undefined) vanished.hasVanished = true;
+    await pass(world, LIMITS.requestBudgetMillis, 1_000);
+    expect(await waiting?.got()).toBe("too-late");
+    world.isLost = true;
+    new Client(world, {}, "http://site.test/other");
+    await world.settle();
+    expect(flightMemory.held).toBe(held);
+  });
+});
+
+describe("the memory for followers", () => {
+  let taken = 0;
+  afterEach(() => flightMemory.hold(-taken));
+
+  test("ends before that for their fill does", async () => {
+    const world = new EdgeWorld();
+    taken = flightMemory.free - EDGE_LIMITS.leftByFollowersBytes - 10.5 * EDGE_LIMITS.followerBytes;
+    flightMemory.hold(taken);
+    const clients = await arrive(world, 21);
+    await answer(world, "page");
+    expect(await tally(clients)).toEqual({ "200 page": 11, "too-many-waiting": 10 });
+  });
+});
