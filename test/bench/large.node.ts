@@ -55,8 +55,9 @@ const table = new Table({
     "of plain",
     "warm",
     "of plain",
+    "from the store",
   ],
-  colAligns: ["left", "right", "right", "right", "right", "right", "right", "right", "right"],
+  colAligns: ["left", "right", "right", "right", "right", "right", "right", "right", "right", "right"],
   style: { head: [], border: [] },
 });
 const links: Link[] = [];
@@ -69,12 +70,16 @@ try {
     const plainUrl = `http://127.0.0.1:${await link.listen()}/files/large.bin?mib=${mib}`;
     const edge = cdn.cluster.edges[place];
     const [plain, whole, range, warm]: [number[], number[], number[], number[]] = [[], [], [], []];
+    const near: number[] = [];
     for (let round = 0; round < rounds; round += 1) {
       const fresh = (kind: string) => `${edge}/files/large.bin?mib=${mib}&${kind}=${place}-${round}`;
       plain.push(await rate(plainUrl, undefined));
       whole.push(await rate(fresh("whole"), undefined));
       range.push(await rate(fresh("range"), `bytes=0-${mib * 1024 * 1024 - 1}`));
       warm.push(await rate(fresh("range"), undefined));
+      // The warm download has filled the data centre's store. The next one adds the segments whose writes were skipped.
+      await rate(fresh("range"), undefined);
+      near.push(await rate(fresh("range"), undefined));
       process.stderr.write(`${place}, round ${round + 1} of ${rounds}\n`);
     }
     const median = (of: readonly number[]) => quantile(of, 0.5);
@@ -90,6 +95,7 @@ try {
       ofPlain(range),
       show(warm),
       ofPlain(warm),
+      show(near),
     ]);
   }
   console.log(table.toString());

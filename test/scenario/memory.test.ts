@@ -104,7 +104,7 @@ test("sixteen downloads of 40 MiB at once leave an isolate within its budget: fe
     });
     let most = 0;
     while (!isDone) most = Math.max(most, await running.liveBytes(), await pause(250, 0));
-    expect(await downloads).toBe(16);
+    expect(await downloads, round).toBe(16);
     expect(most - empty, round).toBeLessThan(BUDGET);
   }
 }, 600_000);

@@ -48,11 +48,11 @@ export class UnreliableStore implements DataCentreStore {
     return chance.is(this.#plan.loss) ? undefined : record;
   }
 
-  put(name: string, { head, body }: StoreRecord): Promise<void> {
+  put(name: string, { head, body }: StoreRecord): Promise<boolean> {
     const record = { head, body: body.slice() };
     this.#written(name, record);
     this.#past.set(name, [...(this.#past.get(name) ?? []), record]);
-    return this.#set(name, record);
+    return this.#set(name, record).then(() => true);
   }
 
   delete(name: string): Promise<void> {
