@@ -63,9 +63,10 @@ test("a crowd in three regions costs the origin one request", async () => {
   const countArrived = async (): Promise<number> => {
     const { all } = await platform.calls();
     arrived += all.filter(({ from, path }) => from.startsWith("edge") && path === "/request").length;
-    return Math.min(arrived, 90 * waiting.length);
+    return Math.min(arrived, THREE_REGIONS.length * waiting.length);
   };
-  await expect.poll(countArrived).toBe(90);
+  // Each region gets one request from the edge, for all of its clients.
+  await expect.poll(countArrived).toBe(THREE_REGIONS.length);
   for (const response of waiting) response.writeHead(200, CACHEABLE).end("for all");
   expect((await crowd).flat()).toEqual(Array(90).fill("for all"));
   expect(requests).toHaveLength(1);

@@ -78,8 +78,9 @@ test("a shard whose queue has become long gets no more requests than it answers"
     const url = await alone.ready;
     const several = (count: number) =>
       Promise.all(
-        Array.from({ length: count }, async () => {
-          const response = await fetch(new URL("/page", url));
+        // Requests for one page would wait for each other at the edge.
+        Array.from({ length: count }, async (_, page) => {
+          const response = await fetch(new URL(`/page?${page}`, url));
           await response.body?.cancel();
           return { status: response.status, retryAfter: response.headers.get("retry-after") };
         }),

@@ -101,30 +101,36 @@ export const outages = (chance: Chance): Partial<Plan> => ({
 });
 
 /**
- * The family `followers`. Each purge makes the page cold, and a change follows while it is fetched or on its way to the
- * edge. Clients keep arriving.
+ * The family `followers`. Clients of one isolate keep arriving for a cold page, and a change follows while it is fetched
+ * or on its way to the edge. So it goes for several pages, one of which is purged meanwhile.
  */
 export function followers(chance: Chance, links: LinkPlan): Partial<Plan> {
-  const object = chance.pick(["tagged", "varied", "private", "members", "by-cookie", "guest"] as const);
-  const edge = chance.pick([1, 150, 300]);
-  const steps = [3_000, BEGINS, LATER].flatMap((at): Step[] => [
-    { ...purges(at, NEAR, chance), waits: "accepted" },
-    { at: at + chance.between(0, 2_000), kind: "change", region: NEAR, object: 0, shard: 0 },
-    ...Array.from({ length: 16 }, () => ({
-      ...asks(at + chance.between(0, 3_000)),
-      visitor: chance.is(0.6) ? ("analytics" as const) : chance.pick(VISITORS),
-      language: chance.pick(["en", "en", "de"] as const),
-      demands: chance.is(0.2),
-    })),
-  ]);
+  const objects = ["tagged", "varied", chance.pick(["private", "guest"] as const), "members", "by-cookie"] as const;
+  const edge = chance.pick([1, 1, 150]);
+  const thinks = chance.pick([200, 1_500]);
+  const steps = objects.flatMap((_kind, object): Step[] => {
+    const at = 3_000 + 2_000 * object;
+    const during = (): number => at + chance.between(0, 1.5 * thinks);
+    const kinds = object < 2 ? (["analytics"] as const) : [chance.pick(ANONYMOUS), chance.pick(VISITORS)];
+    const visits = Array.from({ length: 8 }, () => ({
+      ...asks(during()),
+      object,
+      visitor: chance.pick(kinds),
+      language: chance.pick(["en", "en", "en", "de"] as const),
+      demands: chance.is(0.1),
+    }));
+    const purge = object === 1 ? [{ ...purges(during(), NEAR, chance), waits: "accepted" as const }] : [];
+    return [...visits, ...purge, { at: during(), kind: "change", region: NEAR, object, shard: 0 }];
+  });
   return {
     coalesces: true,
+    edges: { isolates: 1, churn: 0, store: undefined },
     // Only this region is told of the changes.
     shields: [NEAR],
-    objects: [object],
+    objects,
     edgeCache: true,
     links: { ...links, edge },
-    thinks: chance.pick([60, 2_000]),
+    thinks,
     // Over a long link, a body in several pieces may outlast its lease.
     answersAll: edge === 1,
     steps: inOrder(steps),
