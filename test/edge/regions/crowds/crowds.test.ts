@@ -3,6 +3,7 @@
 import { afterEach, describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import type { After } from "../../../../config/runtime/timers.ts";
+import { epochMillis } from "../../../../config/runtime/units.ts";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
 import { Cancellation } from "../../../../edge/body/in-flight.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../../edge/limits.ts";
@@ -221,6 +222,22 @@ describe("a follower does not take", () => {
     await world.pass(LIMITS.leaseMillis + 1);
     await answer(world, "new");
     expect(await tally(clients)).toEqual({ "200 old": EDGE_LIMITS.calledTogether + 1, "200 new": 10 });
+  });
+
+  test("a response whose lease ends before the runtime lets the follower continue", async () => {
+    const world = new EdgeWorld();
+    await arrive(world, 1);
+    // The follower cancels its timer as soon as it continues.
+    let delay: number = SHARD_LIMITS.sentValidMillis + 1;
+    const after: After = () => () => {
+      world.now = epochMillis(world.now + delay);
+      delay = 0;
+    };
+    const reply = world.reply({}, { crowds: { after, waitUntil: () => undefined } });
+    await world.pass(100);
+    await answer(world, "page");
+    expect(await reply).toMatchObject({ answer: { facts: { answered: { outcome: "hit" } } } });
+    expect(world.came).toBe(2);
   });
 
   test("a response that was released before a change, which it follows", async () => {
