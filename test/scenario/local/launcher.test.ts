@@ -89,11 +89,16 @@ describe("the front door", () => {
     expect(seen["meridian-from"]).toBe("NL");
   });
 
-  it("takes at least the round trip to the region for an answer", async () => {
+  it("names the client's nearest data centre, whichever the client names", async () => {
+    const { headers } = await ask("/", "-31.95,115.86", { headers: { "Meridian-Internal-Data-Centre": "AMS" } });
+    expect(headers["meridian-internal-data-centre"]).toBe("PER");
+  });
+
+  it("takes at least the round trip to the data centre for an answer", async () => {
     const before = performance.now();
-    // Perth lies 8,000 km from Tokyo: 60 ms one way by the model.
-    await ask("/", "-31.95,115.86");
-    expect(performance.now() - before).toBeGreaterThan(110);
+    // The South Pole lies 5,200 km from the nearest: 39 ms one way by the model.
+    await ask("/", "-90,0");
+    expect(performance.now() - before).toBeGreaterThan(70);
   });
 
   it("passes uploads of unknown length whole", async () => {
