@@ -105,7 +105,14 @@ class World {
       );
       this.edges.set(
         region,
-        new EdgeNode(site, { config: () => config, edges: EDGES, ...checks, origin: this.origin, shard }),
+        new EdgeNode(site, {
+          config: () => config,
+          edges: EDGES,
+          coalesces: true,
+          ...checks,
+          origin: this.origin,
+          shard,
+        }),
       );
     }
     for (const hub of this.hubs.values()) hub.start();
@@ -150,7 +157,8 @@ test("no node sends, waits or writes without requests, however long, and the nex
   await world.traffic();
   for (const edge of world.edges.values()) void edge.change(0, 0, () => 1);
   await world.pass(SETTLING);
-  expect(Object.values(world.copies.counts)).not.toContain(0);
+  const { memory, store, confirmed } = world.copies.counts;
+  expect([memory, store, confirmed]).not.toContain(0);
   expect(world.origin.fetches.length).toBeGreaterThan(2 * KINDS.length);
 
   // No timer, alarm or message is left, so nothing can happen without a new request.

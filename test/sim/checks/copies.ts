@@ -2,13 +2,14 @@
 // name that has none either, and nothing under residency. Also counts what the tier answers, since the other checks
 // say nothing about it in a run without its hits.
 
+import { COLLAPSED_AT_EDGE } from "../../../edge/http/cache-status.ts";
 import type { StoreRecord } from "../../../edge/store/data-centre-store.ts";
 import type { UpstreamAnswer } from "../../../edge/tier/tier.ts";
 import type { Findings } from "../findings.ts";
 import type { Origin } from "../origin.ts";
 
 /** Responses whose bodies the checks have seen, by how the edge got them. */
-export type EdgeCounts = Record<"memory" | "store" | "confirmed", number>;
+export type EdgeCounts = Record<"memory" | "store" | "confirmed" | "coalesced", number>;
 
 /** The counts of two sets of runs together. */
 export function addCounts(one: Partial<EdgeCounts>, other: Partial<EdgeCounts>): Partial<EdgeCounts> {
@@ -19,7 +20,7 @@ export function addCounts(one: Partial<EdgeCounts>, other: Partial<EdgeCounts>):
 const CREDENTIALS = /guest=|PHPSESSID|Bearer|set-cookie/i;
 
 export class CopyChecks {
-  readonly counts: EdgeCounts = { memory: 0, store: 0, confirmed: 0 };
+  readonly counts: EdgeCounts = { memory: 0, store: 0, confirmed: 0, coalesced: 0 };
   readonly #findings: Findings;
   readonly #origin: Origin;
   readonly #hasResidency: boolean;
@@ -44,9 +45,10 @@ export class CopyChecks {
   delivered(client: string, { facts }: UpstreamAnswer): void {
     const said = facts?.cacheStatus.at(-1) ?? "";
     const fromCopy = said.includes("detail=store") ? "store" : "memory";
-    const how = facts?.confirmed ? "confirmed" : facts?.answered.by === "edge" ? fromCopy : undefined;
+    const own = facts?.confirmed ? "confirmed" : facts?.answered.by === "edge" ? fromCopy : undefined;
+    const how = said === COLLAPSED_AT_EDGE ? "coalesced" : own;
     if (how === undefined) return;
     this.counts[how] += 1;
-    this.#findings.trace(() => `${client} gets a copy: ${how}`);
+    this.#findings.trace(() => `${client} is answered at the edge: ${how}`);
   }
 }

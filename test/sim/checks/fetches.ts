@@ -4,6 +4,7 @@
 // until then join it.
 
 import { LIMITS } from "../../../config/limits.ts";
+import { versionIn } from "../../../config/version/version.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Fields } from "../../../edge/http/fields.ts";
@@ -67,7 +68,10 @@ export class FetchChecks {
     // The fetch may belong to a flight that a purge has outdated, and that asked another node before.
     const isLate = this.#isOutdated(instance, request.vector, fetch.object);
     if (isLate) this.#alone.add(`${anyLanguage} ${requestId}`);
-    if (!isAlone && !isLate) {
+    // A shard drops what it has for a replaced version, flights included, when an edge comes with yet another one.
+    const isReplaced =
+      handledUnder && handledUnder.version !== versionIn(instance.knowledge.versions, handledUnder.region);
+    if (!isAlone && !isLate && !isReplaced) {
       for (const other of others) {
         if (other.isAlone || this.#isOutdated(instance, other.vector, fetch.object)) continue;
         if (this.#isTooOld(instance, other.fetch)) continue;
