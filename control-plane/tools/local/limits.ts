@@ -39,6 +39,8 @@ export const LOCAL_LIMITS = {
   regionOverloadMillis: 3_000,
   /** So many requests for one URL that wait for an origin are a crowd. Hits rarely wait, and never so many. */
   crowdRequests: 64,
+  /** So is one such request, if so many more for its URL wait at the door. */
+  crowdWaitingRequests: 512,
   /** How long after its fill a crowd's requests are no overload: a busy process answers a full door in that time. */
   crowdMillis: 20_000,
   /**

@@ -135,7 +135,11 @@ export class RegionQueue {
       this.#crowds.get(url) ?? { parked: new Set(), waiting: [], crowdedAt: undefined };
     this.#urls.set(url, ofUrl);
     ofUrl.parked.add(queued);
-    if (ofUrl.parked.size !== LOCAL_LIMITS.crowdRequests) return;
+    // While a crowd connects, the door itself is busy and parks few requests. So those that wait here count as well.
+    const isFew = ofUrl.parked.size < LOCAL_LIMITS.crowdRequests;
+    const waiting = isFew ? this.#waiting.filter((other) => other.url === url).length : 0;
+    if (waiting >= LOCAL_LIMITS.crowdWaitingRequests) ofUrl.crowdedAt = this.#now();
+    else if (ofUrl.parked.size !== LOCAL_LIMITS.crowdRequests) return;
     this.#crowds.set(url, ofUrl);
     for (const other of this.#waiting) if (other.url === url) ofUrl.waiting.push(other);
     this.#waiting = this.#waiting.filter((other) => other.url !== url);

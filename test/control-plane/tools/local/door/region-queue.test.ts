@@ -162,6 +162,19 @@ describe("a crowd", () => {
     expect(await crowd((index) => `/page-${index}`)).toContain("overloaded");
   });
 
+  test("is recognized by its first requests, even if the door is too busy to send more", async () => {
+    let now = epochMillis(0);
+    let probes = 0;
+    const probe = () => (probes++ === 0 ? Promise.resolve(true) : new Promise<boolean>(() => undefined));
+    const queue = new RegionQueue(() => now, probe);
+    const turns = new Set<Turn>();
+    for (; now < 2 * LOCAL_LIMITS.regionOverloadMillis; now = epochMillis(now + 500)) {
+      for (let count = 0; count < 1_000; count += 1) void queue.enter("/cold").turn.then((turn) => turns.add(turn));
+      await new Promise(setImmediate);
+    }
+    expect(turns).toEqual(new Set(["send"]));
+  });
+
   test("waits at the door once the region has enough of it, and holds up no other page", async () => {
     const queue = new RegionQueue(
       () => epochMillis(0),
