@@ -513,6 +513,8 @@ export const SHARD_LIMITS = {
   shelfLifeMillis: 60_000,
   /** One use in so many is noted, so that what memory answers is not evicted from the disk. */
   shelfUseNoted: 16,
+  /** Keys whose last request a shield remembers: more than it has scouts under way. */
+  shelfUsers: 256,
   /** Keys that are known to have no rows: more than requests are under way, which look twice. */
   shelfAbsentRows: 4_096,
   /** Rows that are compared for eviction, how many of them are evicted, and how often before a write. */

@@ -45,6 +45,8 @@ export interface Sought extends Pick<CacheKey, "key" | "url"> {
   readonly policy: Policy;
   /** For a segment: the one of its object, whose tags it does not have itself. */
   readonly target?: PurgeTarget;
+  /** A client's request that may look for it several times, which is one use. */
+  readonly by?: string | undefined;
 }
 
 /** An entry that waits to be written. */
@@ -89,6 +91,8 @@ export class Shelf {
   readonly #onOffer: ShelfPorts["onOffer"];
   readonly #frequencies: Frequencies;
   readonly #offers = new Map<number, Offer>();
+  /** By the hash of a key, the request that has used it last. */
+  readonly #usedBy = new Map<number, string>();
   #offeredBytes = 0;
   #writtenAt: EpochMillis | undefined;
   readonly #budgets: Partial<Record<RowKind, Bucket>> = {};
@@ -118,7 +122,7 @@ export class Shelf {
 
   /** The entry that memory lacks, and its place there. No purge that the shard knows invalidates it. */
   find(sought: Sought, { purges }: Pick<Knowledge, "purges">): { place: RowPlace; entry: Entry } | undefined {
-    this.#frequencies.add(keyHash(sought));
+    this.#count(sought, sought.by);
     const found = this.#try(() => {
       const row = this.#rowFor(sought);
       return row && { place: row.head, entry: entryOf(row.head, row.body(), sought.target) };
@@ -198,10 +202,20 @@ export class Shelf {
    * An entry in memory was used again, so it is worth a row. Call this for entries that were written as well, from time
    * to time, so that they are not evicted here.
    */
-  used(place: RowPlace, entry: Entry, policy: Policy): void {
+  used(place: RowPlace, entry: Entry, policy: Policy, by?: Sought["by"]): void {
     if (this.#offers.get(rowId(place, place.variant))?.entry === entry) return;
-    this.#frequencies.add(keyHash(place));
-    this.#offer(place, entry, policy);
+    if (this.#count(place, by) === "counted") this.#offer(place, entry, policy);
+  }
+
+  /** Counts a use of a key, unless the same client's request has made the last one. */
+  #count(place: Pick<CacheKey, "key" | "url">, by: Sought["by"]): "counted" | "repeated" {
+    const hash = keyHash(place);
+    if (by !== undefined) {
+      if (this.#usedBy.get(hash) === by) return "repeated";
+      setLatest(this.#usedBy, hash, by, SHARD_LIMITS.shelfUsers);
+    }
+    this.#frequencies.add(hash);
+    return "counted";
   }
 
   /** Adds an entry to the batch, if the budget covers all of the batch. So no entry has to wait for a later one. */

@@ -18,8 +18,12 @@ import type { Shelf, Sought } from "../shelf/shelf.ts";
 
 /** A request for a response. */
 interface Asked extends Pick<Sought, "key" | "url" | "policy"> {
-  readonly request: Pick<Sought, "fields">;
+  readonly request: Pick<Sought, "fields"> & { readonly context?: Pick<RequestContext, "tier" | "requestId"> };
 }
+
+/** A shield gets a client's scout, and then the fills that follow it. These do not show that a page is requested again. */
+const userOf = ({ context }: Asked["request"]): Sought["by"] =>
+  context?.tier === "shield" ? context.requestId : undefined;
 
 /** A request for a segment. */
 export interface SoughtSegment extends Sought {
@@ -66,7 +70,10 @@ export class ShardStore {
     const found = this.#lookInMemory(asked, "memory");
     if (found.kind === "entry") return found;
     const { key, url, policy, request } = asked;
-    const shelved = this.#shelf?.find({ key, url, policy, fields: request.fields }, this.#knowledge);
+    const shelved = this.#shelf?.find(
+      { key, url, policy, fields: request.fields, by: userOf(request) },
+      this.#knowledge,
+    );
     if (shelved === undefined || !this.#isSelectable(shelved.place)) return found;
     this.#putInMemory(shelved.place, shelved.entry);
     return this.#lookInMemory(asked, "shelf");
@@ -86,7 +93,7 @@ export class ShardStore {
     }
     entry.uses += 1;
     if (!entry.isShelved || entry.uses % SHARD_LIMITS.shelfUseNoted === 0) {
-      this.#shelf?.used({ key, url, vary, variant }, entry, policy);
+      this.#shelf?.used({ key, url, vary, variant }, entry, policy, userOf(request));
     }
     return { kind: "entry", entry, verdict, from };
   }
