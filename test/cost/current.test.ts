@@ -5,8 +5,7 @@ import { expect, test } from "vitest";
 import { MEASURED } from "../../control-plane/tools/cli/cost/measured.generated.ts";
 import type { Ratios } from "../../control-plane/tools/cli/cost/ratios.ts";
 import { scriptOf } from "./isolate.node.ts";
-import { ISOLATES, measure } from "./measure.node.ts";
-import { newWorld } from "./run.node.ts";
+import { measure } from "./measure.node.ts";
 
 /** By how much a figure may differ: another order of the same work moves it by a few per cent. */
 const TOLERANCE = 0.1;
@@ -14,7 +13,7 @@ const TOLERANCE = 0.1;
 test("the checked-in figures are within a tenth of what this code causes at 100 million requests a month", async () => {
   const noted = MEASURED.find(({ load }) => load.regions === 3 && load.perShard === 3.17 && load.hits === 0.4);
   if (noted === undefined) throw new Error("the table lacks this load");
-  const ratios = await measure(newWorld(await scriptOf(), ISOLATES), noted.load);
+  const ratios = await measure(await scriptOf(), noted.load);
   for (const [name, value] of Object.entries(noted.ratios)) {
     const found = ratios[name as keyof Ratios];
     expect(Math.abs(found - value), `${name}: ${value} in the table, ${found} now`).toBeLessThanOrEqual(

@@ -1,10 +1,12 @@
 // One isolate of the platform: the bundled script with a clock, timers and randomness of its own, so that many isolates
-// run in one process, on virtual time. Module state is the isolate's, as on the platform.
+// run in one process, on virtual time. The state of workerd's modules is the isolate's, as on the platform. Pure
+// modules are shared, and with them the limit of memory for requests in progress, which no run may reach.
 
 import { createRequire } from "node:module";
+import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Script } from "node:vm";
-import { build } from "esbuild";
+import { build, type Plugin } from "esbuild";
 import type { Chance } from "../sim/chance.ts";
 import type { Scheduler } from "../sim/scheduler.ts";
 
@@ -36,7 +38,23 @@ export interface Surroundings {
   readonly timers: (change: 1 | -1) => void;
 }
 
+class DurableObject {
+  readonly ctx: object;
+  readonly env: object;
+  constructor(ctx: object, env: object) {
+    this.ctx = ctx;
+    this.env = env;
+  }
+}
+
 const require = createRequire(import.meta.url);
+const modules = new Map<string, unknown>([["cloudflare:workers", { DurableObject }]]);
+
+/** A module that all isolates share. */
+function imported(name: string): unknown {
+  if (!modules.has(name)) modules.set(name, { ...require(name) });
+  return modules.get(name);
+}
 
 /** The instant at which virtual time begins. */
 export const START = Date.UTC(2026, 0, 1);
@@ -58,6 +76,7 @@ const PARAMETERS = [
     "console",
   ],
   "FixedLengthStream",
+  "Math",
 ] as const;
 
 /**
@@ -69,6 +88,29 @@ const ENTRY = `
   export { Shard } from "./edge/shard/shard.worker.ts";
   export { Hub } from "./control-plane/hub/hub.worker.ts";
   export { Meter } from "./control-plane/meter/meter.worker.ts";`;
+
+/**
+ * The script gets its data centre's store as a binding. The adapter for the Cache API encrypts, which Node does in other
+ * threads, outside virtual time.
+ */
+const storeAsBinding: Plugin = {
+  name: "store-as-binding",
+  setup({ onLoad }) {
+    onLoad({ filter: /\/store\/cache-api-store\.worker\.ts$/ }, () => ({
+      contents: "export const dataCentreStore = (env) => env.STORE;",
+    }));
+  },
+};
+
+/** Leaves pure modules to Node, which then loads and optimizes each once, instead of once for each isolate. */
+const pureModulesShared: Plugin = {
+  name: "pure-modules-shared",
+  setup({ onResolve }) {
+    onResolve({ filter: /^\..*\.ts$/ }, ({ path, resolveDir }) =>
+      /\.worker\.ts$/.test(path) ? undefined : { path: resolve(resolveDir, path), external: true },
+    );
+  },
+};
 
 /** Bundles the script of the checkout at `root` once; the result starts an isolate. */
 export async function scriptOf(root = fileURLToPath(new URL("../..", import.meta.url))): Promise<StartIsolate> {
@@ -82,6 +124,7 @@ export async function scriptOf(root = fileURLToPath(new URL("../..", import.meta
     mainFields: ["module", "main"],
     conditions: ["workerd", "worker"],
     external: ["node:*", "cloudflare:*"],
+    plugins: [storeAsBinding, pureModulesShared],
   });
   const run = new Script(`(function (${PARAMETERS.join(", ")}) {${outputFiles[0]?.text}\n})`).runInThisContext();
   return (around: Surroundings): Loaded => {
@@ -90,15 +133,6 @@ export async function scriptOf(root = fileURLToPath(new URL("../..", import.meta
     run(...PARAMETERS.map((name) => ({ module, exports: module.exports, ...globals })[name]));
     return module.exports as Loaded;
   };
-}
-
-class DurableObject {
-  readonly ctx: object;
-  readonly env: object;
-  constructor(ctx: object, env: object) {
-    this.ctx = ctx;
-    this.env = env;
-  }
 }
 
 function globalsOf({ time, chance, fetch, timers }: Surroundings) {
@@ -144,6 +178,7 @@ function globalsOf({ time, chance, fetch, timers }: Surroundings) {
         "00000000-0000-4000-8000-000000000000".replaceAll("0", () => Math.floor(chance.number() * 16).toString(16)),
       getRandomValues: (into: Uint32Array) => into.map((_, at) => (into[at] = Math.floor(chance.number() * 2 ** 32))),
     },
+    Math: Object.create(Math, { random: { value: chance.number } }) as Math,
     fetch,
     console: { log: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined },
     FixedLengthStream: class extends TransformStream {
@@ -152,6 +187,6 @@ function globalsOf({ time, chance, fetch, timers }: Surroundings) {
         super();
       }
     },
-    require: (name: string) => (name.startsWith("cloudflare:") ? { DurableObject } : require(name)),
+    require: imported,
   };
 }

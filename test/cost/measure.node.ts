@@ -1,40 +1,50 @@
 // Measures what client requests cause, at several loads, and writes the table from which `npx meridian cost` predicts a
 // bill. `npm run cost` takes minutes.
 // Assumed: an event takes 1 ms, a durable write 10, an origin 80 and a response to a client 18. Messages travel as
-// config/runtime/world/distance.ts says. Half of the hits are for a few popular objects; the others are for objects that the
-// region fetched a moment before, which it then writes to disk. Half of the misses are for new pages, which cost a
-// scout and a fill. Disks are full, so each written row also deletes one, and both are billed. Purges, large objects
-// and slow clients are left out.
+// config/runtime/world/distance.ts says. Requests come in visits, and a hit is in its data centre as often as an object
+// of that model at the same rate (visits.ts). The other hits are, as far as there are such, for objects that the region
+// fetched a moment before, which it then writes to disk. Half of the misses are for new pages, which cost a scout and a
+// fill. Disks are full, so each written row also deletes one, and both are billed. Purges, large objects and slow
+// clients are left out.
 
 import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { LIMITS } from "../../config/limits.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Load, Measured, Ratios } from "../../control-plane/tools/cli/cost/ratios.ts";
-import { scriptOf } from "./isolate.node.ts";
-import { newWorld, Run, type Load as RunLoad, type World } from "./run.node.ts";
+import { Chance } from "../sim/chance.ts";
+import { type StartIsolate, scriptOf } from "./isolate.node.ts";
+import { COLOS, newWorld, Run } from "./run.node.ts";
+import { storedShare } from "./visits.ts";
 
 const TABLE = fileURLToPath(new URL("../../control-plane/tools/cli/cost/measured.generated.ts", import.meta.url));
 const REGIONS: readonly RegionId[] = ["wnam", "weur", "apac", "enam", "oc", "eeur"];
-export const ISOLATES = 200;
+const ISOLATES = 200;
 
 /** 3.17 requests a second are 100 million a month for three regions with four shards each. */
 const RATES = [0.317, 3.17, 30];
-const HITS = [0.4, 0.95];
-/** Seconds until busy edges have leases and copies of what is popular. */
-const LEASED_AFTER = 15;
+const HITS = [0.4, 0.8, 0.95];
+/** Until edges send the counts of requests that came before: `edgeQuietMillis` and a page. */
+const STEADY_AFTER = LIMITS.edgeQuietMillis + 2_000;
 
-/** What a thousand of `requests` client requests cause under `load`, once every cache is warm. */
-async function ratiosOf(world: World, load: RunLoad, requests: number): Promise<Ratios> {
-  const run = new Run(world, load);
-  await run.warmUp();
-  await run.clients(load.rate * LEASED_AFTER);
-  run.forget();
-  await run.clients(requests);
+/** What a thousand client requests cause under a load, over at least ten seconds and about 5,000 requests. */
+export async function measure(start: StartIsolate, { regions, perShard, hits }: Load): Promise<Ratios> {
+  const rate = perShard * regions * 4;
+  const near = storedShare(rate, new Chance(1));
+  const run = new Run(newWorld(start, ISOLATES), { regions: REGIONS.slice(0, regions), shards: 4, rate, hits, near });
+  const counted = Math.round(Math.max(10_000, 5_000_000 / rate));
+  const requests = (rate * (STEADY_AFTER + counted)) / 1000;
+  const regional = (requests * Math.max(0, hits * (1 - near) - (1 - hits))) / COLOS.length;
+  // Some data centres get more than their share of the visits.
+  await run.warmUp(Math.ceil(1.5 * regional) + 250);
+  await run.visits(STEADY_AFTER, counted);
   if (run.failed > 0) throw new Error(`${run.failed} requests failed`);
-  const { requests: asked, subrequests, activeMillis, rowsWritten, rowsRead } = structuredClone(run.usage);
-  const perThousand = (amount: number): number => Math.round((10_000 * amount) / requests) / 10;
-  const ratios = {
+  const { requests: asked, workerRequests, subrequests, activeMillis, rowsWritten, rowsRead } = run.usage;
+  const perThousand = (amount: number): number => Math.round((10_000 * amount) / workerRequests) / 10;
+  return {
+    edgeHits: perThousand(run.usage.edgeHits),
     shard: perThousand(asked.shard),
+    confirmations: perThousand(run.usage.confirmations),
     lease: perThousand(asked.lease),
     shield: perThousand(asked.shield),
     hub: perThousand(asked.hub),
@@ -45,26 +55,14 @@ async function ratiosOf(world: World, load: RunLoad, requests: number): Promise<
     rowsWritten: perThousand(rowsWritten),
     rowsRead: perThousand(rowsRead),
   };
-  // Whatever is under way ends before the next measurement.
-  await run.pass(60_000);
-  return ratios;
 }
-
-/** Measures one load, for at least ten seconds. */
-export const measure = (world: World, { regions, perShard, hits }: Load): Promise<Ratios> => {
-  const rate = perShard * regions * 4;
-  const load = { regions: REGIONS.slice(0, regions), shards: 4, rate, hits };
-  return ratiosOf(world, load, Math.round(Math.max(1_000, 10 * rate)));
-};
 
 async function measureAll(): Promise<readonly Measured[]> {
   const start = await scriptOf();
   const measured: Measured[] = [];
   for (const regions of [1, 3, 6]) {
-    // An isolate measures its way to the regions, and lasts only as long as their list.
-    const world = newWorld(start, ISOLATES);
     for (const load of RATES.flatMap((perShard) => HITS.map((hits) => ({ regions, perShard, hits })))) {
-      measured.push({ load, ratios: await measure(world, load) });
+      measured.push({ load, ratios: await measure(start, load) });
       console.log(JSON.stringify(measured.at(-1)));
     }
   }

@@ -3,9 +3,16 @@
 // has an isolate of its own. Where several share one, they also share leases and pushes of counts, and cost less.
 
 import { DatabaseSync, type SQLInputValue } from "node:sqlite";
+import { dataCentre } from "../../config/runtime/world/data-centres.ts";
+import { roundTrip } from "../../config/runtime/world/distance.ts";
+import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
 import { compiledText } from "../../config/version/compiled.ts";
+import type { Scope } from "../../control-plane/purge/event.ts";
+import type { DataCentreStore } from "../../edge/store/data-centre-store.ts";
+import { type BrowserFields, navigationFields } from "../fixtures/browser-fields.ts";
 import type { Chances } from "../sim/chance.ts";
 import type { VirtualTime } from "../sim/scheduler.ts";
+import { emulatedStore } from "./data-centre.ts";
 import { type Loaded, type ObjectClass, START, type StartIsolate } from "./isolate.node.ts";
 import type { Kind, Usage } from "./usage.ts";
 
@@ -26,9 +33,14 @@ export interface PlatformParts {
   readonly config: object;
   /** Answers like an origin. */
   readonly origin: (request: Request) => Response;
-  /** The time for a message from one region to another, or within one. */
-  readonly oneWay: (from: string, to: string) => number;
 }
+
+/** Where a region or a data centre is. */
+const placeOf = (name: string) => REGIONS[name as RegionId]?.place ?? dataCentre(name)?.place ?? REGIONS.weur.place;
+
+/** The time for a message from one of these to another, or within a region. */
+const oneWay = (from: string, to: string): number =>
+  from === to ? 1 : Math.ceil(roundTrip(placeOf(from), placeOf(to)) / 2);
 
 /** Milliseconds that an origin needs, with the way there and back. */
 const ORIGIN_MILLIS = 80;
@@ -37,6 +49,8 @@ const ORIGIN_MILLIS = 80;
 export interface Edge {
   readonly colo: string;
   readonly script: Loaded;
+  /** By default, it shares that of its data centre. */
+  readonly store?: DataCentreStore;
 }
 
 /** Is told when something begins for which an object stays active, and when it ends. */
@@ -54,6 +68,7 @@ export class Platform {
   readonly parts: PlatformParts;
   readonly #configuration: string;
   readonly #objects = new Map<string, EmulatedObject>();
+  readonly #stores = new Map<string, DataCentreStore>();
 
   constructor(parts: PlatformParts) {
     this.parts = parts;
@@ -92,17 +107,39 @@ export class Platform {
     };
   }
 
+  /** Whether a client's response has come from a copy, in its edge's memory or in the data centre's store. */
+  static isEdgeHit({ headers }: Response): boolean {
+    return headers.get("cache-status")?.startsWith("meridian-edge;hit") === true;
+  }
+
   /** Sends a client's request to an isolate of the edge. */
-  async serve({ colo, script }: Edge, path: string, signal?: AbortSignal): Promise<Response> {
-    this.parts.usage.workerRequests += 1;
-    const request = new Request(`https://www.site.test/${path}`, {
-      // A request with nothing to withhold from the origin would never be a scout.
-      headers: { "accept-encoding": "gzip, br", "user-agent": "Mozilla/5.0" },
-      ...(signal && { signal }),
-    });
-    Object.defineProperty(request, "cf", { value: { colo, clientAcceptEncoding: "gzip, br" } });
-    const env = this.env(colo, FREE, "edge");
-    return script.serve(request, env, (work) => void work, { countryOf: () => undefined });
+  async serve(
+    { colo, script, store = this.#storeOf(colo) }: Edge,
+    path: string,
+    { fields = navigationFields(0), signal }: { readonly fields?: BrowserFields; readonly signal?: AbortSignal } = {},
+  ): Promise<Response> {
+    const { usage } = this.parts;
+    usage.workerRequests += 1;
+    const request = new Request(`https://www.site.test/${path}`, { headers: fields, ...(signal && { signal }) });
+    Object.defineProperty(request, "cf", { value: { colo, clientAcceptEncoding: fields["accept-encoding"] } });
+    const env = { ...this.env(colo, FREE, "edge"), STORE: store };
+    const response = await script.serve(request, env, (work) => void work, { countryOf: () => undefined });
+    if (Platform.isEdgeHit(response)) usage.edgeHits += 1;
+    return response;
+  }
+
+  #storeOf(colo: string): DataCentreStore {
+    const store = this.#stores.get(colo) ?? emulatedStore(this.parts.time);
+    this.#stores.set(colo, store);
+    return store;
+  }
+
+  /** Submits a hard purge to a region's hub. Rejects if it is not accepted. */
+  async purge(region: RegionId, scope: Scope): Promise<void> {
+    const command = { v: 1, scopes: [scope], severity: "hard", by: "test", wait: "accepted", timeoutSeconds: 10 };
+    const request = new Request("https://node/purges", { method: "POST", body: JSON.stringify(command) });
+    const answer = await this.#object(`hub:${region}`).handle(request);
+    if (!answer.ok) throw new Error(`a purge got a ${answer.status}: ${await answer.text()}`);
   }
 
   /** An answer of an object to somebody who is not counted. */
@@ -123,7 +160,7 @@ export class Platform {
   }
 
   async #ask(from: string, by: "edge" | "object", name: string, request: Request, waits: Waits): Promise<Response> {
-    const { time, usage, oneWay } = this.parts;
+    const { time, usage } = this.parts;
     const [kind = "", region = ""] = name.split(":");
     usage.subrequests += 1;
     const usual = kind === "shard" && by === "object" ? "shield" : (kind as Kind);
@@ -132,6 +169,7 @@ export class Platform {
     try {
       await unlessAborted(request.signal, waited(time, oneWay(from, region)));
       const answer = await unlessAborted(request.signal, this.#object(name).handle(request));
+      if (answer.status === 204 && request.url.includes("/request")) usage.confirmations += 1;
       await unlessAborted(request.signal, waited(time, oneWay(region, from)));
       return answer;
     } finally {

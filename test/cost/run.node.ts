@@ -1,14 +1,16 @@
-// A deployment with its clients on virtual time: 200 isolates all over the world ask at random, and everything billed
-// is counted.
+// A deployment with its clients on virtual time: 200 isolates all over the world get visits, and everything billed is
+// counted. A run is too short to fill caches as hours would. So it is told where the objects of its requests are stored,
+// and requests objects that it has put there.
 
-import { dataCentre } from "../../config/runtime/world/data-centres.ts";
-import { roundTrip } from "../../config/runtime/world/distance.ts";
-import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { type BrowserFields, navigationFields, subresourceFields } from "../fixtures/browser-fields.ts";
 import { Chances } from "../sim/chance.ts";
 import { VirtualTime } from "../sim/scheduler.ts";
+import { emulatedStore } from "./data-centre.ts";
 import type { StartIsolate } from "./isolate.node.ts";
 import { type Edge, FREE, Platform } from "./platform.node.ts";
 import { Usage } from "./usage.ts";
+import { requestsOfVisits } from "./visits.ts";
 
 export interface Load {
   readonly regions: readonly RegionId[];
@@ -18,12 +20,11 @@ export interface Load {
   readonly rate: number;
   /** The share of requests whose response is stored in the client's region, 0 to 1. */
   readonly hits: number;
+  /** The share of these whose response is in the client's data centre too; all by default. */
+  readonly near?: number;
 }
 
-/**
- * The world in which deployments of the same regions are measured, one after the other: its time, and isolates of the
- * edge.
- */
+/** The world in which a deployment is measured: its time, and isolates of the edge. */
 export interface World {
   readonly time: VirtualTime;
   readonly start: StartIsolate;
@@ -31,15 +32,28 @@ export interface World {
 }
 
 /** Where clients are, by the platform's code of a data centre. */
-const COLOS = ["AMS", "LHR", "FRA", "CDG", "EWR", "ORD", "IAD", "LAX", "SEA", "DFW", "SIN", "NRT", "HKG", "SYD", "GRU"];
-/** Objects that are requested again and again; every region has them after `warmUp`. */
-const POPULAR = 40;
+export const COLOS = [
+  "AMS",
+  "LHR",
+  "FRA",
+  "CDG",
+  "EWR",
+  "ORD",
+  "IAD",
+  "LAX",
+  "SEA",
+  "DFW",
+  "SIN",
+  "NRT",
+  "HKG",
+  "SYD",
+  "GRU",
+];
+/** Objects that are requested again and again; every data centre has them after `warmUp`. */
+const POPULAR = 20;
 /** How long after a miss the same object is requested again in the same place, in milliseconds. */
 const AGAIN_AFTER = 2_000;
 const BODY = "x".repeat(2_000);
-
-/** Where a region or a data centre is. */
-const placeOf = (name: string) => REGIONS[name as RegionId]?.place ?? dataCentre(name)?.place ?? REGIONS.weur.place;
 
 /** Starts a world with this many isolates of the edge. */
 export function newWorld(start: StartIsolate, isolates: number): World {
@@ -62,6 +76,8 @@ export class Run {
   #unique = 0;
   /** Objects that were requested once, by data centre. */
   readonly #requestedOnce = new Map<string, { readonly path: string; readonly at: number }[]>();
+  /** Objects that all regions have, and how many of them each data centre has requested. */
+  readonly #regional = { stored: 0, requested: new Map<string, number>() };
   /** Client requests that were not answered with 200. */
   failed = 0;
 
@@ -84,17 +100,36 @@ export class Run {
         routes: [{ name: "all", origin: "site", compress: "off" }],
       },
       origin: () => new Response(BODY, { headers }),
-      oneWay: (from, to) => (from === to ? 1 : Math.ceil(roundTrip(placeOf(from), placeOf(to)) / 2)),
     });
   }
 
-  /** Every data centre requests each popular object once. Nothing of that is counted. */
-  async warmUp(): Promise<void> {
-    for (let index = 0; index < POPULAR; index++) {
-      for (const edge of this.#edges.slice(0, COLOS.length)) void this.#ask(edge, `popular/${index}`);
+  /**
+   * Puts the popular objects into every data centre, and `regional` others into every region. Each is requested twice,
+   * because a fill is neither copied nor written to disk. Nothing of that is counted.
+   */
+  async warmUp(regional = 0): Promise<void> {
+    const centres = this.#edges.slice(0, COLOS.length);
+    const byRegion = new Map<string | null, string>();
+    for (let index = 0; index < 2 * POPULAR; index++) {
+      for (const edge of centres) {
+        const asked = this.#ask(edge, `popular/${index % POPULAR}`);
+        void asked.then(({ headers }) => byRegion.set(headers.get("meridian-region"), edge.colo));
+      }
       await this.pass(200);
     }
-    await this.pass(60_000);
+    const { time, start } = this.platform.parts;
+    const strangers = [...byRegion.values()].map((colo) => ({
+      colo,
+      script: start({ time, chance: this.#chances.of(colo), fetch, timers: FREE }),
+      store: emulatedStore(time),
+    }));
+    for (let index = 0; index < 2 * regional; index++) {
+      for (const edge of strangers) void this.#ask(edge, `regional/${index % regional}`);
+      await this.pass(200);
+    }
+    this.#regional.stored = regional;
+    // Objects that hibernated would begin with full budgets for writing, which a short run would take for the rule.
+    await this.pass(3_000);
     this.forget();
   }
 
@@ -104,21 +139,55 @@ export class Run {
     Object.assign(this.usage, new Usage());
   }
 
-  /** `count` client requests, at random moments. */
+  /** `count` single requests, at random moments. */
   async clients(count: number): Promise<void> {
     const chance = this.#chances.of("clients");
     let { now: at } = this.time;
     for (let asked = 0; asked < count; asked++) {
       at += (-Math.log(1 - chance.number()) * 1000) / this.#load.rate;
       await this.time.run(Math.round(at));
-      // A few isolates serve most clients, and a few objects are most popular.
-      const edge = this.#edges[Math.floor(this.#edges.length * chance.number() ** 1.5)];
-      const popular = `popular/${Math.floor(POPULAR * chance.number() ** 2)}`;
-      if (edge === undefined) continue;
-      if (!chance.is(this.#load.hits)) void this.#ask(edge, this.#newPath(edge));
-      else void this.#ask(edge, (chance.is(0.5) ? this.#pathAgain(edge) : undefined) ?? popular);
+      const edge = chance.pick(this.#edges);
+      void this.#ask(edge, this.#pathFor(edge));
     }
     this.platform.bill();
+  }
+
+  /** Visits (visits.ts), of which the first `uncounted` milliseconds are forgotten, and `counted` more follow. */
+  async visits(uncounted: number, counted: number): Promise<void> {
+    const chance = this.#chances.of("visits");
+    const { now: begin } = this.time;
+    const edges = new Map<number, Edge>();
+    this.time.at(uncounted, () => this.forget());
+    for (const { at, visit, isDocument } of requestsOfVisits(this.#load.rate, uncounted + counted, chance)) {
+      await this.time.run(begin + at);
+      // Two visits meet in one of 200 equal isolates as often as in one of the model's 2,400 unequal ones.
+      const edge = edges.get(visit) ?? chance.pick(this.#edges);
+      edges.set(visit, edge);
+      void this.#ask(
+        edge,
+        this.#pathFor(edge),
+        isDocument ? navigationFields(visit) : subresourceFields("image", visit),
+      );
+    }
+    await this.time.run(begin + uncounted + counted);
+    this.platform.bill();
+  }
+
+  /** An object that is stored where the load says. */
+  #pathFor(edge: Edge): string {
+    const chance = this.#chances.of("paths");
+    const { hits, near = 1 } = this.#load;
+    if (!chance.is(hits)) return this.#newPath(edge);
+    if (chance.is(near)) return `popular/${Math.floor(POPULAR * chance.number() ** 2)}`;
+    return this.#pathAgain(edge) ?? this.#regionalPath(edge);
+  }
+
+  #regionalPath({ colo }: Edge): string {
+    const { stored, requested } = this.#regional;
+    const index = requested.get(colo) ?? 0;
+    if (index >= stored) throw new Error(`the ${stored} regional objects are too few for ${colo}`);
+    requested.set(colo, index + 1);
+    return `regional/${index}`;
   }
 
   #newPath({ colo }: Edge): string {
@@ -144,7 +213,7 @@ export class Run {
   async leavingClient(patience: number): Promise<void> {
     const controller = new AbortController();
     const [edge] = this.#edges;
-    if (edge !== undefined) void this.platform.serve(edge, `unique/${this.#unique++}`, controller.signal);
+    if (edge !== undefined) void this.platform.serve(edge, `unique/${this.#unique++}`, { signal: controller.signal });
     await this.pass(patience);
     controller.abort();
   }
@@ -153,8 +222,9 @@ export class Run {
     return this.time.run(this.time.now + duration);
   }
 
-  async #ask(edge: Edge, path: string): Promise<void> {
-    const { status } = await this.platform.serve(edge, path);
-    if (status !== 200) this.failed += 1;
+  async #ask(edge: Edge, path: string, fields?: BrowserFields): Promise<Response> {
+    const response = await this.platform.serve(edge, path, { fields });
+    if (response.status !== 200) this.failed += 1;
+    return response;
   }
 }

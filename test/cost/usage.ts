@@ -1,14 +1,18 @@
 // What the platform bills, counted: requests by kind, the time for which objects are billed, and rows.
 
 /**
- * The kinds of requests to objects. A shield is a shard that another shard asks; a lease is an edge's, for its own
- * copies.
+ * The kinds of requests to objects. A shield is a shard that another shard asks; a lease is one that an edge renews
+ * while its copies answer.
  */
 export const KINDS = ["shard", "lease", "shield", "hub", "meter", "alarm"] as const;
 export type Kind = (typeof KINDS)[number];
 
 export class Usage {
   workerRequests = 0;
+  /** Those of them that copies have answered. */
+  edgeHits = 0;
+  /** Those of the requests to shards that were answered without a body, because the edge had it. */
+  confirmations = 0;
   readonly requests: Record<Kind, number> = { shard: 0, lease: 0, shield: 0, hub: 0, meter: 0, alarm: 0 };
   /** Requests of Workers and objects to others and to origins. */
   subrequests = 0;

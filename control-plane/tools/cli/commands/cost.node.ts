@@ -4,7 +4,7 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { regionsOf } from "../../../../config/runtime/world/places.ts";
 import { isRegionId, type RegionId } from "../../../../config/runtime/world/regions.ts";
-import { type Bill, billOf, type Item, platformCacheBill } from "../cost/bill.ts";
+import { type Bill, billOf, type Item, platformCacheBill, type TierUsage, tierUsageOf } from "../cost/bill.ts";
 import { MEASURED, MEASURED_ON } from "../cost/measured.generated.ts";
 import { PLAN_DOLLARS, PRICES_READ_ON, UNITS } from "../cost/prices.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -53,6 +53,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       };
       const bill = billOf(traffic, MEASURED);
       const platformCache = platformCacheBill(traffic);
+      const tiers = tierUsageOf(traffic, MEASURED);
       const dates = { pricesReadOn: PRICES_READ_ON, measuredOn: MEASURED_ON };
       const answer = {
         ...traffic,
@@ -60,14 +61,15 @@ export function register(program: Command, terminal: Terminal = processTerminal(
         plan: PLAN_DOLLARS,
         ...bill,
         platformCacheTotal: platformCache.total,
+        ...tiers,
         ...dates,
       };
-      terminal.out(options.json ? JSON.stringify(answer) : costText(bill, platformCache, terminal));
+      terminal.out(options.json ? JSON.stringify(answer) : costText(bill, platformCache, tiers, terminal));
       terminal.exit(EXIT.done);
     });
 }
 
-function costText(bill: Bill, platformCache: Bill, terminal: Terminal): string {
+function costText(bill: Bill, platformCache: Bill, tiers: TierUsage, terminal: Terminal): string {
   const rows = bill.items.map((item, index) => [
     item.name,
     formatAmount(item),
@@ -86,7 +88,10 @@ function costText(bill: Bill, platformCache: Bill, terminal: Terminal): string {
   return [
     table,
     "",
-    `Dollars a month beyond what the plan includes, at the list prices of ${PRICES_READ_ON}. Traffic is free.`,
+    ...tierLines(tiers),
+    "",
+    `Dollars a month beyond what the plan includes, at the list prices of ${PRICES_READ_ON}.`,
+    "Traffic is free, and so are the data centres' stores (the Cache API).",
     "Durable Objects are billed in whole units (M, G), so their duration costs in steps.",
     "Stored bytes are an upper limit: the full disks of all shards (`shelfMiB`).",
     "The last column is a Worker behind Cloudflare's cache, at the same hit ratio. A zone's ordinary cache needs no Worker.",
@@ -94,10 +99,21 @@ function costText(bill: Bill, platformCache: Bill, terminal: Terminal): string {
   ].join("\n");
 }
 
+function tierLines({ answered, objectRequests }: TierUsage): string[] {
+  const millions = (amount: number): string => formatAmount({ amount, unit: "M" });
+  const { responses, confirmations, renewals, shields, hubs, counts } = objectRequests;
+  return [
+    `Client requests: ${millions(answered.edge)} hits at the edge, ${millions(answered.shard)} hits at shards, ${millions(answered.miss)} misses.`,
+    `Durable Object requests of edges: ${millions(responses)} for responses, ${millions(confirmations)} to confirm copies, ${millions(renewals)} to renew leases.`,
+    `Other Durable Object requests: ${millions(shields)} to shields, ${millions(hubs)} to hubs, ${millions(counts)} for metrics and alarms.`,
+  ];
+}
+
 const formatDollars = (value: number): string => value.toFixed(2);
 
 /** `1.25 M`: in the unit of the price. */
-const formatAmount = ({ amount, unit }: Item): string => `${(amount / UNITS[unit]).toFixed(2)} ${unit}`;
+const formatAmount = ({ amount, unit }: Pick<Item, "amount" | "unit">): string =>
+  `${(amount / UNITS[unit]).toFixed(2)} ${unit}`;
 
 const FACTORS: Readonly<Record<string, number>> = { "": 1, k: 1e3, m: 1e6, g: 1e9 };
 

@@ -1,9 +1,9 @@
 // A month's bill: the expected requests, times what they cause, times the list prices. It leaves out what is free
-// (traffic) or small (storage of hubs and meters), and what purges cost: three requests for each region and shard.
+// (traffic, the Cache API) or small (storage of hubs and meters), and what purges cost: three requests for each region and shard.
 
 import { MiB } from "../../../../config/runtime/units.ts";
 import { OBJECT_GIGABYTES, PLAN_DOLLARS, PRICES, UNITS } from "./prices.ts";
-import { type Measured, ratiosAt } from "./ratios.ts";
+import { type Measured, type Ratios, ratiosAt } from "./ratios.ts";
 
 /** An average month, in seconds. */
 const MONTH_SECONDS = (365.25 / 12) * 86_400;
@@ -42,10 +42,42 @@ export interface Bill {
   readonly total: number;
 }
 
+/** What the tiers do in a month. */
+export interface TierUsage {
+  /** Client requests by where they are answered. A miss goes on to the shield or the origin. */
+  readonly answered: Readonly<Record<"edge" | "shard" | "miss", number>>;
+  /** Requests to Durable Objects by their purpose. */
+  readonly objectRequests: Readonly<
+    Record<"responses" | "confirmations" | "renewals" | "shields" | "hubs" | "counts", number>
+  >;
+}
+
+const ratiosOf = ({ requests, regions, shards, hits }: Traffic, measured: readonly Measured[]): Ratios =>
+  ratiosAt(measured, { regions, perShard: requests / MONTH_SECONDS / (regions * shards), hits });
+
+/** What the tiers do in a month of `traffic`, by what was `measured`. */
+export function tierUsageOf(traffic: Traffic, measured: readonly Measured[]): TierUsage {
+  const { edgeHits, shard, confirmations, lease, shield, hub, meter, alarm } = ratiosOf(traffic, measured);
+  const monthly = (perThousand: number): number => Math.round((traffic.requests * perThousand) / 1000);
+  const hits = monthly(1000 * traffic.hits);
+  const edge = Math.min(hits, monthly(edgeHits));
+  return {
+    answered: { edge, shard: hits - edge, miss: monthly(1000) - hits },
+    objectRequests: {
+      responses: monthly(shard - confirmations),
+      confirmations: monthly(confirmations),
+      renewals: monthly(lease),
+      shields: monthly(shield),
+      hubs: monthly(hub),
+      counts: monthly(meter + alarm),
+    },
+  };
+}
+
 /** The bill for a month of `traffic`, by what was `measured`. */
-export function billOf({ requests, regions, shards, hits, shelfMiB }: Traffic, measured: readonly Measured[]): Bill {
-  const perShard = requests / MONTH_SECONDS / (regions * shards);
-  const ratios = ratiosAt(measured, { regions, perShard, hits });
+export function billOf(traffic: Traffic, measured: readonly Measured[]): Bill {
+  const { requests, regions, shards, shelfMiB } = traffic;
+  const ratios = ratiosOf(traffic, measured);
   const thousands = requests / 1000;
   const { shard, lease, shield, hub, meter, alarm } = ratios;
   // Each region has its shards, a hub and a meter, and none is billed for more than all the time.

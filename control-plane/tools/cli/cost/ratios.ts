@@ -3,9 +3,13 @@
 
 /** What a thousand client requests cause on average. */
 export interface Ratios {
+  /** Responses from copies in the client's data centre, which cost no request to an object. */
+  readonly edgeHits: number;
   /** Requests to objects: by the edge, by shards that ask a shield, and those for leases, counts and alarms. */
   readonly shard: number;
-  /** Requests of busy edges for the lease under which they use their own copies. */
+  /** Those of `shard` that only confirm a copy. */
+  readonly confirmations: number;
+  /** Renewals of an edge's lease, while its copies answer. */
   readonly lease: number;
   readonly shield: number;
   readonly hub: number;

@@ -2,12 +2,23 @@
 
 import { describe, expect, test } from "vitest";
 import { register } from "../../../../control-plane/tools/cli/commands/cost.node.ts";
-import { billOf, platformCacheBill } from "../../../../control-plane/tools/cli/cost/bill.ts";
+import { billOf, platformCacheBill, tierUsageOf } from "../../../../control-plane/tools/cli/cost/bill.ts";
 import { MEASURED } from "../../../../control-plane/tools/cli/cost/measured.generated.ts";
 import { type Measured, ratiosAt } from "../../../../control-plane/tools/cli/cost/ratios.ts";
 import { runCommand } from "./run-command.ts";
 
-const CAUSED = { shard: 1000, lease: 0, shield: 0, meter: 0, alarm: 0, subrequests: 0, rowsWritten: 0, rowsRead: 0 };
+const CAUSED = {
+  edgeHits: 0,
+  confirmations: 0,
+  shard: 1000,
+  lease: 0,
+  shield: 0,
+  meter: 0,
+  alarm: 0,
+  subrequests: 0,
+  rowsWritten: 0,
+  rowsRead: 0,
+};
 const at = (regions: number, perShard: number, hits: number, hub: number, activeSeconds = 0): Measured => ({
   load: { regions, perShard, hits },
   ratios: { ...CAUSED, hub, activeSeconds },
@@ -85,6 +96,28 @@ describe("a bill", () => {
     const { items, total } = platformCacheBill({ requests: 100e6, hits: 0.8 });
     expect(items.slice(0, 2).map(({ amount }) => amount)).toEqual([100e6, 40e6]);
     expect(total).toBeCloseTo(32.2);
+  });
+});
+
+describe("the tiers", () => {
+  const month = (hits: number) => ({ requests: 100e6, regions: 3, shards: 4, hits, shelfMiB: 0 });
+  const sum = (amounts: Readonly<Record<string, number>>) => Object.values(amounts).reduce((all, one) => all + one, 0);
+
+  test.each([0, 0.01, 0.8, 1])("answer every request once, and cause what is billed, at a hit ratio of %d", (hits) => {
+    const { answered, objectRequests } = tierUsageOf(month(hits), MEASURED);
+    expect(sum(answered)).toBe(100e6);
+    expect(Math.min(...Object.values(answered), ...Object.values(objectRequests))).toBeGreaterThanOrEqual(0);
+    expect(sum(objectRequests)).toBeCloseTo(billOf(month(hits), MEASURED).items[2]?.amount ?? 0, -1);
+  });
+
+  test("are told apart in the text and in --json", async () => {
+    const options = ["cost", "--requests", "100M", "--regions", "wnam,weur,apac"];
+    expect((await runCommand(register, options)).out).toMatch(
+      / M hits at the edge, .* M hits at shards, 20\.00 M misses/,
+    );
+    const { answered, objectRequests } = JSON.parse((await runCommand(register, [...options, "--json"])).out);
+    expect(answered.edge).toBeGreaterThan(0);
+    expect(objectRequests.confirmations).toBeGreaterThan(0);
   });
 });
 

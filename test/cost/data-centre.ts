@@ -1,0 +1,32 @@
+// The store of a data centre on virtual time. The platform's Cache API is free, so nothing is counted.
+
+import type { DataCentreStore, StoreRecord } from "../../edge/store/data-centre-store.ts";
+import type { Scheduler } from "../sim/scheduler.ts";
+import { SITE } from "./visits.ts";
+
+const READ_MILLIS = 5;
+/** Until a record that was put can be read. */
+const WRITE_MILLIS = 20;
+
+/** A store that keeps each record for an hour at most. */
+export function emulatedStore(time: Scheduler): DataCentreStore {
+  const records = new Map<string, { readonly record: StoreRecord; readonly from: number; readonly until: number }>();
+  return {
+    async get(name) {
+      const kept = records.get(name);
+      const isThere = kept !== undefined && kept.from <= time.now && time.now < kept.until;
+      await new Promise<void>((resolve) => time.at(READ_MILLIS, resolve));
+      return isThere ? kept.record : undefined;
+    },
+    async put(name, record, keptFor) {
+      records.set(name, {
+        record,
+        from: time.now + WRITE_MILLIS,
+        until: time.now + Math.min(keptFor, SITE.keptMillis),
+      });
+    },
+    async delete(name) {
+      records.delete(name);
+    },
+  };
+}
