@@ -18,6 +18,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
   healthy-origin  cold pages, cold images and a private page, as multiples of the time without Meridian
   slow-origin how many requests an origin gets at a time while it is slow, in virtual time
   hedging     whether a second request to an origin would help when the first one takes long
+  locality    the share of requests that are answered in their data centre, in virtual time
   traces      hit ratios of the store on request traces, beside LRU and the best possible
   tiers       where the requests of a trace are answered: memory, disk, shield, origin
   disk        hits from a shard's disk, beside those from its memory
@@ -40,6 +41,7 @@ const PARTS: Readonly<Record<string, readonly [script: string, ...options: strin
   hits: ["./hits-under-purges.node.ts"],
   idle: ["./first-hit.node.ts"],
   large: ["./large.node.ts"],
+  locality: ["./locality.node.ts"],
   recording: ["./recording.node.ts"],
   uncached: ["./uncached.node.ts"],
   memory: ["./memory.node.ts"],

@@ -44,7 +44,7 @@ const points = (): NonNullable<typeof located> =>
 let read: ReadonlyMap<string, DataCentre> | undefined;
 
 /** The table, parsed on first use. */
-function dataCentres(): ReadonlyMap<string, DataCentre> {
+export function dataCentres(): ReadonlyMap<string, DataCentre> {
   read ??= new Map(
     TABLE.trim()
       .split(/\s*[,\n]\s*/)
