@@ -24,18 +24,16 @@ import { RoundTrips } from "../route/round-trips.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import { type CacheKey, type RegionReply, type TierRequest, timeOnTheWay, type UpstreamAnswer } from "../tier/tier.ts";
 import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, RequestContext } from "../tier/wire.ts";
-import { hasRoomFor, whileConfirming } from "./copies/copied-body.ts";
-import { type Copy, type CopyRequest, mayUseCopies } from "./copies/copy.ts";
-import { type CopyPorts, EdgeCache, type FoundCopy } from "./copies/edge-cache.ts";
+import { type CopyRequest, mayUseCopies } from "./copies/copy.ts";
+import { CopyLookup, type LookupPorts } from "./copies/copy-lookup.ts";
+import { EdgeCache } from "./copies/edge-cache.ts";
 import { type CrowdPorts, Crowds, type Leading } from "./crowds/crowds.ts";
 import { REGION_FAILURES, type RegionsReply } from "./region-failures.ts";
 
 /** What an edge needs to answer from copies. */
-export interface EdgePorts extends CopyPorts {
+export interface EdgePorts extends LookupPorts {
   /** Renews a lease. Undefined if there is no response. Never rejects. */
   readonly renew: (to: ShardPlace, request: EdgeLeaseRequest) => Promise<EdgeLeaseResponse | undefined>;
-  /** A copy must not answer unless its shard confirms it. */
-  readonly mustConfirm?: true;
 }
 
 /** The messages to regions. */
@@ -65,8 +63,8 @@ interface RegionRequest {
   readonly cache: EdgeCache;
   readonly ports: RegionPorts;
   readonly leading?: Leading | undefined;
-  /** Absent if no copy takes part. `held`: one that a shard of its region may confirm. */
-  readonly copying?: { readonly request: CopyRequest; readonly held: Copy | undefined; readonly ports: EdgePorts };
+  /** Absent if no copy takes part. */
+  readonly lookup?: CopyLookup;
 }
 
 /** The regions that accept no clients, as far as an isolate knows. */
@@ -154,21 +152,14 @@ export class RegionAsker {
       const ask = (leading?: Leading) => this.#askShards({ ...asking, leading }, choices);
       return crowds ? this.#crowds.answer({ request, hasCopies: false, look: () => undefined, ask }, crowds) : ask();
     }
-    let found: FoundCopy | undefined;
-    const from = (kept: FoundCopy | undefined): RegionsReply | undefined => {
-      found = kept && hasRoomFor(kept.copy.body, this.#now) ? kept : undefined;
-      const answer = found && !copies.mustConfirm ? cache.answer(found, request, copies) : undefined;
+    const lookup = new CopyLookup(cache, request, copies, this.#now);
+    const hit = (answer: UpstreamAnswer | undefined): RegionsReply | undefined => {
       if (answer !== undefined) this.#renewLease(cache, request, copies);
       return answer && { kind: "answer", answer, region };
     };
-    const look = () => from(cache.inMemory(request, copies));
-    const ask = async (leading?: Leading): Promise<RegionsReply> => {
-      const stored = found === undefined ? from(await cache.inStore(request, copies)) : undefined;
-      if (stored !== undefined) return stored;
-      const copying = { request, held: found?.copy, ports: copies };
-      const loan = found && whileConfirming(found.copy.body, { now: this.#now, waitUntil: copies.waitUntil });
-      return this.#askShards({ ...asking, copying, leading }, choices).finally(loan?.end);
-    };
+    const look = () => hit(lookup.inMemory());
+    const ask = async (leading?: Leading): Promise<RegionsReply> =>
+      hit(await lookup.inStore()) ?? lookup.holding(this.#askShards({ ...asking, lookup, leading }, choices));
     return look() ?? (crowds ? this.#crowds.answer({ request, hasCopies: true, look, ask }, crowds) : ask());
   }
 
@@ -250,10 +241,10 @@ export class RegionAsker {
     region: RegionId,
     patience: Millis,
   ): Promise<RegionReply<UpstreamAnswer>> {
-    const first = await this.#askRegion(request, region, patience);
+    const first = await this.#askRegion(request, region, patience, false);
     if (!this.#isOutlived(first)) return first;
     discard(first.answer.body);
-    const second = await this.#askRegion(request, region, patience);
+    const second = await this.#askRegion(request, region, patience, true);
     if (!this.#isOutlived(second)) return second;
     discard(second.answer.body);
     return { kind: "late" };
@@ -267,17 +258,21 @@ export class RegionAsker {
     return this.#now() - requestAt > facts.validFor;
   }
 
-  async #askRegion(request: RegionRequest, region: RegionId, patience: Millis): Promise<RegionReply<UpstreamAnswer>> {
-    const { serving, keyed, cache, ports, copying, leading } = request;
+  async #askRegion(
+    request: RegionRequest,
+    region: RegionId,
+    patience: Millis,
+    isRepeated: boolean,
+  ): Promise<RegionReply<UpstreamAnswer>> {
+    const { serving, keyed, ports, lookup, leading } = request;
     const { admitted, method, fields, upload, content, arrivedAt } = serving;
     const requestAt = this.#now();
     const budget = millis(Math.max(0, LIMITS.requestBudgetMillis - (requestAt - arrivedAt)));
     const ring = this.#rings.of(admitted.config, region);
     const shard = this.#shardFor(request, region, ring, requestAt);
-    const held = copying?.request.region === region ? copying.held : undefined;
-    const lease = copying && cache.leaseOf(region).request();
+    const exchange = lookup?.exchangeWith(region, isRepeated);
     const askedAs = shard === ring.owner(keyed.key) ? undefined : "replica";
-    const context = { ...contextOf(serving, ring.version, budget), lease, has: held?.id, askedAs } as const;
+    const context = { ...contextOf(serving, ring.version, budget), ...exchange?.context, askedAs } as const;
     leading?.onSend();
     const reply = await ports.request(
       { region, shard },
@@ -288,9 +283,7 @@ export class RegionAsker {
     if (reply.kind !== "answer") return reply;
     this.#rings.learn(region, reply.answer.facts?.ring);
     this.#spreadKeys.learn(region, ring, keyed.key, reply.answer.facts?.spread, requestAt);
-    const answer = copying
-      ? await cache.take(reply.answer, { ...copying.request, region }, held, copying.ports)
-      : reply.answer;
+    const answer = exchange ? await exchange.take(reply.answer) : reply.answer;
     // Its body failed while it was being copied.
     if (answer === undefined) return { kind: "refused" };
     // An upload takes time on the way, however near the region is.

@@ -52,6 +52,13 @@ describe("a shard's hit", () => {
     expect(await world.visit()).toBe("shard 200 old");
   });
 
+  test("whose body takes longer than its lease is confirmed, and not sent again", async () => {
+    const world = new EdgeWorld();
+    await world.fetched("old");
+    [world.bodyMillis, world.sentBytes] = [LEASE + 1, 0];
+    expect([await world.visit(), world.sentBytes]).toEqual(["shard 200 old", 3]);
+  });
+
   test.each([
     ["edge", 0],
     ["edge", EDGE_LIMITS.copyReadBytes + 1],
