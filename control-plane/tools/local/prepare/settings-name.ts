@@ -29,5 +29,12 @@ export function settingsName(written: ConfigInput, run: RunSettings): string {
   const backups = Object.entries(origins)
     .filter(([name]) => !Object.hasOwn(written.origins, name))
     .map(([name, { url }]) => [name, originSchema.parse({ url, ...EARLIER_DEFAULTS.origin })] as const);
-  return nameOfCompiled({ origins: { ...origins, ...Object.fromEntries(backups) }, routes });
+  return nameOfCompiled({
+    origins: { ...origins, ...Object.fromEntries(backups) },
+    routes: routes.map(withoutLaterDefaults),
+  });
 }
+
+/** The default of a setting that the earlier release lacks must not change the name. */
+const withoutLaterDefaults = <Route extends { readonly edgeLeaseSeconds?: number | undefined }>(route: Route) =>
+  route.edgeLeaseSeconds === 1 ? { ...route, edgeLeaseSeconds: undefined } : route;
