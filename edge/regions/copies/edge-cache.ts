@@ -104,7 +104,7 @@ export class EdgeCache {
       timings: {},
     };
     const content = this.#contentOf(copy, request, ports);
-    const answer = { kind: "answer", ...content, facts, requestAt: now, responseAt: now, timings: {} } as const;
+    const answer = { ...content, kind: "answer", facts, requestAt: now, responseAt: now, timings: {} } as const;
     if (copy.segments === undefined || !("segmentsName" in content)) return answer;
     const head = { segments: copy.segments, details: { ttl: ttlOf(terms, now) } };
     const mayRelease = (): boolean => lease.newsFor(route) !== undefined && lease.isAlive(copy);
