@@ -55,7 +55,7 @@ interface Period {
 
 /** The tiers behind the edge, each with the time of those behind it. None if no region and no origin was asked. */
 function tiersOf({ given }: RecordedResponse): { name: SpanName; took: number }[] {
-  if (given?.facts === undefined) return [];
+  if (given?.facts === undefined || given.facts.answered.by === "edge") return [];
   const { route: _route, ...behind } = given.facts.timings;
   let left: number = timeSpent(behind);
   const tiers: { name: SpanName; took: number }[] = [{ name: "route", took: given.took }];

@@ -82,6 +82,11 @@ test.each([
   expect(tiers.map(({ parentSpanId }) => parentSpanId)).toEqual(parents);
 });
 
+test("a hit at the edge has no other span", () => {
+  const spans = read(traceOf(given({ answered: { outcome: "hit", by: "edge" } }, {}, 0)));
+  expect(spans.map(({ name }) => name)).toEqual(["GET pages"]);
+});
+
 test("a client's trace is continued under its own span", () => {
   const context = { traceId: "0af7651916cd43dd8448eb211c80319c", parentId: "b7ad6b7169203331", flags: 1 };
   expect(read(traceOf({}, { context }))[0]).toMatchObject({ traceId: context.traceId, parentSpanId: context.parentId });
