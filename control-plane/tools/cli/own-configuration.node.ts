@@ -3,7 +3,6 @@
 
 import type { Command } from "commander";
 import { upgradeSettings } from "../../../config/legacy/settings.ts";
-import { printable } from "../../../config/runtime/printable.ts";
 import { type LoadedConfig, loadConfiguration, ownOrExample } from "../local/prepare/configuration.node.ts";
 import { EXIT } from "./exit-codes.ts";
 
@@ -22,6 +21,5 @@ export async function ownConfiguration(command: Command): Promise<Extract<Loaded
 
 /** Prints a notice on standard error for each setting that has the form of an earlier release. */
 export function noteOldSettings(command: Command, written: unknown): void {
-  for (const text of upgradeSettings(written).notices)
-    command.configureOutput().writeErr?.(`Note: ${printable(text)}\n`);
+  for (const text of upgradeSettings(written).notices) command.configureOutput().writeErr?.(`Note: ${text}\n`);
 }

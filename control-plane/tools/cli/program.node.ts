@@ -3,6 +3,8 @@
 import { readFileSync } from "node:fs";
 import { Command } from "commander";
 import { packageFile } from "../package/locations.node.ts";
+import { keepRepeatedOptions, refuseOptionsOfParent } from "./lost-options.node.ts";
+import { forTerminal } from "./text/colours.node.ts";
 
 /** Commands in the order that `--help` lists them. */
 const COMMANDS = [
@@ -44,14 +46,23 @@ export async function buildProgram(): Promise<Command> {
     const command = (await import(`./commands/${name}.node.ts`)) as { readonly register: (program: Command) => void };
     command.register(program);
   }
-  program.hook("preAction", (_program, command) => refuseUnknownCommand(command));
-  // Existing subcommands do not inherit the override: without this a usage error would exit with 1.
-  const overrideExit = (command: Command): void => {
+  program.hook("preAction", (_program, command) => {
+    refuseUnknownCommand(command);
+    refuseOptionsOfParent(command);
+  });
+  // Existing subcommands do not inherit these settings: without the override, a usage error would exit with 1.
+  const prepare = (command: Command): void => {
     command.exitOverride();
+    // Errors quote arguments and lines of files.
+    command.configureOutput({
+      writeOut: (text) => process.stdout.write(forTerminal(text)),
+      writeErr: (text) => process.stderr.write(forTerminal(text)),
+    });
+    keepRepeatedOptions(command);
     if (isBothCommandAndGroup(command)) command.allowExcessArguments();
-    command.commands.forEach(overrideExit);
+    command.commands.forEach(prepare);
   };
-  overrideExit(program);
+  prepare(program);
   return program;
 }
 

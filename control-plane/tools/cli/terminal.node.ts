@@ -4,7 +4,7 @@
 
 import { text } from "node:stream/consumers";
 import pc from "picocolors";
-import { printable } from "../../../config/runtime/printable.ts";
+import { type Colours, forTerminal, ownColours } from "./text/colours.node.ts";
 
 export interface Terminal {
   /** Writes one line of the result. */
@@ -14,7 +14,7 @@ export interface Terminal {
   /** Clears the screen of a terminal; writes nothing to a file or a pipe. */
   readonly clear: () => void;
   /** Colours, which leave text unchanged if `out` is no terminal or NO_COLOR is set. */
-  readonly colours: ReturnType<typeof pc.createColors>;
+  readonly colours: Colours;
   /** Whether a person watches `err`: a progress bar makes sense. */
   readonly watched: boolean;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -29,12 +29,12 @@ export interface Terminal {
 
 /** The terminal of this process. */
 export const processTerminal = (): Terminal => ({
-  out: (line) => process.stdout.write(`${printable(line)}\n`),
-  err: (line) => process.stderr.write(`${printable(line)}\n`),
+  out: (line) => process.stdout.write(`${forTerminal(line)}\n`),
+  err: (line) => process.stderr.write(`${forTerminal(line)}\n`),
   clear: () => {
     if (process.stdout.isTTY === true) process.stdout.write("\u001b[2J\u001b[H");
   },
-  colours: pc.createColors(process.stdout.isTTY === true && pc.isColorSupported),
+  colours: ownColours({ isColorSupported: process.stdout.isTTY === true && pc.isColorSupported }),
   watched: process.stderr.isTTY === true,
   environment: process.env,
   folder: process.cwd(),

@@ -1,6 +1,5 @@
 // Text from outside never controls the terminal.
 
-import pc from "picocolors";
 import { describe, expect, test } from "vitest";
 import { isPlain, printable } from "../../../config/runtime/printable.ts";
 
@@ -11,6 +10,7 @@ describe("text for a terminal", () => {
     ["a window's title", `${ESC}]0;owned\u0007`, "\\u001b]0;owned\\u0007"],
     ["an emptied screen", `${ESC}[2J${ESC}[H`, "\\u001b[2J\\u001b[H"],
     ["hidden text", `${ESC}[8msecret`, "\\u001b[8msecret"],
+    ["a colour", `${ESC}[30mblack${ESC}[0m`, "\\u001b[30mblack\\u001b[0m"],
     ["a cursor that goes back", "good\rbad", "good\\u000dbad"],
     ["a backspace", "a\b", "a\\u0008"],
     ["an escape of one byte", "\u009b2J", "\\u009b2J"],
@@ -30,13 +30,6 @@ describe("text for a terminal", () => {
     expect(printable(text)).toBe(text);
     expect(isPlain("one two äöü 日本語 שלום 👩‍👩‍👧")).toBe(true);
     expect([isPlain("one\ntwo"), isPlain("one\ttwo")]).toEqual([false, false]);
-  });
-
-  test("keeps the colours that this command line writes", () => {
-    const { red, green, yellow, bold, dim, underline, cyan, gray } = pc.createColors(true);
-    for (const colour of [red, green, yellow, bold, dim, underline, cyan, gray]) {
-      expect(printable(colour("text"))).toBe(colour("text"));
-    }
   });
 
   test("that is JSON stays the same JSON", () => {

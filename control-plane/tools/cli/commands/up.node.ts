@@ -6,6 +6,7 @@ import { resolve } from "node:path";
 import { type Command, InvalidArgumentError } from "commander";
 import { upgradeSettings } from "../../../../config/legacy/settings.ts";
 import { LIMITS } from "../../../../config/limits.ts";
+import { printable } from "../../../../config/runtime/printable.ts";
 import { bytes } from "../../../../config/runtime/units.ts";
 import { regionsOf } from "../../../../config/runtime/world/places.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../../config/runtime/world/regions.ts";
@@ -129,7 +130,7 @@ async function adaptedFor(
 }
 
 function fail(code: 1 | 2, ...lines: readonly string[]): void {
-  for (const line of lines) console.error(line);
+  for (const line of lines) console.error(printable(line));
   process.exitCode = code;
 }
 

@@ -2,6 +2,7 @@
 
 import CliTable from "cli-table3";
 import type { Terminal } from "../terminal.node.ts";
+import { withOwnColoursOnly } from "./colours.node.ts";
 
 /** A column's title; numbers are easier to compare in one that is aligned to the right. */
 export type Column = string | { readonly right: string };
@@ -39,7 +40,7 @@ export function drawTable(
     // Without the library's own colours.
     style: { head: [], border: [], "padding-left": 0, "padding-right": 0 },
   });
-  for (const row of rows) table.push([...row]);
+  for (const row of rows) table.push(row.map(withOwnColoursOnly));
   return table
     .toString()
     .split("\n")

@@ -2,10 +2,10 @@
 // run's events. As text for people, or as one JSON object per line. The last line of a start is fixed.
 
 import pc from "picocolors";
-import { printable } from "../../../../config/runtime/printable.ts";
 import type { Cluster } from "../../local/cluster.node.ts";
 import type { LaunchEvent } from "../../local/events.ts";
 import { DEFAULT_STATE_FOLDER } from "../../local/state/state-folder.node.ts";
+import { forTerminal, ownColours } from "./colours.node.ts";
 import { shellWord } from "./shell-word.ts";
 
 export interface Display {
@@ -14,11 +14,14 @@ export interface Display {
   readonly stopping: () => void;
 }
 
+const colours = ownColours(pc);
+const say = (line: string): void => console.log(forTerminal(line));
+
 /** A display on standard output. */
 export const createDisplay = (asJson: boolean): Display => (asJson ? jsonDisplay() : textDisplay());
 
 function jsonDisplay(): Display {
-  const print = (value: object): void => console.log(printable(JSON.stringify(value)));
+  const print = (value: object): void => say(JSON.stringify(value));
   return {
     event: print,
     ready: (cluster) =>
@@ -33,20 +36,20 @@ function textDisplay(): Display {
   return {
     event: (event) => {
       const text = event.kind === "step" ? event.step : toneOf(event)(event.text);
-      console.log(printable(`${pc.dim(secondsSince())}  ${text}`));
+      say(`${colours.dim(secondsSince())}  ${text}`);
     },
     ready: (cluster) => {
-      for (const line of [...addresses(cluster), "", ...commands(cluster), ""]) console.log(line);
-      console.log("Meridian is ready");
+      for (const line of [...addresses(cluster), "", ...commands(cluster), ""]) say(line);
+      say("Meridian is ready");
     },
-    stopping: () => console.log(`${pc.dim(secondsSince())}  stopping`),
+    stopping: () => say(`${colours.dim(secondsSince())}  stopping`),
   };
 }
 
 /** Losses are red, recoveries green, notices yellow. */
 function toneOf(event: Exclude<LaunchEvent, { kind: "step" }>): (text: string) => string {
-  if (event.kind === "notice") return pc.yellow;
-  return event.kind === "process" && event.state === "restarted" ? pc.green : pc.red;
+  if (event.kind === "notice") return colours.yellow;
+  return event.kind === "process" && event.state === "restarted" ? colours.green : colours.red;
 }
 
 function addresses(cluster: Cluster): string[] {
@@ -61,8 +64,8 @@ function addresses(cluster: Cluster): string[] {
   const width = Math.max(...rows.map(([, url]) => url.length)) + 2;
   return [
     "",
-    ...rows.map(([name, url, note]) => `  ${name.padEnd(16)}${pc.bold(url.padEnd(width))}${pc.dim(note)}`),
-    `  ${"dashboard".padEnd(16)}${pc.underline(`${control}/#token=${cluster.token}`)}`,
+    ...rows.map(([name, url, note]) => `  ${name.padEnd(16)}${colours.bold(url.padEnd(width))}${colours.dim(note)}`),
+    `  ${"dashboard".padEnd(16)}${colours.underline(`${control}/#token=${cluster.token}`)}`,
   ];
 }
 
@@ -77,5 +80,5 @@ function commands(cluster: Cluster): string[] {
     [`npx meridian latency${isUsual ? "" : ` --url ${frontDoor}`}`, "measure from every region"],
   ];
   const width = Math.max(...rows.map(([command]) => command.length)) + 2;
-  return rows.map(([command, meaning]) => `  ${command.padEnd(width)}${pc.dim(meaning)}`);
+  return rows.map(([command, meaning]) => `  ${command.padEnd(width)}${colours.dim(meaning)}`);
 }

@@ -10,6 +10,7 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { printable } from "../../../../config/runtime/printable.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
 import { PortInUse } from "../prepare/free-ports.node.ts";
 import { type Handed, hand, handUpgrade, type ProxyPassage } from "./proxy.node.ts";
@@ -61,7 +62,7 @@ export function createDoor(options: DoorOptions): Server {
           options.onHanded?.(request, handed);
         }
       } catch (error) {
-        console.error(`${name}: ${(error as Error).stack}`);
+        console.error(printable(`${name}: ${(error as Error).stack}`));
         refuse(response, problemOf(name, 502, "The door failed to handle this request; its log has the cause."));
       }
     },
@@ -111,7 +112,7 @@ export function createDoor(options: DoorOptions): Server {
       if (handed.kind === "refused") socket.end(wireOf(problemOf(name, handed.status, handed.reason)));
       options.onHanded?.(request, handed);
     } catch (error) {
-      console.error(`${name}: ${(error as Error).stack}`);
+      console.error(printable(`${name}: ${(error as Error).stack}`));
       socket.destroy();
     }
   });
