@@ -8,6 +8,7 @@ import { AUDIT_LIMITS } from "../../hub/audit/limits.ts";
 import { parseCursor } from "../../hub/receipts/purge-list.ts";
 import { API_LIMITS } from "../limits.ts";
 import { type ApiRoute, json } from "../route.ts";
+import { isDotSegment } from "./token-name.ts";
 
 const TOKEN = {
   name: "ci",
@@ -68,6 +69,7 @@ const tokenBodySchema = z
     name: z
       .string()
       .regex(/^[\w.-]{1,64}$/, "must be 1 to 64 letters, digits or . _ -")
+      .refine((name) => !isDotSegment(name), "must not be . or .., which a URL cannot name")
       .meta({ description: "Who uses it, as shown in receipts and in the audit log" }),
     scopes: z.array(z.enum(ACCESS_SCOPES)).min(1).max(ACCESS_SCOPES.length),
     ...limits,
@@ -161,7 +163,11 @@ export const auditSchema = z
 const ofHubs = ["hub-unreachable", "cut-off", "storage-failed"] as const;
 const changes = [...ofHubs, "not-durable", "rights-exceeded"] as const;
 const bodies = ["malformed-body", "body-too-large", "unsupported-media-type", "invalid-body"] as const;
-const named = { parameters: z.object({ name: z.string().meta({ example: "ci" }) }) };
+const named = {
+  parameters: z.object({
+    name: z.string().meta({ description: "`~..` stands for `..`, and `~.` for `.`", example: "ci" }),
+  }),
+};
 
 export const ACCESS_ROUTES = {
   tokens: {

@@ -48,7 +48,8 @@ export type ParsedTokens =
  * later.
  */
 export function parseTokens(json: string): ParsedTokens {
-  const list = parseJson(json);
+  // A secret that was piped from a file may begin with a byte order mark.
+  const list = parseJson(json.trim());
   if (list === undefined) return invalid("API_TOKENS is not JSON");
   if (!Array.isArray(list) || list.length > API_LIMITS.apiTokens) {
     return invalid(`API_TOKENS is not a list of at most ${API_LIMITS.apiTokens} tokens`);

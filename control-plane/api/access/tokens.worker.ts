@@ -22,6 +22,7 @@ import { recordOf, type TokenRecord } from "./access.ts";
 import { ACCESS_ROUTES, newTokenSchema, revocationSchema, tokenListSchema } from "./access-routes.ts";
 import { requesterOf } from "./request-facts.worker.ts";
 import { rightsBeyond } from "./token-limits.ts";
+import { nameOfSegment } from "./token-name.ts";
 
 const { tokens: LIST, createToken: CREATE, rotateToken: ROTATE, revokeToken: REVOKE } = ACCESS_ROUTES;
 type TokenAnswer = z.input<typeof tokenListSchema>["tokens"][number];
@@ -73,7 +74,7 @@ async function create(on: Mount, { context, token: own }: Call<unknown>): Promis
 async function rotate(on: Mount, { context, token: own }: Call<unknown>): Promise<Response> {
   const body = await readAs(ROTATE.body, context.req.raw);
   if (body.kind === "problem") return problemResponse(body.problem);
-  const found = await named(on, own, context.req.param("name") ?? "");
+  const found = await named(on, own, nameOfSegment(context.req.param("name") ?? ""));
   if (found.kind === "problem") return problemResponse(found.problem);
   const current = found.value.filter(({ replaced }) => !replaced);
   const [token] = current;
@@ -130,7 +131,7 @@ async function issue(
 }
 
 async function revoke(on: Mount, { context, token: own, query }: Call<QueryOf<typeof REVOKE>>): Promise<Response> {
-  const name = context.req.param("name") ?? "";
+  const name = nameOfSegment(context.req.param("name") ?? "");
   const found = await named(on, own, name);
   if (found.kind === "problem") return problemResponse(found.problem);
   const command: RevokeCommand = {

@@ -6,6 +6,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { ACCESS_SCOPES, type AccessScope } from "../../../../config/schema/control-access.ts";
 import { parseTokens, type TokenRecord } from "../../../api/access/access.ts";
 import { limitsOf } from "../../../api/access/token-limits.ts";
+import { segmentOfName } from "../../../api/access/token-name.ts";
 import { API_LIMITS } from "../../../api/limits.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { addCommonOptions, type CommonOptions, callApi, connect, done, fail } from "../common-options.node.ts";
@@ -31,7 +32,13 @@ interface RotateOptions extends CommonOptions {
 
 /** Adds `token create`, `list`, `rotate` and `revoke`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
-  const token = program.command("token").description("create, list, rotate and revoke API tokens, here or deployed");
+  const token = program
+    .command("token")
+    .description("create, list, rotate and revoke API tokens, here or deployed")
+    .addHelpText(
+      "after",
+      "\nExit codes: 0 done, 1 failed, 2 bad usage, 3 a new token expires sooner than --expires says.",
+    );
   const time = (flags: string, description: string, seconds: number, text: string): Option =>
     new Option(flags, description).argParser(duration).default(seconds, text);
   const expiry = (): Option =>
@@ -83,39 +90,54 @@ async function create(command: Command, terminal: Terminal): Promise<void> {
   const sha256 = createHash("sha256").update(answer.value.secret).digest("hex");
   // A record cannot have these limits, and would allow more than the token does.
   const record = prefixes === undefined && tags === undefined ? { name, sha256, scopes, hosts } : undefined;
-  show({ ...answer.value, record }, options, terminal);
+  show({ ...answer.value, record }, command, terminal);
 }
 
 async function rotate(name: string, command: Command, terminal: Terminal): Promise<void> {
   const options = command.opts<RotateOptions>();
   const client = connect(command, options, terminal);
   const body = { overlapSeconds: options.overlap, expiresInSeconds: options.expires };
-  const answer = await client.ask(ROUTES.rotateToken, { parameters: { name }, body });
+  const answer = await client.ask(ROUTES.rotateToken, { parameters: { name: segmentOfName(name) }, body });
   await client.close();
   if (answer.kind === "failed") return fail(answer.failure, options, terminal);
-  show(answer.value, options, terminal);
+  show(answer.value, command, terminal);
 }
 
 interface Made {
   readonly secret: string;
   readonly record?: TokenRecord | undefined;
-  readonly token: { readonly name: string; readonly expiresAt?: string | undefined };
+  readonly token: {
+    readonly name: string;
+    readonly createdAt?: string | undefined;
+    readonly expiresAt?: string | undefined;
+  };
+  readonly missing: readonly string[];
 }
 
-function show(made: Made, options: CommonOptions, terminal: Terminal): void {
+/** A token's lifetime lacks the time that its creation took. */
+const CREATION_SECONDS = 30;
+
+function show(made: Made, command: Command, terminal: Terminal): void {
+  const options = command.opts<CreateOptions | RotateOptions>();
   terminal.out(options.json ? JSON.stringify(made) : made.secret);
-  const { name, expiresAt = "" } = made.token;
+  const { name, createdAt = "", expiresAt = "" } = made.token;
   const until = expiresAt.slice(0, 10);
   terminal.err(
-    `It is not shown again. It is valid until ${until}. To revoke it: npx meridian token revoke ${shellWord(name)}`,
+    `It is not shown again. It is valid until ${until}. To revoke it: npx meridian token revoke ${name.startsWith("-") ? "-- " : ""}${shellWord(name)}`,
   );
-  terminal.exit(EXIT.done);
+  if (made.missing.length > 0) terminal.err(`The hubs of ${made.missing.join(", ")} do not have it yet.`);
+  const seconds = (Date.parse(expiresAt) - Date.parse(createdAt)) / 1000;
+  const isShorter = command.getOptionValueSource("expires") === "cli" && seconds < options.expires - CREATION_SECONDS;
+  if (isShorter) terminal.err(`It expires at ${expiresAt}, sooner than --expires says: no token outlives its creator.`);
+  terminal.exit(isShorter ? EXIT.partial : EXIT.done);
 }
 
 function printRecord(command: Command, terminal: Terminal): void {
   const { name, scopes, hosts, prefixes, tags, json } = command.opts<CreateOptions>();
   const usage = (fault: string): never => command.error(`error: ${fault}`);
   if (prefixes !== undefined || tags !== undefined) usage("a record in API_TOKENS can be limited to hosts only");
+  if (command.getOptionValueSource("expires") === "cli")
+    usage("a record in API_TOKENS does not expire: omit --expires");
   const made = makeToken({ name, scopes: scopes as readonly AccessScope[], hosts });
   // The API reads the record with this same function, so a record that passes here is accepted there.
   const checked = parseTokens(JSON.stringify([made.record]));
@@ -150,7 +172,7 @@ async function revoke(name: string, command: Command, terminal: Terminal): Promi
   const options = command.opts<CommonOptions & { readonly withCreated?: true }>();
   const client = connect(command, options, terminal);
   const query = { withCreated: options.withCreated ? "true" : "false" } as const;
-  const answer = await client.ask(ROUTES.revokeToken, { parameters: { name }, query });
+  const answer = await client.ask(ROUTES.revokeToken, { parameters: { name: segmentOfName(name) }, query });
   await client.close();
   if (answer.kind === "failed") return fail(answer.failure, options, terminal);
   const { refusedEverywhereBy, missing, created } = answer.value;

@@ -6,6 +6,7 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { NO_EXPIRY } from "../../../../config/legacy/tokens.ts";
 import { bearerToken, parseTokens } from "../../../../control-plane/api/access/access.ts";
 import { register as registerAudit } from "../../../../control-plane/tools/cli/commands/audit.node.ts";
 import { register } from "../../../../control-plane/tools/cli/commands/token.node.ts";
@@ -148,4 +149,33 @@ describe("meridian audit", () => {
   it("needs a time that it can read", async () => {
     expect((await audit("--since", "yesterday")).exit).toBe(2);
   });
+});
+
+it.each([".", ".."])("no token gets the name %s, and one that has it is rotated and revoked", async (name) => {
+  const refused = await token("create", "--name", name, "--scopes", "read");
+  expect(refused).toMatchObject({ exit: 1, err: expect.stringContaining("must not be . or ..") });
+  const sha256 = createHash("sha256").update("stored").digest("hex");
+  const command = { v: 1, by: "admin", name, sha256, scopes: ["read"], expiresAt: NO_EXPIRY } as const;
+  await world.registry.answer("/tokens", command);
+  const rotated = await token("rotate", name);
+  expect(await statusFor(rotated.out)).toBe(200);
+  expect(await token("revoke", name)).toMatchObject({ exit: 0, out: expect.stringContaining(`Revoked ${name}.`) });
+  expect(await statusFor(rotated.out)).toBe(401);
+});
+
+it("a token that cannot live as long as --expires says is done in part", async () => {
+  const { out } = await token("create", "--name", "maker", "--scopes", "tokens,read", "--expires", "1h");
+  const create = (...words: string[]) => token("create", "--scopes", "read", "--token", out, "--name", ...words);
+  expect(await create("long", "--expires", "2h")).toMatchObject({ exit: 3, err: expect.stringContaining("sooner") });
+  expect([(await create("short", "--expires", "30m")).exit, (await create("usual")).exit]).toEqual([0, 0]);
+});
+
+it("a record for API_TOKENS cannot expire", async () => {
+  const run = await token("create", "--name", "ci", "--scopes", "read", "--print-record", "--expires", "1d");
+  expect(run).toMatchObject({ exit: 2, out: "" });
+});
+
+it("the audit log says when --limit has cut it", async () => {
+  for (const name of ["one", "two"]) await token("create", "--name", name, "--scopes", "read");
+  expect([(await audit("--limit", "1")).err, (await audit()).err]).toEqual([expect.stringContaining("--limit"), ""]);
 });
