@@ -10,21 +10,29 @@ export type DecodedText =
 
 const REMEDY = "save the file as UTF-8";
 
-/** Reads UTF-8, or UTF-16 with its byte order mark. */
-export function decodeText(bytes: Uint8Array): DecodedText {
+/** The encoding by the byte order mark; UTF-8 without one. */
+export function encodingOf(bytes: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   const mark = ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0);
-  const encoding = mark === 0xfffe ? "utf-16le" : mark === 0xfeff ? "utf-16be" : "utf-8";
-  // Invalid bytes become U+FFFD, which shows where they are. A file that has that character was damaged before.
-  const text = new TextDecoder(encoding)
+  return mark === 0xfffe ? "utf-16le" : mark === 0xfeff ? "utf-16be" : "utf-8";
+}
+
+/** Like `decodeText`, but refuses nothing: zero bytes stay, and invalid ones become U+FFFD. */
+export const decodeLeniently = (bytes: Uint8Array): string =>
+  new TextDecoder(encodingOf(bytes))
     .decode(bytes)
     .replace(/^\uFEFF+/, "")
     .replace(/\r{1,2}\n|\r/g, "\n");
+
+/** Reads UTF-8, or UTF-16 with its byte order mark. */
+export function decodeText(bytes: Uint8Array): DecodedText {
+  // U+FFFD shows where invalid bytes are. A file that has that character was damaged before.
+  const text = decodeLeniently(bytes);
   const [zero, invalid] = [text.indexOf("\0"), text.indexOf("\uFFFD")];
   if (zero >= 0) {
     return refusal(text, zero, `has a zero byte, as UTF-16 without a byte order mark or a binary file does: ${REMEDY}`);
   }
   if (invalid < 0) return { kind: "text", text };
-  const name = encoding === "utf-8" ? "UTF-8 (perhaps Windows-1252)" : "UTF-16";
+  const name = encodingOf(bytes) === "utf-8" ? "UTF-8 (perhaps Windows-1252)" : "UTF-16";
   return refusal(
     text,
     invalid,

@@ -1,7 +1,7 @@
 // Reads every file that a user brings, and standard input. decode-text.web.ts decides what their bytes mean.
 
-import { closeSync, openSync, readSync } from "node:fs";
-import { decodeText } from "./decode-text.web.ts";
+import { closeSync, openSync, readFileSync, readSync } from "node:fs";
+import { decodeLeniently, decodeText } from "./decode-text.web.ts";
 import { KiB, MiB } from "./units.ts";
 
 /** The largest file: more than the longest list or configuration takes as UTF-16. */
@@ -43,6 +43,12 @@ export async function readTextFrom(stream: AsyncIterable<Uint8Array>, name: stri
   for await (const piece of stream) if (!pieces.add(piece)) break;
   return pieces.text;
 }
+
+/**
+ * The text of a file in which damage must not hide the rest: one that is only searched for an ASCII word, or whose
+ * reader judges each part and reports damage itself. Throws the system's error.
+ */
+export const readTextLeniently = (path: string): string => decodeLeniently(readFileSync(path));
 
 class Pieces {
   readonly #name: string;

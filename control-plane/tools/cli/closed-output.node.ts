@@ -2,6 +2,8 @@
 // with the code that a shell shows for a tool killed by SIGPIPE. A run of the whole CDN continues without output.
 // Output that cannot be written for another reason (a full disk) is an ordinary failure.
 
+import { EXIT } from "./exit-codes.ts";
+
 /**
  * The exit code of a tool whose reader is gone: 128 plus the number of SIGPIPE, as for `yes | head -1` in any shell.
  */
@@ -15,7 +17,8 @@ const isClosed = ({ code }: NodeJS.ErrnoException): boolean =>
 export function endWithReader(): void {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     if (isClosed(error)) process.exit(EXIT_CLOSED_PIPE);
-    throw error;
+    console.error(`meridian: the output is incomplete, because it cannot be written: ${error.message}`);
+    process.exit(EXIT.failed);
   });
   process.stderr.on("error", (error: NodeJS.ErrnoException) => {
     if (!isClosed(error)) throw error;

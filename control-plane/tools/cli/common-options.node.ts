@@ -2,10 +2,11 @@
 // --api, MERIDIAN_API, the current run, the default port. For the token: --token, MERIDIAN_TOKEN, the local admin
 // token, which is never sent to another machine. **Decided: an empty variable is an error.** A CI system sets an empty
 // one for a missing secret: continuing without it would use another token or fail with a 401 that blames the token.
-// White space around a value is ignored. A service token of Cloudflare Access comes from two variables.
+// White space and quotes around a value are ignored. A service token of Cloudflare Access comes from two variables.
 
 import type { Command } from "commander";
 import { faultOfServiceToken, isTokenText } from "../../client/cloudflare-access.ts";
+import { bareValue } from "./bare-value.ts";
 import { ACCESS_VARIABLES, ApiClient, type FailedAnswer } from "./client.node.ts";
 import { EXIT, type ExitCode } from "./exit-codes.ts";
 import { type CommandFailure, describeFailure, failureAsJson } from "./failure.ts";
@@ -54,7 +55,7 @@ export function connect(command: Command, options: CommonOptions, terminal: Term
   return new ApiClient(origin, given ?? (isLoopback(hostname) ? readAdminToken(terminal.folder) : undefined), access);
 }
 
-/** The trimmed value of an option or its variable, and which of the two it came from. Empty is a usage error. */
+/** The bare value of an option or its variable, and which of the two it came from. Empty is a usage error. */
 function givenValue(
   option: { readonly name: string; readonly value: string | undefined },
   variable: string,
@@ -62,8 +63,9 @@ function givenValue(
   usage: (message: string) => never,
 ): { readonly name: string; readonly value: string } | undefined {
   const name = option.value === undefined ? variable : option.name;
-  const value = (option.value ?? environment[variable])?.trim();
-  if (value === undefined) return undefined;
+  const written = option.value ?? environment[variable];
+  if (written === undefined) return undefined;
+  const value = bareValue(written);
   if (value !== "") return { name, value };
   return usage(`${name} is empty. Is a secret missing where it is set? Give it a value, or omit it`);
 }

@@ -2,13 +2,16 @@
 // itself, with its admin token and the record of the current run. A damaged file is an error that says what to do:
 // using another run's address or no token would mislead.
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { readTextLeniently } from "../../../config/runtime/read-text.node.ts";
+import { isTokenText } from "../../client/cloudflare-access.ts";
 import type { LauncherAnswer, RegionStatus } from "../local/admin.node.ts";
 import { askLauncher } from "../local/ask-launcher.node.ts";
 import { describeFileFault, type FileFault } from "../local/state/file-faults.ts";
 import { judgeRun, type RunRecord } from "../local/state/state-files.ts";
 import { PROJECT, upwardFrom } from "../package/locations.node.ts";
+import { bareValue } from "./bare-value.ts";
 
 /** The nearest `.meridian` at or above `folder`, else the project's own, which may not exist yet. */
 export function findStateFolder(folder: string): string {
@@ -26,8 +29,10 @@ function tokenIn(stateFolder: string): string | undefined {
   const file = join(stateFolder, "token");
   const text = readIfThere(file);
   if (text === undefined) return undefined;
-  if (text.trim() !== "") return text.trim();
-  throw new Error(`${file} is empty: restart Meridian (npx meridian up), which creates a new one, or give --token`);
+  const token = bareValue(text);
+  if (isTokenText(token)) return token;
+  const fault = token === "" ? "is empty" : "contains characters that no token has";
+  throw new Error(`${file} ${fault}: restart Meridian (npx meridian up), which creates a new one, or give --token`);
 }
 
 /** The run whose state is in this folder, like `readRun`. */
@@ -83,7 +88,7 @@ export async function localRegions(folder: string, api: string): Promise<readonl
 
 function readIfThere(file: string): string | undefined {
   try {
-    return readFileSync(file, "utf8");
+    return readTextLeniently(file);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     const words = describeFileFault({ ...(error as FileFault), path: file });

@@ -1,5 +1,5 @@
-// Reads options that are whole numbers or lengths of time within bounds; commander prints the error with the option's
-// name.
+// Reads options that are whole numbers or lengths of time within bounds, or instants; commander prints the error with
+// the option's name.
 
 import { InvalidArgumentError } from "commander";
 
@@ -27,3 +27,17 @@ export const interval =
     }
     return value;
   };
+
+/**
+ * The milliseconds since 1970 of a date in ISO 8601, or with the month's name and a year. Undefined for all else:
+ * `Date.parse` reads `3600` as a year, `01/02/2026` the American way, and 31 February as a day in March.
+ */
+export function instantIn(text: string): number | undefined {
+  const [day] = /^\d{4}-\d\d-\d\d/.exec(text) ?? [];
+  const isDate =
+    day === undefined
+      ? /\b(?:jan|feb|ma[ry]|apr|ju[nl]|aug|sep|oct|nov|dec)/i.test(text) && /\b\d{4}\b/.test(text)
+      : new Date(day).toJSON()?.startsWith(day);
+  const at = Date.parse(text);
+  return isDate && Number.isFinite(at) ? at : undefined;
+}

@@ -104,13 +104,13 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
     );
   }
   await Promise.all([...toCdn, ...toOrigin].map((connection) => connection.close()));
-  const url = new URL(path, origin);
+  const url = new URL(`${origin}${path}`);
   const newConnection = await measureNewConnections(url);
 
   const report = {
     v: 1 as const,
     url: url.href,
-    directUrl: directOrigin === undefined ? undefined : new URL(path, directOrigin).href,
+    directUrl: directOrigin === undefined ? undefined : new URL(`${directOrigin}${path}`).href,
     startedAt,
     tookMillis: millis(Date.now() - startedAt),
     samples: options.samples,

@@ -2,10 +2,11 @@
 // folder, and the code is TypeScript. Installed, the package is under node_modules and is never written to; its code is
 // JavaScript in dist/package/, and all its other files have the paths that they have in a clone.
 
-import { existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, realpathSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseJson } from "../../../config/runtime/parse-json.ts";
+import { readTextLeniently } from "../../../config/runtime/read-text.node.ts";
 
 /** Whether this code is the package's JavaScript. */
 export const IS_COMPILED: boolean = import.meta.url.endsWith(".js");
@@ -39,7 +40,7 @@ function isProject(folder: string): boolean {
   if (existsSync(join(folder, CONFIGURATION))) return true;
   const file = join(folder, "package.json");
   if (!existsSync(file)) return false;
-  const manifest = parseJson(readFileSync(file, "utf8")) as Record<string, object | undefined> | undefined;
+  const manifest = parseJson(readTextLeniently(file)) as Record<string, object | undefined> | undefined;
   return "meridian" in { ...manifest?.dependencies, ...manifest?.devDependencies };
 }
 

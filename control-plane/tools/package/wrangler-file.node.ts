@@ -2,8 +2,9 @@
 // file gets a folder of its own, because wrangler keeps secrets and state beside the file. A site's own configuration
 // is never changed, and never taken for Meridian's: a deployment would replace the site.
 
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { readTextLeniently } from "../../../config/runtime/read-text.node.ts";
 import { IS_CLONE, PROJECT, upwardFrom, withDocumentPaths } from "./locations.node.ts";
 
 /** The compatibility settings of wrangler.toml, so that nothing behaves differently locally. */
@@ -21,7 +22,7 @@ const filesIn = (folder: string): string[] => NAMES.map((name) => join(folder, n
 export function wranglerFile(project: string = PROJECT.folder): string {
   if (IS_CLONE && project === PROJECT.folder) return join(project, "wrangler.toml");
   const apart = join(project, OWN_FOLDER);
-  const found = [apart, project].flatMap(filesIn).find((file) => readFileSync(file, "utf8").includes(SCRIPT));
+  const found = [apart, project].flatMap(filesIn).find((file) => readTextLeniently(file).includes(SCRIPT));
   const usesWrangler = upwardFrom(project).flatMap(filesIn).length > 0 || existsSync(join(project, ".dev.vars"));
   return found ?? join(usesWrangler ? apart : project, "wrangler.toml");
 }

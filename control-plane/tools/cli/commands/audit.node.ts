@@ -9,7 +9,7 @@ import { addCommonOptions, type CommonOptions, connect, fail } from "../common-o
 import { EXIT } from "../exit-codes.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { drawTable } from "../text/table.node.ts";
-import { wholeNumber } from "../whole-number.node.ts";
+import { instantIn, wholeNumber } from "../whole-number.node.ts";
 
 interface AuditOptions extends CommonOptions {
   readonly by?: string;
@@ -43,7 +43,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
 async function audit(command: Command, terminal: Terminal): Promise<void> {
   const options = command.opts<AuditOptions>();
   const { by, action, outcome, via } = options;
-  const date = options.since === undefined ? undefined : new Date(options.since);
+  const date = options.since === undefined ? undefined : new Date(instantIn(options.since) ?? Number.NaN);
   if (date !== undefined && Number.isNaN(date.getTime())) {
     return command.error("error: --since takes an instant such as 2026-12-01T08:00:00Z");
   }
@@ -65,6 +65,8 @@ async function audit(command: Command, terminal: Terminal): Promise<void> {
   if (options.json) for (const entry of entries) terminal.out(JSON.stringify(entry));
   else if (entries.length === 0) terminal.out("No entries.");
   else terminal.out(drawTable(COLUMNS, entries.map(rowOf), terminal));
+  if (cursor !== undefined)
+    terminal.err(`These are the newest ${entries.length} entries. For older ones, raise --limit.`);
   terminal.exit(EXIT.done);
 }
 

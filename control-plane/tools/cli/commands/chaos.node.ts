@@ -18,6 +18,7 @@ import {
   reportOn,
 } from "../../chaos/timeline.ts";
 import { PLACE_OF_REGION, parsePlaces } from "../../latency/places.ts";
+import { requestPath } from "../../latency/request-path.ts";
 import { EXIT } from "../exit-codes.ts";
 import { findStateFolder, type LocalRun, localRun } from "../local-run.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
@@ -64,7 +65,8 @@ Examples:
 
 Clients do not wait for each other's responses. One request in ${UNCACHED_EVERY} is for a URL that no cache has.
 Every fault is ended, also after Ctrl-C.
-Exit codes: 0 every request was answered without an error, 1 failed, 2 bad usage, 3 some requests failed.`,
+Exit codes: 0 every request was answered without an error, 1 failed, 2 bad usage, 3 some requests failed, or
+Ctrl-C ended it early.`,
     )
     .action((faults: readonly string[], options: ChaosCommandOptions, command: Command) =>
       chaos(faults, options, command, terminal),
@@ -100,12 +102,11 @@ async function chaos(
     if (parsed.kind === "invalid") return command.error(`error: ${parsed.detail}`);
     faults.push(parsed.fault);
   }
-  const paths = options.path ?? ["/"];
-  const wrong = paths.find((path) => !/^\/[!-~]*$/.test(path) || path.includes("#"));
-  if (wrong !== undefined)
-    return command.error(
-      `error: --path takes paths that begin with / and have no spaces, and faults come before it: "${wrong}"`,
-    );
+  const paths = (options.path ?? ["/"]).map(
+    (path) =>
+      requestPath(path) ??
+      command.error(`error: --path takes paths that begin with / and have no #, and faults come before it: "${path}"`),
+  );
 
   const named = options.places === undefined ? undefined : parsePlaces(options.places);
   if (named?.kind === "invalid") return command.error(`error: --places: ${named.detail}`);
@@ -139,7 +140,9 @@ async function chaos(
     const report = reportOn(clients.samples, phases);
     terminal.out(options.json ? JSON.stringify({ v: 1, faults: report }) : chaosText(report, terminal));
     const { error, nothing } = countReceived(clients.samples);
-    terminal.exit(error + nothing === 0 ? EXIT.done : EXIT.partial);
+    const omitted = faults.slice(phases.length - 1).map(({ name }) => name);
+    if (omitted.length > 0) terminal.err(`Interrupted before ${omitted.join(", ")}.`);
+    terminal.exit(error + nothing === 0 && !interrupted.signal.aborted ? EXIT.done : EXIT.partial);
   } catch (error) {
     fail((error as Error).message);
   } finally {

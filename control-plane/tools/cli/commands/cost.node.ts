@@ -2,7 +2,7 @@
 // with the platform's own cache. It asks nobody: the figures come from measurements on virtual time (test/cost/).
 
 import { type Command, InvalidArgumentError } from "commander";
-import { regionsOf } from "../../../../config/runtime/world/places.ts";
+import { regionsOf, weightsOf } from "../../../../config/runtime/world/places.ts";
 import { isRegionId, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import { type Bill, billOf, type Item, platformCacheBill, type TierUsage, tierUsageOf } from "../cost/bill.ts";
 import { MEASURED, MEASURED_ON } from "../cost/measured.generated.ts";
@@ -16,7 +16,7 @@ import { wholeNumber } from "../whole-number.node.ts";
 interface CostOptions {
   readonly requests: number;
   readonly regions: readonly RegionId[];
-  readonly shards: number;
+  readonly shards?: number;
   readonly hits: number;
   readonly json?: boolean;
 }
@@ -24,7 +24,7 @@ interface CostOptions {
 /** The shards of each region, unless the configuration says otherwise. */
 const SHARDS = 4;
 /** The greatest number of shards of a region that the configuration accepts. */
-const MOST_SHARDS = 64;
+const MOST_SHARDS = 256;
 
 /** Adds `cost`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
@@ -33,7 +33,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .description("predict a month's bill of a deployment at Cloudflare's list prices")
     .requiredOption("--requests <number>", "client requests a month: 250000, 800k, 100M or 2G", amount)
     .option("--regions <ids>", "regions, separated by commas (default: the configured ones)", regionList)
-    .option("--shards <number>", "shards in each region", wholeNumber(1, MOST_SHARDS), SHARDS)
+    .option("--shards <number>", "shards in each region (default: the configured ones)", wholeNumber(1, MOST_SHARDS))
     .option("--hits <per cent>", "hit ratio; `npx meridian status` shows yours", wholeNumber(0, 100), 80)
     .option("--json", "print one JSON object and nothing else on standard output")
     .addHelpText(
@@ -44,10 +44,11 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .action(async (options: CostOptions, command: Command) => {
       const { config } = await ownConfiguration(command);
       const regions = options.regions ?? regionsOf(config);
+      const shardsOf = (id: RegionId) => weightsOf(config.regions[id]?.shards ?? SHARDS).filter((weight) => weight > 0);
       const traffic = {
         requests: options.requests,
         regions: regions.length,
-        shards: options.shards,
+        shards: options.shards ?? regions.flatMap(shardsOf).length / regions.length,
         hits: options.hits / 100,
         shelfMiB: config.shelfMiB,
       };

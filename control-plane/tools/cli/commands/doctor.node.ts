@@ -1,6 +1,6 @@
 // `meridian doctor`: checks this machine, the configuration, its origins, and the CDN that runs here or at `--api`, and
 // compares the site with and without that CDN. A deployment also probes its platform. Each finding has advice. Exit
-// codes: 0 no problem (warnings are none), 1 a problem, 2 bad usage.
+// codes: 0 no problem (warnings are none), 1 a problem, 2 bad usage, 3 the page of `--url` was not compared.
 
 import type { Command } from "commander";
 import { regionsOf } from "../../../../config/runtime/world/places.ts";
@@ -55,7 +55,7 @@ Examples:
   npx meridian doctor --api https://cdn-control.example.com    a deployment; needs a token with the scope admin
   npx meridian doctor --json | jq '.results[] | select(.severity != "ok")'
 
-Exit codes: 0 no problem, 1 a problem, 2 bad usage. Warnings do not count as problems.`,
+Exit codes: 0 no problem, 1 a problem, 2 bad usage, 3 the page of --url was not compared. Warnings are no problems.`,
     )
     .action((_options: unknown, command: Command) => doctor(command, terminal));
 }
@@ -112,7 +112,10 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   ];
   const diagnosis = answer.kind === "answer" ? { diagnosis: answer.value } : {};
   terminal.out(options.json ? JSON.stringify({ results, ...diagnosis }) : doctorText(results, terminal));
-  terminal.exit(results.some(({ severity }) => severity === "problem") ? EXIT.failed : EXIT.done);
+  const isSkipped = options.url !== undefined && visited.kind === "not-compared";
+  if (isSkipped) terminal.err(`${page} was not compared: ${visited.reason}.`);
+  if (results.some(({ severity }) => severity === "problem")) return terminal.exit(EXIT.failed);
+  terminal.exit(isSkipped ? EXIT.partial : EXIT.done);
 }
 
 /**

@@ -25,6 +25,8 @@ interface ExplainOptions extends CommonOptions {
   readonly header?: readonly string[];
 }
 
+const FOR_URLS = ["from", "method", "content", "live", "header"] as const;
+
 /** Adds `explain`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   addCommonOptions(
@@ -48,7 +50,9 @@ Examples:
   npx meridian explain /products/7 --from DE      (of the local run)
   npx meridian explain /products/7 --live
   npx meridian explain "https://shop.example/a.jpg?v=2" --live --header "Accept: image/avif" --json
-  npx meridian explain 5f0c8a2be1d94c7fa3b6e2d81c0947aa    (a response's Meridian-Request-Id)`,
+  npx meridian explain 5f0c8a2be1d94c7fa3b6e2d81c0947aa    (a response's Meridian-Request-Id)
+
+Exit codes: 0 done, 1 failed, 2 bad usage, 3 --live lacks the answer of a region.`,
     )
     .action((url: string, _options: unknown, command: Command) => explain(url, command, terminal));
 }
@@ -57,6 +61,8 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   const options = command.optsWithGlobals<ExplainOptions>();
   const client = connect(command, options, terminal);
   if (/^[0-9a-f]{32}$/i.test(url)) {
+    const unused = FOR_URLS.find((name) => command.getOptionValueSource(name) === "cli");
+    if (unused !== undefined) command.error(`error: --${unused} is for a URL, not for a request's id`);
     const found = await client.ask(ROUTES.request, { parameters: { id: url.toLowerCase() } });
     await client.close();
     if (found.kind === "failed") return fail(found.failure, options, terminal);
@@ -72,12 +78,15 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   const regions = answer.kind === "failed" || options.json ? undefined : await client.ask(ROUTES.regions, {});
   await client.close();
   if (answer.kind === "failed") return fail(answer.failure, options, terminal);
-  if (options.live && answer.value.live === undefined) terminal.err(`--live was ignored. ${OLDER_RELEASE}`);
+  const isIgnored = options.live && answer.value.live === undefined;
+  if (isIgnored) terminal.err(`--live was ignored. ${OLDER_RELEASE}`);
+  const silent = (answer.value.live ?? []).filter(({ state }) => state === "silent").map(({ region }) => region);
+  if (silent.length > 0) terminal.err(`Without ${silent.join(", ")}, which did not answer.`);
   const now = Date.now();
   terminal.out(options.json ? JSON.stringify(answer.value) : explanationText(answer.value, now, terminal));
   const links = regions?.kind === "answer" ? findingLines(regions.value, now, terminal) : [];
   if (links.length > 0) terminal.out(["", ...links].join("\n"));
-  terminal.exit(EXIT.done);
+  terminal.exit(isIgnored || silent.length > 0 ? EXIT.partial : EXIT.done);
 }
 
 const COLUMNS = [

@@ -1,12 +1,13 @@
 // `meridian init URL`: looks at a site and writes a first configuration for it, with comments, in place of the
 // example's. It adds a wrangler configuration if the project has none for Meridian.
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { type Command, InvalidArgumentError } from "commander";
 import { lossText, lostFields } from "../../../../config/runtime/lost-fields.ts";
+import { readTextLeniently } from "../../../../config/runtime/read-text.node.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG, loadConfiguration } from "../../local/prepare/configuration.node.ts";
 import { DEFAULT_FRONT_DOOR } from "../../local/prepare/ports.ts";
 import {
@@ -99,7 +100,7 @@ function otherNode(): string[] {
   const [, usual] = /^npm\/\S+ node\/v(\d+)/.exec(process.env.npm_config_user_agent ?? "") ?? [];
   const [own] = process.versions.node.split(".");
   const manifest = join(PROJECT.folder, "package.json");
-  const hasScripts = existsSync(manifest) && /"(?:build|dev|start)"\s*:/.test(readFileSync(manifest, "utf8"));
+  const hasScripts = existsSync(manifest) && /"(?:build|dev|start)"\s*:/.test(readTextLeniently(manifest));
   if (IS_CLONE || !hasScripts || usual === undefined || usual === own) return [];
   return [`npm runs this project's scripts with Meridian's Node ${own}. To keep Node ${usual}, see docs/installing.md`];
 }

@@ -34,20 +34,25 @@ Every run of meridian latency is added to the history, in .meridian/latency.json
   */10 * * * *  cd /path/to/meridian && npx meridian latency --url https://cdn.example --json > /dev/null
 
 The latest run is called slower if it is slower than each of the runs before, which are at least 19.
-Exit codes: 0 done, 1 there is no history.`,
+Exit codes: 0 done, 1 there is no history, 2 bad usage, 3 some of its lines cannot be read.`,
     )
     .action((_options: unknown, command: Command) => history(command.optsWithGlobals<HistoryOptions>(), terminal));
 }
 
 async function history({ url = "", last, json }: HistoryOptions, terminal: Terminal): Promise<void> {
-  const runs = readHistory(await readHistoryFile(historyFile(terminal.folder)));
+  const file = historyFile(terminal.folder);
+  const { runs, skipped } = readHistory(await readHistoryFile(file));
+  if (skipped.length > 0) {
+    const more = skipped.length > 1 ? ` (and ${skipped.length - 1} more)` : "";
+    terminal.err(`${file}, line ${skipped[0]}${more} is damaged or from a newer release, and is left out: delete it.`);
+  }
   const trends = trendsOf(
     runs.filter((run) => run.url.startsWith(url)),
     last,
   );
   if (json) terminal.out(JSON.stringify({ v: 1, trends }));
   else if (trends.length > 0) terminal.out(historyText(trends, terminal));
-  if (trends.length > 0) return terminal.exit(EXIT.done);
+  if (trends.length > 0) return terminal.exit(skipped.length === 0 ? EXIT.done : EXIT.partial);
   terminal.err(`No run${url === "" ? "" : ` of ${url}`} is in the history yet. Measure with: npx meridian latency`);
   terminal.exit(EXIT.failed);
 }

@@ -80,8 +80,9 @@ A local Meridian takes the place that a probe names, and does not count probes a
 counts them, and goes by the client's address, so there all probes come from this machine. Cold probes add the query
 parameter meridian-probe and leave entries behind. "warm" is like the rest of a page. If edges have copies, up to twelve
 probes from each place follow, a second apart: "first" is like a visit's first request.
-Exit codes: 0 done, 1 failed, 2 bad usage, 3 some probes failed, 4 slower than --fail-if allows, 5 nothing answers,
-6 TLS fails, 7 the certificate is not valid, 8 the address only redirects.`,
+Exit codes: 0 done, 1 failed, 2 bad usage, 3 some probes failed or the history cannot be written, 4 slower than
+--fail-if allows, 5 nothing answers, 6 TLS fails, 7 the certificate is not valid, 8 the address only redirects.
+With --every, it is that of the last run that had another than 0.`,
     )
     .action((_options: unknown, command: Command) => measureLatency(command, terminal));
   registerHistory(latency, terminal);
@@ -93,7 +94,9 @@ async function measureLatency(command: Command, terminal: Terminal): Promise<voi
   const client = connect(command, options, terminal);
   let exit: ExitCode = EXIT.done;
   const run = async (): Promise<void> => {
-    exit = await runLatency(request, client, terminal);
+    const code = await runLatency(request, client, terminal);
+    // A later run does not make up for one that failed.
+    if (code !== EXIT.done) exit = code;
   };
   if (every === undefined) {
     await run();

@@ -2,13 +2,17 @@
 // Meridian's alerts and dashboard, until Ctrl-C. Without Grafana, Prometheus runs alone. control-plane/tools/monitoring/
 // finds and runs both.
 
+import { mkdir, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
+import { readText } from "../../../../config/runtime/read-text.node.ts";
+import { isTokenText } from "../../../client/cloudflare-access.ts";
 import { isFree } from "../../local/prepare/free-ports.node.ts";
 import type { ScrapedApi } from "../../monitoring/configuration.ts";
 import { findGrafana, findPrometheus, installPrometheus } from "../../monitoring/programs.node.ts";
 import { type RunningMonitor, startGrafana, startPrometheus } from "../../monitoring/run.node.ts";
 import { installedFile, shown } from "../../package/locations.node.ts";
+import { bareValue } from "../bare-value.ts";
 import { EXIT } from "../exit-codes.ts";
 import { findStateFolder, readRun } from "../local-run.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
@@ -40,7 +44,9 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .description("run Prometheus and Grafana with Meridian's alerts and dashboard")
     .option("--api <url>", "the control API to observe (default: the local run's)")
     .option("--token-file <file>", "a file with a token of the scope read (default: the local run's)")
-    .option("--install", "only install Prometheus, if it is missing, and exit")
+    .addOption(
+      new Option("--install", "only install Prometheus, if it is missing, and exit").conflicts(["api", "tokenFile"]),
+    )
     .addHelpText(
       "after",
       `
@@ -72,7 +78,11 @@ async function observe(options: ObserveOptions, command: Command, terminal: Term
   const running: RunningMonitor[] = [];
   try {
     const folder = join(findStateFolder(terminal.folder), "observe");
-    const metrics = await startPrometheus(prometheus.program, { api, folder, port: await freeFrom(PORTS.prometheus) });
+    const metrics = await startPrometheus(prometheus.program, {
+      api: { ...api, tokenFile: await plainTokenFile(api.tokenFile, folder) },
+      folder,
+      port: await freeFrom(PORTS.prometheus),
+    });
     running.push(metrics);
     terminal.out(`Prometheus  ${metrics.url}  alerts and single metrics of ${api.url}`);
     const grafana = findGrafana(terminal.environment.PATH);
@@ -109,6 +119,23 @@ function scraped({ api, tokenFile }: ObserveOptions, command: Command, { folder 
     url,
     tokenFile: tokenFile === undefined ? join(findStateFolder(folder), "token") : resolve(folder, tokenFile),
   };
+}
+
+/**
+ * A file that has nothing but the token, since Prometheus sends its bytes. That is `file` itself if possible, so that a
+ * new token in it takes effect, and otherwise a copy in `folder`. Rejects if it has no token.
+ */
+async function plainTokenFile(file: string, folder: string): Promise<string> {
+  const read = readText(file);
+  if (read.kind === "unreadable") throw new Error(read.detail);
+  const token = bareValue(read.text);
+  if (!isTokenText(token)) throw new Error(`${file} must have a token and nothing else`);
+  const copy = join(folder, "token");
+  const { size } = await stat(file);
+  if (token === read.text.trim() && size === Buffer.byteLength(read.text)) return file;
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  await writeFile(copy, token, { mode: 0o600 });
+  return copy;
 }
 
 async function findOrInstall(terminal: Terminal): Promise<{ readonly program: string } | { readonly reason: string }> {

@@ -1,11 +1,11 @@
 // `meridian purge show`, `list` and `verify`: the state of purges, and whether a receipt is authentic. All are
 // read-only.
 
-import { readFile } from "node:fs/promises";
 import { type Command, Option } from "commander";
 import type { z } from "zod";
 import { LIMITS } from "../../../../config/limits.ts";
 import { parseJson } from "../../../../config/runtime/parse-json.ts";
+import { readText } from "../../../../config/runtime/read-text.node.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { keySetSchema, receiptSchema } from "../../../api/schemas.ts";
 import { type ApiAnswer, readAs } from "../client.node.ts";
@@ -91,8 +91,8 @@ interface VerifyOptions {
 
 async function verify(id: string | undefined, command: Command, terminal: Terminal): Promise<void> {
   const options = command.opts<VerifyOptions>();
-  const held = options.receipt && (await readJsonFile(command, options.receipt, receiptSchema, "a receipt"));
-  const keys = options.key && (await readJsonFile(command, options.key, keySetSchema, "a set of keys"));
+  const held = readJsonFile(command, options.receipt, receiptSchema, "a receipt");
+  const keys = readJsonFile(command, options.key, keySetSchema, "a set of keys");
   const wanted = id ?? (held ? held.id : command.error("error: give an id, or --receipt FILE"));
   if (held && held.id !== wanted) {
     command.error(`error: the receipt is for ${held.id}, not for ${wanted}`);
@@ -115,16 +115,20 @@ async function verify(id: string | undefined, command: Command, terminal: Termin
 
 const asAnswer = <Value>(value: Value): ApiAnswer<Value> => ({ kind: "answer", value, status: 200 });
 
-/** Reads a file as JSON by a schema. Unreadable or other content is a usage error. */
-async function readJsonFile<Schema extends z.ZodType>(
+/** Reads a file, if one is named, as JSON by a schema. Unreadable or other content is a usage error. */
+function readJsonFile<Schema extends z.ZodType>(
   command: Command,
-  file: string,
+  file: string | undefined,
   schema: Schema,
   what: string,
-): Promise<z.output<Schema>> {
+): z.output<Schema> | undefined {
+  if (file === undefined) return undefined;
+  // An unset variable must not make the command trust the API instead.
+  if (file === "") command.error(`error: the name of the file with ${what} is empty`);
   const refuse = (why: string): never => command.error(`error: ${file} ${why}`);
-  const text = await readFile(file, "utf8").catch((error: Error) => refuse(`cannot be read: ${error.message}`));
-  const json = parseJson(text);
+  const read = readText(file);
+  if (read.kind === "unreadable") return command.error(`error: ${read.detail}`);
+  const json = parseJson(read.text);
   if (json === undefined) refuse("is not JSON");
   return readAs(schema, json)?.data ?? refuse(`is not ${what}`);
 }

@@ -10,6 +10,7 @@ import { ROUTES } from "../../../api/routes.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import type { ApiClient, FailedAnswer } from "../client.node.ts";
 import { addCommonOptions, type CommandResult, callApi, done } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
 import { CLI_LIMITS } from "../limits.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatDuration } from "../text/measures.ts";
@@ -34,7 +35,8 @@ export function addShards(region: Command, terminal: Terminal): void {
         `\`shards\` of this region in ${CONFIG_NAME}.\n\n` +
         "Examples:\n  npx meridian region shards weur          how many there are, and a change under way\n" +
         "  npx meridian region shards weur 8\n" +
-        "  npx meridian region shards weur 1,1,0,1  takes the third out",
+        "  npx meridian region shards weur 1,1,0,1  takes the third out\n\n" +
+        "Exit codes: 0 done, 1 failed, 2 bad usage, 3 the change is logged, but not in force yet.",
     )
     .action(async (id: string, written: string | undefined, _options: unknown, command: Command) => {
       const usage = (message: string): never => command.error(`error: ${message}`);
@@ -82,5 +84,5 @@ async function change(
   const text = isDone(region)
     ? `${id} has ${namedShards(weightsOf(shards))}, in force after ${took}`
     : `The change is logged, but ${region.reason ?? "another one is under way"}: see npx meridian region shards ${id}`;
-  return done(region, text);
+  return done(region, text, isDone(region) ? EXIT.done : EXIT.partial);
 }

@@ -50,7 +50,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
         "  npx meridian region isolate apac    cut off from all other regions; its clients still reach it; local run only\n" +
         "  npx meridian region rejoin apac\n" +
         "  npx meridian region cut weur apac   requests from weur to apac are lost, but not those from apac to weur\n" +
-        "  npx meridian region heal weur apac",
+        "  npx meridian region heal weur apac\n\n" +
+        "Exit codes: 0 done, 1 failed, 2 bad usage, 3 a drain, its end or a change of shards is logged, but not in force.",
     );
   for (const action of ["drain", "undrain"] as const) {
     const description =
@@ -153,6 +154,14 @@ async function drain(id: string, action: "drain" | "undrain", command: Command, 
   return callApi(command, terminal, async (client) => {
     const answer = await client.ask(ROUTES[action], { parameters: { id } });
     if (answer.kind === "failed") return answer;
+    if (answer.value.drained !== (action === "drain")) {
+      const state = answer.value.drained ? "still drained" : "not drained";
+      return done(
+        answer.value,
+        `The ${action} is logged, but ${id} is ${state}: see npx meridian status`,
+        EXIT.partial,
+      );
+    }
     return done(answer.value, answer.value.drained ? drainedText(id, answer.value) : `${id} serves clients again`);
   });
 }

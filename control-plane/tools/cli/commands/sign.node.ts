@@ -18,8 +18,10 @@ import {
 } from "../../../../config/runtime/spelling/signed-url.ts";
 import { parseIpAddress } from "../../../../config/runtime/world/ip-address.ts";
 import { clientNetwork } from "../../../../config/runtime/world/ip-network.ts";
+import { bareValue } from "../bare-value.ts";
 import { EXIT } from "../exit-codes.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { instantIn } from "../whole-number.node.ts";
 
 interface SignOptions {
   readonly key: string;
@@ -68,6 +70,12 @@ function sign(text: string, options: SignOptions, command: Command, terminal: Te
   if (secret === undefined || secret === "") {
     usage(`the environment variable ${options.secretName} is not set; set it to the deployment's secret`);
   }
+  // The deployment's secret may or may not have them, and a signature by the wrong one only shows as a 403.
+  if (bareValue(secret) !== secret) {
+    usage(
+      `${options.secretName} has white space, a line end, a byte order mark or quotes around it: set it to the secret alone`,
+    );
+  }
 
   const { host, pathname } = new URL(normal.url);
   const target = normal.url.slice(normal.url.indexOf("/", normal.url.indexOf("//") + 2));
@@ -90,6 +98,8 @@ function sign(text: string, options: SignOptions, command: Command, terminal: Te
   if (options.json) {
     terminal.out(JSON.stringify({ url, cookie, expires: new Date(options.expires * 1000).toISOString() }));
   } else terminal.out(options.cookie ? cookie : url);
+  if (options.expires * 1000 < Date.now())
+    terminal.err("warning: --expires is in the past, so the URL will be refused");
   terminal.exit(EXIT.done);
 }
 
@@ -103,7 +113,7 @@ const UNITS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_40
 function parseExpiry(text: string): number {
   const [, amount, unit] = /^(\d{1,9})([smhd])$/.exec(text) ?? [];
   const lasts = amount === undefined || unit === undefined ? undefined : Number(amount) * (UNITS[unit] ?? 0);
-  const at = lasts === undefined ? Date.parse(text) / 1000 : Date.now() / 1000 + lasts;
+  const at = lasts === undefined ? (instantIn(text) ?? Number.NaN) / 1000 : Date.now() / 1000 + lasts;
   if (!/^\d/.test(text) || !Number.isFinite(at) || lasts === 0 || at > 99_999_999_999) {
     throw new InvalidArgumentError(
       "Must be a duration such as 90s, 15m, 1h or 7d, or an instant such as 2026-12-31T23:00:00Z.",

@@ -54,7 +54,9 @@ omitted or region.
 Examples:
   npx meridian tail
   npx meridian tail --status 5xx --host shop.example
-  npx meridian tail --outcome miss,bypass --path /products/ --json | jq -r '.path // empty'`,
+  npx meridian tail --outcome miss,bypass --path /products/ --json | jq -r '.path // empty'
+
+Exit codes: 0 --count requests were shown, 1 failed, 2 bad usage, 3 the API ended the stream.`,
     )
     .action((_options: unknown, command: Command) => tail(command, terminal));
 }
@@ -91,7 +93,9 @@ async function tail(command: Command, terminal: Terminal): Promise<void> {
       if (failures === 1) terminal.err("The connection was lost. Requests are not shown until it is restored.");
       await sleep(CLI_LIMITS.tailRetryMillis * (failures - 1));
     } while ((after !== undefined || failures > 0) && left > 0);
-    terminal.exit(EXIT.done);
+    if (left <= 0) return terminal.exit(EXIT.done);
+    terminal.err("The API has ended the stream. It does that when the token expires or is revoked.");
+    terminal.exit(EXIT.partial);
   } finally {
     await client.close();
   }

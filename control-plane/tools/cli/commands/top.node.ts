@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import type { Top, TopsAnswer } from "../../../api/observe/top.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { addCommonOptions, callApi, done } from "../common-options.node.ts";
+import { EXIT } from "../exit-codes.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount, formatShare } from "../text/measures.ts";
 import { drawTable, right } from "../text/table.node.ts";
@@ -23,7 +24,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   )
     .addHelpText(
       "after",
-      "\nCounts are estimates for the last ten to twenty minutes.\n\nExamples:\n  npx meridian top --rows 10\n  npx meridian top --json | jq '.missed[].name'",
+      "\nCounts are estimates for the last ten to twenty minutes.\n\nExamples:\n  npx meridian top --rows 10\n  npx meridian top --json | jq '.missed[].name'\n\n" +
+        "Exit codes: 0 done, 1 failed, 2 bad usage, 3 a region did not answer, so its requests are not counted.",
     )
     .action((_options: unknown, command: Command) => top(command, terminal));
 }
@@ -32,18 +34,28 @@ const top = (command: Command, terminal: Terminal): Promise<void> =>
   callApi(command, terminal, async (client) => {
     const answer = await client.ask(ROUTES.top, {});
     const { rows } = command.opts<TopOptions>();
-    return answer.kind === "failed" ? answer : done(answer.value, topText(answer.value, rows, terminal));
+    if (answer.kind === "failed") return answer;
+    const shown = firstOf(answer.value, rows);
+    const json = command.getOptionValueSource("rows") === "cli" ? shown : answer.value;
+    return done(json, topText(shown, terminal), shown.missing.length === 0 ? EXIT.done : EXIT.partial);
   });
+
+const firstOf = (tops: TopsAnswer, rows: number): TopsAnswer => ({
+  ...tops,
+  urls: tops.urls.slice(0, rows),
+  missed: tops.missed.slice(0, rows),
+  outdated: tops.outdated.slice(0, rows),
+  routes: tops.routes.slice(0, rows),
+  tags: tops.tags.slice(0, rows),
+});
 
 /**
  * Formats what is requested most, and what misses the cache: a table for each list, and below them the advice for the
  * causes shown.
  */
-function topText(tops: TopsAnswer, rows: number, terminal: Terminal): string {
+function topText(tops: TopsAnswer, terminal: Terminal): string {
   const { colours } = terminal;
-  const first = (list: readonly Top[]): readonly Top[] => list.slice(0, rows);
-  const [urls, missed, outdated] = [first(tops.urls), first(tops.missed), first(tops.outdated)];
-  const [routes, tags] = [first(tops.routes), first(tops.tags)];
+  const { urls, missed, outdated, routes, tags } = tops;
   if (urls.length === 0)
     return ["There have been no requests in the last minutes.", ...silence(tops, terminal)].join("\n");
   const ratios = (title: string, list: readonly Top[]): string[] =>

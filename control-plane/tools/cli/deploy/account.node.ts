@@ -1,11 +1,12 @@
 // Cloudflare's API, with wrangler's login, account and address. wrangler has no command that lists or removes routes,
 // and its messages do not say what is live. A failure is returned, never thrown. Credentials go only to that API.
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { EnvHttpProxyAgent } from "undici";
 import * as z from "zod";
 import { parseJson } from "../../../../config/runtime/parse-json.ts";
+import { readTextLeniently } from "../../../../config/runtime/read-text.node.ts";
 import { connectionFault } from "../../connection-faults.ts";
 import { CLI_LIMITS } from "../limits.ts";
 import type { PlatformSettings } from "../platform-settings.ts";
@@ -72,7 +73,7 @@ async function onlyAccount(call: PlatformCall): Promise<Account | readonly strin
     return [`Cloudflare did not list your accounts: ${accounts.detail}.`, advice, ...LOG_IN];
   // wrangler remembers there which account the user has chosen.
   const file = join(process.env.WRANGLER_CACHE_DIR ?? WRANGLER_CACHE, "wrangler-account.json");
-  const chosen = existsSync(file) ? readFileSync(file, "utf8") : "";
+  const chosen = existsSync(file) ? readTextLeniently(file) : "";
   const account = accounts.value.find(({ id }) => accounts.value.length === 1 || chosen.includes(`"${id}"`));
   if (account !== undefined) return { id: account.id, call };
   return [advice, ...accounts.value.map(({ id, name }) => `  ${id}  ${name}`)];

@@ -2,11 +2,12 @@
 // messages. New secrets are uploaded with the code, so a refused upload leaves none behind. They are on disk only while
 // wrangler runs, in a folder that only the user can read.
 
-import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import * as z from "zod";
 import { parseJson } from "../../../../config/runtime/parse-json.ts";
+import { readTextLeniently } from "../../../../config/runtime/read-text.node.ts";
 import { runWrangler } from "../wrangler.node.ts";
 
 /** wrangler's result. It also exits with 0 if the user declines one of its questions: that is `failed` too. */
@@ -30,7 +31,7 @@ export async function upload(
     writeFileSync(secretsFile, JSON.stringify(secrets), { mode: 0o600 });
     const variables = { CLOUDFLARE_ACCOUNT_ID: accountId, WRANGLER_OUTPUT_FILE_PATH: outputFile };
     const { code } = await runWrangler(["deploy", ...words, ...more], "show", variables);
-    const output = existsSync(outputFile) ? readFileSync(outputFile, "utf8") : "";
+    const output = existsSync(outputFile) ? readTextLeniently(outputFile) : "";
     passOn(output);
     const records = output.split("\n").map((line) => parseJson(line));
     const [deployed] = records.flatMap((record) => deployedShape.safeParse(record).data ?? []);

@@ -2,14 +2,16 @@
 // Everything that can be wrong with the options is found here, before the first probe.
 
 import { access, constants, stat } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import type { Command } from "commander";
 import { parseSlowdownLimit, type SlowdownLimit } from "../../latency/compare/gate.ts";
 import { readSavedRun, type SavedRun } from "../../latency/compare/saved-run.node.ts";
 import { LATENCY_LIMITS } from "../../latency/limits.ts";
 import { type ProbePlace, parsePlaces } from "../../latency/places.ts";
 import type { GlobalpingOptions } from "../../latency/probes/globalping.node.ts";
+import { requestPath } from "../../latency/request-path.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
+import { bareValue } from "../bare-value.ts";
 import { type CommonOptions, isLoopback } from "../common-options.node.ts";
 import { readRun } from "../local-run.node.ts";
 import type { Terminal } from "../terminal.node.ts";
@@ -57,8 +59,23 @@ export async function readLatencyRequest(command: Command, terminal: Terminal): 
   const url = readUrl(options.url ?? run?.frontDoor ?? DEFAULT_FRONT_DOOR, "--url", usage);
   const isRun = run !== undefined && url.origin === new URL(run.frontDoor).origin;
   const directText = options.direct ?? (isRun ? run.direct : undefined);
-  const path = options.path ?? `${url.pathname}${url.search}`;
-  if (!/^\/[!-~]*$/.test(path) || path.includes("#")) usage(`--path begins with / and has no spaces: "${path}"`);
+  const direct = directText === undefined ? undefined : readUrl(directText, "--direct", usage);
+  const pathText = options.path ?? `${url.pathname}${url.search}`;
+  const path = requestPath(pathText) ?? usage(`--path begins with / and has no # or control character: "${pathText}"`);
+  for (const [option, address] of [
+    ["--url", url],
+    ["--direct", direct],
+  ] as const) {
+    const own = address === undefined ? "/" : requestPath(`${address.pathname}${address.search}`);
+    if (own !== "/" && own !== path)
+      usage(`${option} has the path ${own}, but ${path} would be measured: give one path, in --path`);
+  }
+  if (command.getOptionValueSource("concurrency") === "cli" && (options.rate ?? options.probes) !== undefined) {
+    usage("--concurrency cannot be used with --rate or --probes");
+  }
+  if (options.html !== undefined && options.save !== undefined && resolve(options.html) === resolve(options.save)) {
+    usage("--html and --save need a file each");
+  }
   const named = options.places === undefined ? undefined : parsePlaces(options.places);
   if (named?.kind === "invalid") return usage(named.detail);
   if (options.failIf !== undefined && options.compare === undefined) {
@@ -74,7 +91,7 @@ export async function readLatencyRequest(command: Command, terminal: Terminal): 
   const isCompared = options.save !== undefined || options.compare !== undefined;
   return {
     url,
-    direct: directText === undefined ? undefined : readUrl(directText, "--direct", usage),
+    direct,
     path,
     places: named?.places,
     run: isRun ? run : undefined,
@@ -134,11 +151,11 @@ export function readGlobalping(
     usage(`--probes uses at most ${LATENCY_LIMITS.globalpingProbes} probes: give fewer --places or --samples`);
   }
   // CI sets an empty variable for a missing secret, and a run needs no account.
-  const token = environment.GLOBALPING_TOKEN?.trim() || undefined;
+  const token = bareValue(environment.GLOBALPING_TOKEN ?? "") || undefined;
   return {
     api: environment.GLOBALPING_API ?? "https://api.globalping.io",
     token,
-    url: new URL(path, url),
+    url: new URL(`${url.origin}${path}`),
     places: countries,
     probesPerPlace,
   };

@@ -46,7 +46,7 @@ export async function runLatency(request: LatencyRequest, client: ApiClient, ter
   }
   const target = await inspectTarget(url.origin, path);
   if (target.kind === "unusable") {
-    const fault = describeTargetFault(new URL(path, url), target.failure);
+    const fault = describeTargetFault(new URL(`${url.origin}${path}`), target.failure);
     return refuse(fault.code, fault.detail, fault.exit);
   }
   // A local run accepts places even if it has a single region, which looks like one that does not.
@@ -84,6 +84,7 @@ async function conclude(
   const complete = completeness(report.places);
   if (complete === "none") return refuse("no-answers", `No probe was answered. ${report.notes[0] ?? ""}`, EXIT.failed);
   await writeFiles(report, request, terminal);
+  const isInHistory = await addToHistory(report, terminal);
 
   const comparison = baseline && compareRuns(baseline, report, comparedPercentiles(limits));
   if (options.json) {
@@ -115,7 +116,7 @@ async function conclude(
       return EXIT.partial;
     }
   }
-  return complete === "all" ? EXIT.done : EXIT.partial;
+  return complete === "all" && isInHistory ? EXIT.done : EXIT.partial;
 }
 
 /** Measures, with a progress bar while a person watches. */
@@ -148,11 +149,19 @@ async function writeFiles(report: LatencyReport, { options }: LatencyRequest, te
       `Saved this run in ${options.save}. To compare a later one, add to the same command: --compare ${shellWord(options.save)}`,
     );
   }
+}
+
+/** Returns whether the run was added. The measurement itself is shown either way. */
+async function addToHistory(report: LatencyReport, terminal: Terminal): Promise<boolean> {
   const file = historyFile(terminal.folder);
-  await appendToHistory(file, historyLine(report)).catch((error: NodeJS.ErrnoException) => {
-    // The measurement itself is done.
-    terminal.err(`This run is missing in the history: ${file} cannot be written (${error.code}).`);
-  });
+  try {
+    await appendToHistory(file, historyLine(report));
+    return true;
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    terminal.err(`This run is missing in the history: ${file} cannot be written (${code ?? message}).`);
+    return false;
+  }
 }
 
 const defaultPlaces = (run: RunRecord | undefined): ProbePlace[] =>

@@ -1,11 +1,12 @@
 // Runs that were saved with `meridian latency --save`, or as the output of `--json`: the same report. Only what a
 // comparison needs is checked, so that reports of later versions can be read.
 
-import { readFile, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import * as z from "zod";
 import { upgradeLatencyReport } from "../../../../config/legacy/outputs.ts";
 import { parseJson } from "../../../../config/runtime/parse-json.ts";
 import { readShape } from "../../../../config/runtime/read-shape.ts";
+import { readText } from "../../../../config/runtime/read-text.node.ts";
 import { LATENCY_LIMITS } from "../limits.ts";
 
 const series = z.object({
@@ -45,8 +46,9 @@ export async function readSavedRun(file: string): Promise<SavedRun> {
       refuse(error.code === "ENOENT" ? "does not exist" : `cannot be read (${error.code})`),
   );
   if (size > LATENCY_LIMITS.savedRunBytes) refuse("is too large for a saved run");
-  const unreadable = ({ code }: NodeJS.ErrnoException): never => refuse(`cannot be read (${code})`);
-  const json = parseJson(await readFile(file, "utf8").catch(unreadable));
+  const saved = readText(file);
+  if (saved.kind === "unreadable") throw new Error(saved.detail);
+  const json = parseJson(saved.text);
   if (json === undefined) refuse("is not JSON");
   const read = readShape(savedRun, upgradeLatencyReport(json));
   return read.success ? read.data : refuse("is not a latency report");

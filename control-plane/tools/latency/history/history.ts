@@ -52,12 +52,17 @@ export function historyLine({ v, startedAt, url, perSecond, places }: LatencyRep
   return JSON.stringify(run);
 }
 
-/** Reads the history's lines. Lines that are damaged, for instance by a full disk, are left out. */
-export function readHistory(text: string): PastRun[] {
-  return text.split("\n").flatMap((line) => {
+/** Reads the history. `skipped`: the numbers of lines that are no runs, for instance after a full disk. */
+export function readHistory(text: string): { readonly runs: readonly PastRun[]; readonly skipped: readonly number[] } {
+  const runs: PastRun[] = [];
+  const skipped: number[] = [];
+  for (const [index, line] of text.split("\n").entries()) {
+    if (line.trim() === "") continue;
     const read = readShape(pastRun, parseJson(line));
-    return read.success ? [read.data] : [];
-  });
+    if (read.success) runs.push(read.data);
+    else skipped.push(index + 1);
+  }
+  return { runs, skipped };
 }
 
 /** How one series of one URL developed. */

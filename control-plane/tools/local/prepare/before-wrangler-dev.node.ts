@@ -5,9 +5,12 @@
 
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
-import { appendFile, mkdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { printable } from "../../../../config/runtime/printable.ts";
+import { readTextLeniently } from "../../../../config/runtime/read-text.node.ts";
 import type { Config } from "../../../../config/schema/schema.ts";
+import { appendLines } from "../../append-lines.node.ts";
 import { moduleFile, shown } from "../../package/locations.node.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
 import { DEFAULT_STATE_FOLDER, StateFolder } from "../state/state-folder.node.ts";
@@ -18,20 +21,22 @@ import { DEFAULT_FRONT_DOOR, portPlan } from "./ports.ts";
 
 const EXAMPLE_ORIGIN = moduleFile("origin/example/main.node.ts");
 
+const say = (line: string): void => console.log(printable(line));
+
 /** Keeps wrangler's secrets and state out of git, by adding the lines that the folder's .gitignore lacks. */
-async function ignoreWranglerFiles(folder: string): Promise<void> {
+export function ignoreWranglerFiles(folder: string): void {
   const file = join(folder, ".gitignore");
-  const rules = existsSync(file) ? await readFile(file, "utf8") : "";
+  const rules = existsSync(file) ? readTextLeniently(file) : "";
   const names = rules.split("\n").map((line) => line.trim().replaceAll(/^\/|[/*]$/g, ""));
   const missing = [".dev.vars", ".wrangler"].filter((name) => !names.includes(name));
-  if (missing.length === 0) return;
-  await appendFile(file, `${/[^\n]$/.test(rules) ? "\n" : ""}${missing.join("\n")}\n`);
-  console.log(`added ${missing.join(" and ")} to ${shown(file)}`);
+  // Even if nothing is missing: git finds no rule in UTF-16.
+  if (appendLines(file, missing) === "converted") say(`saved ${shown(file)} as UTF-8, because git cannot read UTF-16`);
+  if (missing.length > 0) say(`added ${missing.join(" and ")} to ${shown(file)}`);
 }
 
 /** Writes the secrets of this installation, so that its admin token works for the local run and for `wrangler dev`. */
 async function writeSecrets(file: string): Promise<void> {
-  const folder = new StateFolder(DEFAULT_STATE_FOLDER, console.log);
+  const folder = new StateFolder(DEFAULT_STATE_FOLDER, say);
   await folder.prepare();
   const [key, record] = [await folder.clusterKey(), await folder.adminRecord()];
   const text = [
@@ -55,11 +60,11 @@ async function startExampleOrigin(): Promise<void> {
   const wrangler = await findWrangler();
   if (!(await isFree(port)) || !(await isFree(exampleCopy))) return;
   if (wrangler === undefined) {
-    return console.log(`start the example origin:  node "${EXAMPLE_ORIGIN}" --copy-port ${exampleCopy}`);
+    return say(`start the example origin:  node "${EXAMPLE_ORIGIN}" --copy-port ${exampleCopy}`);
   }
   const words = [EXAMPLE_ORIGIN, "--port", `${port}`, "--copy-port", `${exampleCopy}`, "--until", `${wrangler}`];
   spawn(process.execPath, words, { stdio: "ignore" }).unref();
-  console.log(`example origin on http://127.0.0.1:${port}`);
+  say(`example origin on http://127.0.0.1:${port}`);
 }
 
 /** The nearest ancestor of this process that is wrangler. */
@@ -75,10 +80,10 @@ async function findWrangler(): Promise<number | undefined> {
 /** Prepares a run with this configuration. */
 export async function prepareWranglerDev(config: Config): Promise<void> {
   const folder = dirname(wranglerFile());
-  await ignoreWranglerFiles(folder);
+  ignoreWranglerFiles(folder);
   // Without this folder, wrangler keeps its caches in node_modules.
   await mkdir(join(folder, ".wrangler", "cache"), { recursive: true });
   if (process.env.CLUSTER_KEY === undefined) await writeSecrets(join(folder, ".dev.vars"));
   if (Object.values(config.origins).some(isExampleOrigin)) await startExampleOrigin();
-  console.log("control API and dashboard: host control.localhost, same port as the CDN; admin token: .meridian/token");
+  say("control API and dashboard: host control.localhost, same port as the CDN; admin token: .meridian/token");
 }

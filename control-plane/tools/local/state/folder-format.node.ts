@@ -2,8 +2,9 @@
 // folder's own files; each database has a number of its own. Invariant: a number is written after its migration, and
 // atomically. So an interrupted migration runs again at the next start.
 
-import { readFile, rename, writeFile } from "node:fs/promises";
+import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { readTextLeniently } from "../../../../config/runtime/read-text.node.ts";
 import { FIRST_FORMAT, planMigration, type StoredFormat } from "../../../../config/runtime/stored/format.ts";
 import { CannotLaunch } from "../prepare/cannot-launch.ts";
 
@@ -44,7 +45,7 @@ export async function migrateFolder(folder: string, format: FolderFormat = FOLDE
 /** An empty file counts as none, which is safe because migrations are repeatable. */
 async function readNumber(file: string): Promise<number | undefined> {
   try {
-    const text = await readFile(file, "utf8");
+    const text = readTextLeniently(file);
     return /^[\s\0]*$/.test(text) ? undefined : Number(text);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;

@@ -3,9 +3,10 @@
 // import is repeated, and a hub that has a token's digest does not create it again.
 
 import { existsSync } from "node:fs";
-import { readFile, rename, rm, writeFile } from "node:fs/promises";
+import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { NO_EXPIRY, TOKEN_FILE } from "../../../../config/legacy/tokens.ts";
+import { readText } from "../../../../config/runtime/read-text.node.ts";
 import { parseTokens, type TokenRecord } from "../../../api/access/access.ts";
 import type { Refusal, TokenCommand } from "../../../hub/commands.ts";
 
@@ -19,7 +20,9 @@ export async function importTokens(
 ): Promise<string[]> {
   const file = join(folder, TOKEN_FILE);
   if (!existsSync(file)) return [];
-  const parsed = parseTokens(await readFile(file, "utf8"));
+  const read = readText(file);
+  if (read.kind === "unreadable") return [`no token was imported: ${read.detail}.`];
+  const parsed = parseTokens(read.text);
   if (parsed.kind === "invalid") {
     return [`no token was imported: ${parsed.detail.replace("API_TOKENS", () => file)}. Correct or delete the file.`];
   }

@@ -3,8 +3,9 @@
 // are moved aside under a new name and recreated, with a notice.
 
 import { createHash, randomBytes } from "node:crypto";
-import { constants, copyFile, mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
+import { constants, copyFile, mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { readTextLeniently } from "../../../../config/runtime/read-text.node.ts";
 import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import type { TokenRecord } from "../../../api/access/access.ts";
 import { PROJECT } from "../../package/locations.node.ts";
@@ -177,7 +178,7 @@ export class StateFolder {
   ): Promise<CheckedFile<Value> | undefined> {
     const path = join(this.path, name);
     try {
-      return judge(await readFile(path, "utf8"));
+      return judge(readTextLeniently(path));
     } catch (error) {
       if (codeOf(error) === "ENOENT") return undefined;
       if (codeOf(error) === "EISDIR") return { kind: "damaged", detail: "it is a folder" };

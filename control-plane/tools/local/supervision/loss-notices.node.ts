@@ -1,9 +1,10 @@
 // Tells the user that an origin relies on a field which a deployment may not get (config/runtime/lost-fields.ts). Every
 // region reports that, and again after each restart; the user reads it once for each origin and field.
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { readLogLine } from "../../../../config/runtime/log-line.ts";
 import { type FieldLoss, lossText } from "../../../../config/runtime/lost-fields.ts";
+import { readTextLeniently } from "../../../../config/runtime/read-text.node.ts";
 import { originBinding } from "../../../../config/schema/origin-binding.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
 import type { RuntimeLine } from "./runtime-lines.ts";
@@ -26,6 +27,6 @@ export function lossNotices(notify: (text: string) => void, file?: string): (lin
  * loading wrangler's parser would stall the front door.
  */
 function isBound(origin: string, file: string): boolean {
-  const settings = existsSync(file) ? readFileSync(file, "utf8").replace(/(?:#|\/\/).*/g, "") : "";
+  const settings = existsSync(file) ? readTextLeniently(file).replace(/(?:#|\/\/).*/g, "") : "";
   return settings.split(/["']/).includes(originBinding(origin));
 }

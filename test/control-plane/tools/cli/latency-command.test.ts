@@ -217,6 +217,10 @@ describe("exit codes", () => {
     ["a URL that is none", ["--url", "cdn.example"]],
     ["an origin that is none", ["--direct", "ftp://h"]],
     ["too much at once", ["--concurrency", "65"]],
+    ["a path that --path would replace", ["--url", "http://127.0.0.1:1/a", "--path", "/b"]],
+    ["a path of the origin that is not measured", ["--url", "http://127.0.0.1:1", "--direct", "http://127.0.0.1:1/a"]],
+    ["a concurrency that a rate would replace", ["--url", "http://127.0.0.1:1", "--rate", "5", "--concurrency", "2"]],
+    ["one file for two results", ["--url", "http://127.0.0.1:1", "--html", "a", "--save", "./a"]],
     ["too many a second", ["--rate", "501"]],
     ["a limit without an earlier run", ["--fail-if", "p90+10%"]],
     ["a limit that is none", ["--compare", "before.json", "--fail-if", "p90"]],
@@ -249,5 +253,37 @@ describe("--probes globalping", () => {
       exit: 1,
       err: expect.stringContaining("Globalping at http://127.0.0.1:1 cannot be reached"),
     });
+  });
+});
+
+it.each([
+  ["/café au lait", "/caf%C3%A9%20au%20lait"],
+  ["/caf%C3%A9", "/caf%C3%A9"],
+  ["/a?a=</script><b/id=mark>", "/a?a=%3C/script%3E%3Cb/id=mark%3E"],
+  ["//a/b", "//a/b"],
+])("--path %s is measured as %s", async (path, sent) => {
+  const { cdn } = await deployment.start({ places: false });
+  const run = await latency(["--url", cdn, "--path", path, "--json"]);
+  expect([JSON.parse(run.out).url, run.exit]).toEqual([`${cdn}${sent}`, 0]);
+});
+
+it("a run that is missing in the history is done in part", async () => {
+  const { cdn } = await deployment.start({ places: false });
+  mkdirSync(join(home, ".meridian", "latency.jsonl"));
+  expect(await latency(["--url", cdn])).toMatchObject({
+    exit: 3,
+    err: expect.stringContaining("missing in the history"),
+  });
+});
+
+it("a history with a damaged line is shown in part, and the line is named", async () => {
+  const { cdn } = await deployment.start({ places: false });
+  writeFileSync(join(home, ".meridian", "latency.jsonl"), '{"v":1\0\0');
+  await latency(["--url", cdn]);
+  const run = await runCommand(register, ["latency", "history"], { folder: home });
+  expect(run).toEqual({
+    exit: 3,
+    out: expect.stringContaining(cdn),
+    err: expect.stringContaining("line 1 is damaged"),
   });
 });

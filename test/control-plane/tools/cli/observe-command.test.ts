@@ -42,6 +42,7 @@ const seenBy = async (program: string) =>
   };
 
 test("Prometheus and Grafana get the deployment, the rules and the dashboard, and stop with the command", async () => {
+  await writeFile(join(folder, "secret"), "mrd_a\n");
   let interrupt = (): void => undefined;
   const args = ["observe", "--api", "https://control.example.com", "--token-file", "secret"];
   const run = await runCommand(register, args, {
@@ -81,4 +82,22 @@ test("without a local run or a complete deployment, it says what is missing", as
   expect([alone.err, alone.exit]).toEqual([expect.stringContaining("start it with npx meridian up"), 1]);
   const half = await runCommand(register, ["observe", "--api", "https://control.example.com"]);
   expect([half.err, half.exit]).toEqual([expect.stringContaining("needs --token-file"), 2]);
+});
+
+test("Prometheus gets a plain copy of a token in UTF-16, and is not started without a token", async () => {
+  let interrupt = (): void => undefined;
+  const observe = (file: string) =>
+    runCommand(register, ["observe", "--api", "http://127.0.0.1:1", "--token-file", file], {
+      folder,
+      environment: { PATH: join(folder, "prometheus/bin") },
+      interrupt: (callback) => {
+        interrupt = callback;
+      },
+      onOut: (line) => line.startsWith("Ctrl-C") && interrupt(),
+    });
+  expect(await observe("none")).toMatchObject({ exit: 1, out: "", err: expect.stringContaining("no such file") });
+  await writeFile(join(folder, "saved"), "\ufeffmrd_b\r\n", "utf16le");
+  await observe("saved");
+  const { scrape_configs } = JSON.parse(await readFile(join(folder, ".meridian/observe/prometheus.yaml"), "utf8"));
+  expect(await readFile(scrape_configs[0].authorization.credentials_file, "utf8")).toBe("mrd_b");
 });

@@ -94,6 +94,9 @@ describe("what cannot be signed is a usage error with the reason", () => {
     [["https://h.example/a", "--secret-name", "NOWHERE"], "NOWHERE is not set"],
     [["https://h.example/a", "--address", "localhost"], "IPv4 or IPv6"],
     [["https://h.example/a", "--expires", "soon"], "1h"],
+    [["https://h.example/a", "--expires", "3600"], "1h"],
+    [["https://h.example/a", "--expires", "01/02/2030"], "1h"],
+    [["https://h.example/a", "--expires", "2030-02-31"], "1h"],
     [["https://h.example/a", "--expires", "0s"], "1h"],
     [["https://h.example/a", "--key", "a b"], "letters, digits"],
   ] as [string[], string][])("%j", async ([url = "", ...args], said) => {

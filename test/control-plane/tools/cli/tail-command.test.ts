@@ -38,7 +38,8 @@ it("prints aligned lines, what is not shown, and regions that do not answer", as
   const omitted: TailEvent = { kind: "omitted", region: "apac", omitted: 1_998, shown: 2 };
   const address = await api.start(() => stream(LISTENING, REQUEST, slow, { kind: "quiet" }, omitted));
   const run = await runCommand(register, ["tail", "--status", "5xx", "--method", "get,post", "--api", address]);
-  expect(run.exit).toBe(0);
+  // The stream ends without saying where to continue, as it does when its token is revoked.
+  expect(run).toMatchObject({ exit: 3, err: expect.stringContaining("The API has ended the stream") });
   expect(Object.fromEntries(new URL(api.asked[0]?.url ?? "", "http://h").searchParams)).toEqual({
     status: "5xx",
     method: "GET,POST",

@@ -31,7 +31,7 @@ const TOPS: TopsAnswer = {
 it("shows what is requested most, why it misses, and what to do", async () => {
   const address = await api.start(() => ({ status: 200, body: TOPS }));
   const run = await runCommand(register, ["top", "--rows", "1", "--api", address]);
-  expect(run.exit).toBe(0);
+  expect(run.exit).toBe(3);
   expect(run.out).toMatch(/5,210 +99\.9 % +https:\/\/shop\.example\/a\n/);
   expect(run.out).not.toContain("https://shop.example/b");
   expect(run.out).toMatch(/820 +https:\/\/shop\.example\/search +each query is stored by itself/);
@@ -45,4 +45,10 @@ it("prints the answer alone with --json, and says if there is nothing to show", 
   const address = await api.start((_, count) => ({ status: 200, body: count === 1 ? TOPS : { ...TOPS, urls: [] } }));
   expect(JSON.parse((await runCommand(register, ["top", "--json", "--api", address])).out)).toEqual(TOPS);
   expect((await runCommand(register, ["top", "--api", address])).out).toContain("There have been no requests");
+});
+
+it("cuts the lists of --json only to --rows, and exits with 0 if every region answered", async () => {
+  const address = await api.start(() => ({ status: 200, body: { ...TOPS, missing: [] } }));
+  const run = await runCommand(register, ["top", "--json", "--rows", "1", "--api", address]);
+  expect([JSON.parse(run.out).urls, run.exit]).toEqual([TOPS.urls.slice(0, 1), 0]);
 });

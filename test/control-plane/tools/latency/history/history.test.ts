@@ -16,7 +16,7 @@ import { reportOf } from "../report-of.ts";
 
 const lineOf = (p50: number, changes: Partial<LatencyReport> = {}): string =>
   historyLine(reportOf({ warm: p50 }, changes));
-const historyOf = (...p50s: number[]) => readHistory(p50s.map((p50) => lineOf(p50)).join("\n"));
+const historyOf = (...p50s: number[]) => readHistory(p50s.map((p50) => lineOf(p50)).join("\n")).runs;
 
 describe("the latest run", () => {
   const nineteen = Array.from({ length: 19 }, (_, index) => 10 + index);
@@ -33,7 +33,7 @@ describe("the latest run", () => {
 
   it("is compared with the runs of the same URL at the same rate", () => {
     const lines = [lineOf(1), lineOf(2, { url: "http://other/" }), lineOf(3, { perSecond: 50 }), lineOf(4)];
-    const trends = trendsOf(readHistory(lines.join("\n")), 100);
+    const trends = trendsOf(readHistory(lines.join("\n")).runs, 100);
     expect(trends.map(({ p50 }) => p50)).toEqual([[1, 4], [2], [3]]);
   });
 
@@ -42,8 +42,11 @@ describe("the latest run", () => {
   });
 });
 
-it("damaged lines are left out", () => {
-  expect(readHistory(`${lineOf(1)}\n{"v":1\nnull\n{"v":2}\n${lineOf(2)}\n`)).toHaveLength(2);
+it("damaged lines are left out, and named", () => {
+  expect(readHistory(`${lineOf(1)}\n{"v":1\nnull\n{"v":2}\n${lineOf(2)}\n`)).toMatchObject({
+    runs: { length: 2 },
+    skipped: [2, 3, 4],
+  });
 });
 
 it("the file never exceeds its limit for long, and keeps the newest lines whole", async () => {
