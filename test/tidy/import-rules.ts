@@ -210,3 +210,30 @@ export const globalFetches: Rule = (files) =>
     .filter(({ path }) => path !== FETCHES && !OTHER_FETCHES.includes(path))
     .filter(({ text }) => /(?<![.\w#]|override |async )fetch\((?![a-z]+(?:: |, env))/.test(withoutComments(text)))
     .map(({ path }) => `${path} calls fetch: only ${FETCHES} may, which keeps the platform's cache out`);
+
+const READER = "config/runtime/read-text.node.ts";
+/** Files that read no text of a user's. */
+const OTHER_READERS = [
+  // The files of the package and of its dependencies.
+  ".ci/install-if-missing.mjs",
+  "config/runtime/world/make-country-places.node.ts",
+  "config/runtime/world/world-outline.node.ts",
+  "control-plane/client/build.node.ts",
+  "control-plane/dashboard/build.node.ts",
+  "control-plane/tools/cli/program.node.ts",
+  "control-plane/tools/latency/report-html.node.ts",
+  "control-plane/tools/local/prepare/bundle.node.ts",
+  // Bytes, and the system's own files.
+  "control-plane/tools/append-lines.node.ts",
+  "control-plane/tools/local/door/geo-database.node.ts",
+  "control-plane/tools/local/supervision/processes.node.ts",
+];
+/** Files that read a user's text by themselves, and should not. */
+const OWN_READERS = ["control-plane/tools/cli/commands/purge.node.ts", "control-plane/tools/cli/settings-file.node.ts"];
+
+/** Reads that bypass the one reader, and so misread byte order marks, UTF-16 and invalid bytes. */
+export const fileReads: Rule = (files) =>
+  files
+    .filter(({ path }) => !path.startsWith("test/") && ![READER, ...OTHER_READERS, ...OWN_READERS].includes(path))
+    .filter(({ text }) => /\b(?:readFile|readFileSync|createReadStream)\b/.test(withoutComments(text)))
+    .map(({ path }) => `${path} reads a file by itself: it should call readText of ${READER}`);

@@ -7,6 +7,7 @@ import {
   clearedTimers,
   consoleCalls,
   edgeLayers,
+  fileReads,
   globalFetches,
   importArrows,
   libraryHomes,
@@ -29,6 +30,14 @@ test("imports between the edge's folders run downward", () => {
   expect(edgeLayers(file("edge/store/a.ts", 'import type { A } from "../shard/a.ts";'))).toHaveLength(1);
   expect(edgeLayers(file("edge/shard/a.ts", 'import type { A } from "../store/a.ts";'))).toEqual([]);
   expect(edgeLayers(file("edge/a.ts", ""))).toHaveLength(1);
+});
+
+test("users' files have one reader", () => {
+  expect(fileReads(tree)).toEqual([]);
+  expect(fileReads(file("control-plane/tools/a.node.ts", 'import { readFile as read } from "node:fs";'))).toHaveLength(
+    1,
+  );
+  expect(fileReads(file("control-plane/tools/a.node.ts", 'fs.readFileSync(path, "utf8");'))).toHaveLength(1);
 });
 
 test("nothing that is deployed imports a tool", () => {

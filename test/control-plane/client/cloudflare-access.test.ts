@@ -34,7 +34,9 @@ const byCommand =
     };
     const environment = JSON.parse(JSON.stringify(variables));
     const { out, err, exit } = await runCommand(register, [...words, "--json"], { environment });
-    return { code: exit === 0 ? undefined : exit === 2 ? "usage" : JSON.parse(out).error.code, said: out + err };
+    // The stand-in ends a stream at once, which `tail` reports with 3.
+    const hasPassed = exit === (words[0] === "tail" ? 3 : 0);
+    return { code: hasPassed ? undefined : exit === 2 ? "usage" : JSON.parse(out).error.code, said: out + err };
   };
 
 const byClient: Caller = (address, access, token) =>
