@@ -50,7 +50,7 @@ const warningsSchema = z
   .optional()
   .meta({
     description:
-      "Why the purge may remove less than expected; only in the answer to POST. no-tags-seen: it names tags, and no response has ever had one",
+      "Why the purge may remove less or more than expected; only in the answer to POST. no-tags-seen: it names tags, and no response has ever had one; widened: older scopes were replaced by a host or by everything",
   });
 
 export const receiptSchema = z

@@ -74,6 +74,8 @@ export interface Receipt {
   readonly completeBy?: EpochMillis;
   /** While it waits for long leases of edges: when the last of them expires, by the regions that answer. */
   readonly edgeLeasesUntil?: EpochMillis;
+  /** Only in the answer to the purge itself: the scopes by which it had older ones replaced, for lack of room. */
+  readonly widened?: readonly Scope[];
   /** The region whose hub accepted it. */
   readonly hub: RegionId;
   readonly regions: readonly RegionReceipt[];

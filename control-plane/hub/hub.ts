@@ -164,7 +164,8 @@ export class HubCore {
     if (command.wait !== "accepted") {
       await this.#receipts.follow([outcome.event], command.wait, deadline);
     }
-    return { kind: "receipt", receipt: this.#receipts.receipt(outcome.event) };
+    const widened = this.#folds.widenedBy(outcome.event.dot);
+    return { kind: "receipt", receipt: { ...this.#receipts.receipt(outcome.event), ...(widened && { widened }) } };
   }
 
   /**

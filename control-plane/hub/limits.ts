@@ -116,6 +116,8 @@ export const HUB_LIMITS = {
   awaitDots: 200,
   /** Purges whose states in other regions are cached. */
   receiptsRemembered: 4_096,
+  /** Purges of which a hub remembers that they had older scopes widened, for repetitions of their requests. */
+  widenedPurges: 64,
   /** Purges scanned for one page of a list that is filtered by state. */
   receiptsScanned: 1_000,
 } as const;

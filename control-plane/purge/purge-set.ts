@@ -63,6 +63,7 @@ export class PurgeSet {
   /** The number of dots in the records. */
   #dotCount = 0;
   readonly #folds: Record<FoldedInto, number> = { host: 0, subdomains: 0, everything: 0 };
+  #widenedTo: readonly Scope[] = [];
   readonly #windows: SettleWindows;
   readonly #canonicalUrls: (url: string) => readonly string[];
 
@@ -112,6 +113,11 @@ export class PurgeSet {
   /** How often scopes and settle windows were folded for lack of room, by what they became. */
   get folds(): Readonly<Record<FoldedInto, number>> {
     return { ...this.#folds };
+  }
+
+  /** The scopes into which others were folded when the set was last too large. */
+  get widenedTo(): readonly Scope[] {
+    return this.#widenedTo;
   }
 
   /**
@@ -288,14 +294,17 @@ export class PurgeSet {
 
   /** Folds older scopes while the set exceeds its limits. Responses fetched after their purges stay valid. */
   #shrink(): void {
+    const wider: Scope[] = [];
     while (this.#room.isExceeded && this.#records.size > 1) {
       const records = [...this.#records.values()];
       const into = this.#room.fold(records);
       for (const scope of new Set(into.values())) {
+        wider.push(scope);
         this.#folds[scope.kind === "host" ? foldedInto(scope.host) : "everything"] += 1;
       }
       this.#rebuild(records, into);
     }
+    if (wider.length > 0) this.#widenedTo = wider;
   }
 
   /** Rebuilds the set. Folded records come first, as the oldest, under the scope that `into` gives. */

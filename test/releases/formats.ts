@@ -186,6 +186,7 @@ const receipt = {
   "appliedAt?": "instant",
   "completeAt?": "instant",
   "completeBy?": "instant",
+  "widened?": ["scope"],
   "edgeLeasesUntil?": "instant",
   hub: "region",
   regions: [

@@ -3,16 +3,17 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { TOKEN_LIMITS } from "../../config/runtime/json-web-token.worker.ts";
+import { TEXT_FILE_BYTES } from "../../config/runtime/read-text.node.ts";
 import { KiB, MiB } from "../../config/runtime/units.ts";
 import { API_LIMITS } from "../../control-plane/api/limits.ts";
 import { PREFETCH_LIMITS } from "../../control-plane/api/prefetch/limits.ts";
 import { AUDIT_LIMITS } from "../../control-plane/hub/audit/limits.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { ROLLOUT_LIMITS } from "../../control-plane/hub/rollout/limits.ts";
+import { LIST_LIMITS } from "../../control-plane/lists/limits.ts";
 import { METER_LIMITS } from "../../control-plane/meter/limits.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { CHAOS_LIMITS } from "../../control-plane/tools/chaos/limits.ts";
-import { CLI_LIMITS } from "../../control-plane/tools/cli/limits.ts";
 import { LATENCY_LIMITS } from "../../control-plane/tools/latency/limits.ts";
 import { LOCAL_LIMITS } from "../../control-plane/tools/local/limits.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
@@ -257,7 +258,8 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
   ],
   "The command line and the local run": [
-    ["File of scopes for `meridian purge`", size(CLI_LIMITS.scopeFileBytes), "The command is refused."],
+    ["A file that a command reads", size(TEXT_FILE_BYTES), "The command is refused."],
+    ["Items of a list for `purge` or `prefetch`", count(LIST_LIMITS.listItems), "The command is refused."],
     [
       "`meridian latency`",
       `${count(LATENCY_LIMITS.latencyPlaces)} places, ${count(LATENCY_LIMITS.latencySamples)} samples, ${count(LATENCY_LIMITS.latencyPerSecond)} requests a second`,

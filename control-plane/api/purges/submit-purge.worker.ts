@@ -14,6 +14,7 @@ import { type ApiProblem, problem, type Result, refusedFor } from "../problems.t
 import type { Mount } from "../route.worker.ts";
 import type { PurgeRequest } from "./purge-body.ts";
 import type { PurgeWarnings } from "./tag-warning.worker.ts";
+import { widenedWarnings } from "./widened-warning.ts";
 
 /** A purge requested by an admitted token. */
 export interface Submission {
@@ -56,7 +57,8 @@ export async function submitPurge(
   for (const { kind } of scopes) ports.tally.count("meridian_purge_scopes_total", { severity, scope: kind });
   const meter = () => ports.meter(ports.ownRegion);
   pushPaced(ports.tally, meter, (work) => submission.context.executionCtx.waitUntil(work));
-  return { kind: "value", value: { receipt: answer.body, warnings: await warnings } };
+  const all = [...((await warnings) ?? []), ...widenedWarnings(answer.body.widened ?? [], token)];
+  return { kind: "value", value: { receipt: answer.body, warnings: all.length > 0 ? all : undefined } };
 }
 
 /** The problem with scopes that the token may not purge; undefined if it may purge all. */

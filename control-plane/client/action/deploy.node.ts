@@ -4,14 +4,21 @@
 
 import { randomUUID } from "node:crypto";
 import { appendFileSync } from "node:fs";
+import { decodeText } from "../../../config/runtime/decode-text.web.ts";
+import { batchesOf, fieldsOf } from "../../lists/batches.ts";
+import { type Listed, type ReadList, readList, readUrls } from "../../lists/read-list.ts";
 import { MeridianClient, MeridianError, type Receipt } from "../client.web.ts";
 
 const input = (name: string): string => (process.env[`INPUT_${name.toUpperCase()}`] ?? "").trim();
-const lines = (name: string): readonly string[] =>
-  input(name)
-    .split("\n")
-    .map((line) => line.trim())
-    .filter((line) => line !== "");
+
+/** An input as a list. Throws, with its line, if it cannot be read whole. */
+function listed(name: string, read: (text: string) => ReadList): readonly Listed[] {
+  const decoded = decodeText(Buffer.from(process.env[`INPUT_${name.toUpperCase()}`] ?? ""));
+  if (decoded.kind === "undecodable") throw new Error(`${name}, line ${decoded.line} ${decoded.detail}`);
+  const list = read(decoded.text);
+  if (list.kind === "invalid") throw new Error(`${name}, ${list.detail}`);
+  return list.scopes;
+}
 
 /** Shows an annotation. A line break would end the command, so it is escaped. */
 const annotate = (level: "error" | "warning", text: string): void =>
@@ -27,23 +34,35 @@ async function deploy(): Promise<void> {
   const names = { clientId: "access-client-id", clientSecret: "access-client-secret" };
   const access = { clientId: input(names.clientId), clientSecret: input(names.clientSecret), names };
   const client = new MeridianClient({ api: input("api"), token: input("token"), access });
-  const receipt = await purge(client);
-  const [urls, sitemap] = [lines("prefetch"), input("sitemap") || undefined];
+  const scopes = [
+    ...listed("urls", readList),
+    ...listed("prefixes", (text) => readList(text, { usual: "prefix" })),
+    ...listed("tags", (text) => readList(text, { usual: "tag" })),
+  ];
+  const [{ urls }, sitemap] = [fieldsOf(listed("prefetch", readUrls)), input("sitemap") || undefined];
+  const receipt = await purgeAll(client, scopes);
   if (urls.length === 0 && sitemap === undefined) return;
-  const { warm, failures } = await client.prefetch({ urls, sitemap, after: receipt?.id });
+  const { warm, failures, omitted } = await client.prefetch({ urls, sitemap, after: receipt?.id });
   output("warm", warm);
   for (const { url, detail } of failures) annotate("warning", `${url} was not warmed: ${detail}`);
+  if (omitted > 0) annotate("warning", `${omitted} URLs of the sitemap were not warmed: it has too many`);
 }
 
-/** Undefined if nothing is listed: a step that lists what a commit changed may find nothing. */
-async function purge(client: MeridianClient): Promise<Receipt | undefined> {
-  const scopes = { urls: lines("urls"), prefixes: lines("prefixes"), tags: lines("tags") };
-  if (Object.values(scopes).every(({ length }) => length === 0)) {
-    annotate("warning", "Nothing was purged: urls, prefixes and tags are empty");
-    return undefined;
+/** The last batch's receipt. Undefined if nothing is listed: a step that lists what a commit changed may find nothing. */
+async function purgeAll(client: MeridianClient, scopes: readonly Listed[]): Promise<Receipt | undefined> {
+  let receipt: Receipt | undefined;
+  for (const batch of scopes.length === 0 ? [] : batchesOf(scopes)) receipt = await purge(client, batch);
+  if (receipt === undefined) annotate("warning", "Nothing was purged: urls, prefixes and tags are empty");
+  else {
+    output("receipt", receipt.id);
+    output("state", receipt.state);
   }
+  return receipt;
+}
+
+async function purge(client: MeridianClient, batch: readonly Listed[]): Promise<Receipt> {
   const request = {
-    ...scopes,
+    ...fieldsOf(batch),
     reason: input("reason") || undefined,
     // The API refuses other values, and says which there are.
     wait: (input("wait") || "complete") as "complete",
@@ -55,8 +74,6 @@ async function purge(client: MeridianClient): Promise<Receipt | undefined> {
     if (waitsForEdges && input("timeout-seconds") === "") return client.purge(request);
     throw error;
   });
-  output("receipt", receipt.id);
-  output("state", receipt.state);
   for (const { detail } of receipt.warnings ?? []) annotate("warning", detail);
   return receipt;
 }
@@ -64,6 +81,6 @@ async function purge(client: MeridianClient): Promise<Receipt | undefined> {
 try {
   await deploy();
 } catch (error) {
-  annotate("error", error instanceof MeridianError ? error.message : String(error));
+  annotate("error", error instanceof Error ? error.message : String(error));
   process.exitCode = 1;
 }

@@ -133,9 +133,9 @@ export class ApiClient {
   #failure({ path }: ApiRoute, failure: CallFailure): CommandFailure {
     const { api, token } = this.#endpoint;
     if (failure.kind === "unreachable") return { kind: "unreachable", api, ...causeOf(failure.cause) };
-    const { status, json, diversion } = failure;
+    const { status, json, diversion, retryAfterMillis } = failure;
     const problem = readAs(problemSchema, json)?.data;
-    if (problem) return { kind: "problem", problem, tokenGiven: token !== undefined };
+    if (problem) return { kind: "problem", problem, tokenGiven: token !== undefined, retryAfterMillis };
     return diversion === undefined ? { kind: "not-the-api", api, path, status } : { kind: "diverted", ...diversion };
   }
 }

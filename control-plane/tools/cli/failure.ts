@@ -11,7 +11,12 @@ export type CommandFailure =
   /** No answer came. `code` is the system's or the HTTP client's (ECONNREFUSED, UND_ERR_HEADERS_TIMEOUT). */
   | { readonly kind: "unreachable"; readonly api: string; readonly code: string; readonly detail: string }
   /** The API answered with a problem. */
-  | { readonly kind: "problem"; readonly problem: z.output<typeof problemSchema>; readonly tokenGiven: boolean }
+  | {
+      readonly kind: "problem";
+      readonly problem: z.output<typeof problemSchema>;
+      readonly tokenGiven: boolean;
+      readonly retryAfterMillis?: number;
+    }
   /** The response is not the control API's. */
   | { readonly kind: "not-the-api"; readonly api: string; readonly path: string; readonly status: number }
   /** Something in front of the API, such as Cloudflare Access, refused or redirected the request. */
@@ -97,7 +102,7 @@ function describeProblem({ problem, tokenGiven }: Extract<CommandFailure, { kind
             : "Use a token with this scope. Create one with: npx meridian token create --name NAME --scopes SCOPE,...",
       ];
     case 429:
-      return [summary, "Wait a moment. If these are purges, send fewer and larger ones."];
+      return [summary, "Wait a moment, and try again."];
     case 503:
       return [summary, "It is safe to try again; npx meridian status shows which regions answer."];
     default:

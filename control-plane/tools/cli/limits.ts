@@ -1,7 +1,5 @@
 // Limits of the command line.
 
-import { MiB } from "../../../config/runtime/units.ts";
-
 export const CLI_LIMITS = {
   /** Concurrent probes: more would measure this machine's load. */
   latencyConcurrency: 64,
@@ -46,8 +44,8 @@ export const CLI_LIMITS = {
   propagationPauseMillis: 3_000,
   /** The size of a variable of a Worker, which the platform limits to 5 KB. */
   variableBytes: 5_000,
-  /** A file of scopes to purge: 5,000 URLs of ordinary length fit. */
-  scopeFileBytes: 4 * MiB,
+  /** A purge that waits longer than this for the API's rate says so. */
+  silentWaitMillis: 5_000,
   /** Linked pages that `doctor` and `deploy` request from each origin, to see in which fields it sends tags. */
   originPages: 6,
 } as const;

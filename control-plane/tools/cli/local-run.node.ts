@@ -54,8 +54,13 @@ export function runIn(stateFolder: string): RunRecord | undefined {
  * unchanged.
  */
 export function siteUrl(text: string, api: string, folder: string): string {
-  const run = /^\/(?!\/)/.test(text) ? readRun(folder) : undefined;
-  return run?.control === api ? `${run.frontDoor}${text}` : text;
+  return /^\/(?!\/)/.test(text) ? `${localSite(api, folder) ?? ""}${text}` : text;
+}
+
+/** The front door of the local run; undefined if `api` is not that run's. */
+export function localSite(api: string, folder: string): string | undefined {
+  const run = readRun(folder);
+  return run?.control === api ? run.frontDoor : undefined;
 }
 
 /** A run that is active, and its launcher. */

@@ -1,5 +1,4 @@
-// Reads the part of a configuration that can change at run time, from a configuration file or from JSON, and lists of
-// URLs.
+// Reads the part of a configuration that can change at run time, from a configuration file or from JSON.
 
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
@@ -49,14 +48,4 @@ export const checkSettings = ({ origins, routes }: WrittenSettings): Validation 
 export function settingsInRun(written: WrittenSettings, run: StartedFrom): WrittenSettings {
   const checked = checkSettings(written);
   return checked.kind === "invalid" ? written : effectiveSettings(checked.config, run);
-}
-
-/** The URLs in a file, one a line, or why it cannot be read. */
-export async function readUrlsFile(path: string): Promise<readonly string[] | string> {
-  try {
-    const lines = (await readFile(resolve(path), "utf8")).split("\n").map((line) => line.trim());
-    return lines.filter((line) => line !== "");
-  } catch (error) {
-    return `${path} cannot be read: ${(error as Error).message}`;
-  }
 }

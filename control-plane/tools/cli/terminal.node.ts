@@ -2,7 +2,6 @@
 // Results go to `out`, messages to `err`, so that `--json` can always be piped. Tests pass their own.
 // All terminal output goes through here, and control characters that an attacker may have put into it are neutralized.
 
-import { text } from "node:stream/consumers";
 import pc from "picocolors";
 import { type Colours, forTerminal, ownColours } from "./text/colours.node.ts";
 
@@ -19,8 +18,8 @@ export interface Terminal {
   readonly watched: boolean;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly folder: string;
-  /** Everything on standard input. */
-  readonly input: () => Promise<string>;
+  /** The bytes of standard input. */
+  readonly input: () => AsyncIterable<Uint8Array>;
   /** Sets the exit code. */
   readonly exit: (code: number) => void;
   /** Calls back on the next Ctrl-C, SIGTERM or loss of the terminal, which then does not exit the process. */
@@ -38,7 +37,7 @@ export const processTerminal = (): Terminal => ({
   watched: process.stderr.isTTY === true,
   environment: process.env,
   folder: process.cwd(),
-  input: () => text(process.stdin),
+  input: () => process.stdin,
   exit: (code) => {
     process.exitCode = code;
   },

@@ -93,6 +93,15 @@ test("a deployment purges what changed, waits, and then warms what is newer", as
   ]);
 });
 
+test("a list is read as people write it, and one with a bad line purges nothing", async () => {
+  const done = () => ({ status: 200, body: RECEIPT });
+  const refused = await deploy(done, { tags: "blog", prefetch: "https://h/a\r\nh/b" });
+  expect(refused).toMatchObject({ exit: 1, said: expect.stringContaining("::error::prefetch, line 2 ") });
+  api.stop();
+  await deploy(done, { urls: '\ufeff- "https://h/a"\r- "https://h/b"', tags: "blog, home" });
+  expect(api.asked).toMatchObject([{ body: { urls: ["https://h/a", "https://h/b"], tags: ["blog", "home"] } }]);
+});
+
 test("a purge's warning becomes an annotation, and does not fail the step", async () => {
   const warnings = [{ code: "no-tags-seen", detail: "No response has had a tag." }];
   const run = await deploy(() => ({ status: 200, body: { ...RECEIPT, warnings } }), { tags: "blog" });

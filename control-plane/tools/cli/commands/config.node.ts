@@ -7,21 +7,18 @@ import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
 import type { ConfigState } from "../../../api/rollout/schemas.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { ROLLOUT_LIMITS } from "../../../hub/rollout/limits.ts";
+import { fieldsOf } from "../../../lists/batches.ts";
+import { readUrls } from "../../../lists/read-list.ts";
 import { DEFAULT_CONFIG } from "../../local/prepare/configuration.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import type { ApiAnswer, ApiClient } from "../client.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { CLI_LIMITS } from "../limits.ts";
+import { readListFile } from "../list-file.node.ts";
 import { readRun } from "../local-run.node.ts";
 import { noteOldSettings } from "../own-configuration.node.ts";
-import {
-  checkSettings,
-  readSettingsFile,
-  readUrlsFile,
-  settingsInRun,
-  type WrittenSettings,
-} from "../settings-file.node.ts";
+import { checkSettings, readSettingsFile, settingsInRun, type WrittenSettings } from "../settings-file.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { differences } from "../text/config-differences.ts";
 import { differencesText, historyText, previewText, progressText } from "../text/config-text.node.ts";
@@ -80,7 +77,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       ROLLOUT_LIMITS.trialSeconds.default,
     )
     .option("--dry-run", "change nothing; show URLs whose route, key, lifetime or origin would change")
-    .option("--urls <file>", "with --dry-run: URLs, one a line (default: the most requested ones)")
+    .option("--urls <file>", "with --dry-run: a list of URLs or paths (default: the most requested ones)")
     .action((file: string | undefined, _options: unknown, command: Command) =>
       run(command, terminal, (call) => apply(call, file)),
     );
@@ -183,8 +180,9 @@ async function apply(call: ConfigCall, file?: string): Promise<Done | FailedCall
   if (urls !== undefined && !dryRun) return usage("--urls needs --dry-run");
   const settings = await readFileOf(call, file);
   if (dryRun) {
-    const listed = urls === undefined ? undefined : await readUrlsFile(urls);
-    if (typeof listed === "string") return usage(listed);
+    const use = { command, terminal, api: client.api };
+    const listed = urls === undefined ? undefined : fieldsOf(await readListFile(urls, readUrls, use)).urls;
+    if (listed?.length === 0) return usage(`${urls} lists no URLs`);
     const answer = await client.ask(ROUTES.previewVersion, { body: { ...settings, urls: listed } });
     return answer.kind === "failed" ? answer : done(answer.value, previewText(answer.value, terminal));
   }

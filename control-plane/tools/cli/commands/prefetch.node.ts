@@ -10,30 +10,37 @@ import type { PrefetchResult } from "../../../api/prefetch/lines.ts";
 import { PrefetchSum } from "../../../api/prefetch/result.ts";
 import type { Given } from "../../../api/route.ts";
 import { ROUTES } from "../../../api/routes.ts";
+import { batchesOf, fieldsOf } from "../../../lists/batches.ts";
+import { type Listed, readUrls } from "../../../lists/read-list.ts";
 import type { ApiClient } from "../client.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import type { CommandFailure } from "../failure.ts";
 import { CLI_LIMITS } from "../limits.ts";
+import { faultyLines, readListFile } from "../list-file.node.ts";
 import { siteUrl } from "../local-run.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatBytes } from "../text/measures.ts";
 import { progressBar } from "../text/progress-bar.node.ts";
 
 interface PrefetchOptions extends CommonOptions {
-  readonly sitemap?: string;
+  readonly file?: readonly string[];
+  readonly sitemap?: readonly string[];
   readonly regions?: string;
   readonly from?: string;
   readonly after?: string;
   readonly wait?: boolean;
 }
 
+const repeated = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];
+
 /** Adds `prefetch`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const command = program
     .command("prefetch [urls...]")
     .description("load URLs into regions' caches before clients request them")
-    .option("--sitemap <url>", "also the URLs of this sitemap or sitemap index")
+    .option("--file <file>", "also the URLs or paths of this list (- is standard input)", repeated)
+    .option("--sitemap <url>", "also the URLs of this sitemap or sitemap index", repeated)
     .option("--regions <list>", "comma-separated regions (default: all)")
     .option(
       "--from <place>",
@@ -57,9 +64,6 @@ Exit codes: 0 done, 1 failed or nothing is warm, 2 bad usage, 3 not all of it is
 type PrefetchArguments = Given<typeof ROUTES.prefetch>["body"];
 async function run(command: Command, urls: readonly string[], terminal: Terminal): Promise<void> {
   const options = command.optsWithGlobals<PrefetchOptions>();
-  if (urls.length === 0 && options.sitemap === undefined) {
-    command.error("error: give URLs, or a sitemap with --sitemap");
-  }
   const rest = {
     // The API rejects unknown regions and lists the known ones.
     regions: options.regions?.split(",").map((region) => region.trim() as RegionId),
@@ -68,25 +72,45 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
   };
   const client = connect(command, options, terminal);
   const whole = (url: string): string => siteUrl(url, client.api, terminal.folder);
-  const { sitemap } = options;
-  const first = { urls: urls.map(whole), ...rest, sitemap: sitemap === undefined ? undefined : whole(sitemap) };
   const bar = terminal.watched && options.wait ? progressBar("warming") : undefined;
   try {
-    const { failure, ...report } = await follow(client, { first, rest, wait: options.wait === true }, (done, total) => {
+    let listed = urls.map((url): Listed => ({ kind: "url", value: whole(url) }));
+    for (const file of options.file ?? []) {
+      listed = [...listed, ...(await readListFile(file, readUrls, { command, terminal, api: client.api }))];
+    }
+    const parts = partsOf(listed, options.sitemap?.map(whole) ?? []);
+    if (parts.length === 0) command.error("error: give URLs, a list with some in --file, or a sitemap with --sitemap");
+    const { failure, ...report } = await follow(client, { parts, rest, wait: options.wait === true }, (done, total) => {
       if (done === 0) bar?.start(total, 0);
+      else if (total > 0) bar?.setTotal(total);
       else bar?.update(done);
     });
     bar?.stop();
-    if (failure !== undefined) return fail(failure, options, terminal);
-    show(report, options, terminal);
+    if (failure === undefined) return show(report, options, terminal);
+    fail(failure.cause, options, terminal);
+    for (const line of faultyLines(failure.cause, failure.batch)) terminal.err(line);
   } finally {
     await client.close();
   }
 }
 
-/** The first request, the arguments that its repetitions share, and whether to wait until all is done. */
+/** What one request may name. */
+interface PrefetchPart {
+  readonly batch: readonly Listed[];
+  readonly sitemap?: string | undefined;
+}
+
+/** The first sitemap shares the request of a short list. */
+function partsOf(listed: readonly Listed[], sitemaps: readonly string[]): PrefetchPart[] {
+  const batches = listed.length === 0 ? [] : batchesOf(listed);
+  const isShort = batches.length === 1 && listed.every(({ line }) => line === undefined);
+  if (isShort) return [{ batch: listed, sitemap: sitemaps[0] }, ...partsOf([], sitemaps.slice(1))];
+  return [...batches.map((batch) => ({ batch })), ...sitemaps.map((sitemap) => ({ batch: [], sitemap }))];
+}
+
+/** What is requested, the arguments that all requests share, and whether to wait until all is done. */
 interface PrefetchRun {
-  readonly first: PrefetchArguments;
+  readonly parts: readonly PrefetchPart[];
   readonly rest: PrefetchArguments;
   readonly wait: boolean;
 }
@@ -98,6 +122,8 @@ interface PrefetchReport {
   readonly publicHosts: Set<string>;
   /** URLs that the first request leaves to later ones. */
   deferred: number;
+  /** Sitemaps that are left to later requests. */
+  readonly unread: string[];
 }
 
 /**
@@ -105,36 +131,49 @@ interface PrefetchReport {
  */
 async function follow(
   client: ApiClient,
-  { first, rest, wait }: PrefetchRun,
+  { parts, rest, wait }: PrefetchRun,
   onProgress: (done: number, total: number) => void,
-): Promise<PrefetchReport & { readonly failure: CommandFailure | undefined }> {
+): Promise<
+  PrefetchReport & { readonly failure?: { readonly cause: CommandFailure; readonly batch: readonly Listed[] } }
+> {
   const sum = new PrefetchSum();
-  const report: PrefetchReport = { result: sum.result, publicHosts: new Set(), deferred: 0 };
-  let done = 0;
-  let hasBegun = false;
-  for (let body: PrefetchArguments | undefined = first; body !== undefined; ) {
+  const report: PrefetchReport = { result: sum.result, publicHosts: new Set(), deferred: 0, unread: [] };
+  let [done, urls] = [0, 0];
+  // A visit may be silent for as long as its earlier variants, one more request and its body may take.
+  const longest = 2 * LIMITS.requestBudgetMillis + LIMITS.warmBodyMillis + CLI_LIMITS.cliTimeoutMillis;
+  const queue = parts.map((part) => ({ ...part, isRest: false }));
+  for (let part = queue.shift(); part !== undefined; part = queue.shift()) {
+    const { batch, sitemap, isRest } = part;
     let left: readonly string[] | undefined;
-    // A visit may be silent for as long as its earlier variants, one more request and its body may take.
-    const longest = 2 * LIMITS.requestBudgetMillis + LIMITS.warmBodyMillis + CLI_LIMITS.cliTimeoutMillis;
-    const failure = await client.follow(ROUTES.prefetch, { body }, longest, (line) => {
+    let hasBegun = false;
+    const body = { ...rest, urls: fieldsOf(batch).urls, sitemap };
+    const cause = await client.follow(ROUTES.prefetch, { body }, longest, (line) => {
       sum.add(line);
       if (line.kind === "ended") left = line.left;
       if (line.kind === "sitemap" && line.publicHost !== undefined) report.publicHosts.add(line.publicHost);
-      if (line.kind === "began" && !hasBegun) {
+      if (line.kind === "began" && !isRest) {
+        urls += line.urls;
+        report.result.urls = urls;
         report.deferred = line.urls - line.visits / line.regions;
         if (!wait) report.result.omitted = line.omitted ?? 0;
         hasBegun = true;
-        onProgress(0, line.urls * line.regions);
+        onProgress(done, urls * line.regions);
       }
       if (line.kind === "visited" || ("region" in line && line.region !== undefined)) onProgress(++done, 0);
       return line.kind === "began" && !wait ? "enough" : "more";
     });
-    if (failure !== undefined) return { ...report, failure };
+    if (cause !== undefined) return { ...report, failure: { cause, batch } };
     if (!wait && hasBegun) break;
-    if (left === undefined) return { ...report, failure: interrupted(client.api) };
-    body = left.length > 0 ? { ...rest, urls: left } : undefined;
+    if (left === undefined) return { ...report, failure: { cause: interrupted(client.api), batch } };
+    const later = left.length === 0 ? [] : batchesOf(left.map((value) => ({ kind: "url", value })));
+    queue.unshift(...later.map((batch) => ({ batch, isRest: true })));
   }
-  return { ...report, failure: undefined };
+  for (const { batch, sitemap } of queue) {
+    report.result.urls += batch.length;
+    report.deferred += batch.length;
+    if (sitemap !== undefined) report.unread.push(sitemap);
+  }
+  return report;
 }
 
 const interrupted = (api: string): CommandFailure => ({
@@ -148,7 +187,8 @@ const interrupted = (api: string): CommandFailure => ({
 const extentOf = (urls: number, regions: number): string =>
   `${urls} ${urls === 1 ? "URL" : "URLs"} in ${regions} ${regions === 1 ? "region" : "regions each"}`;
 
-function show({ result, publicHosts, deferred }: PrefetchReport, options: PrefetchOptions, terminal: Terminal): void {
+function show(report: PrefetchReport, options: PrefetchOptions, terminal: Terminal): void {
+  const { result, publicHosts, deferred, unread } = report;
   const { urls, regions, warm, failed, unstored, omitted, failures } = result;
   for (const host of publicHosts) terminal.err(`The sitemap names ${host}: its paths are requested at this CDN.`);
   if (options.wait) terminal.out(options.json ? JSON.stringify(result) : resultLines(result).join("\n"));
@@ -159,6 +199,7 @@ function show({ result, publicHosts, deferred }: PrefetchReport, options: Prefet
     if (urls > 0)
       terminal.err(`It continues in the background for at most ${most} s. Use --wait to wait for the result.`);
     if (deferred > 0) terminal.err(`${deferred} more are requested only with --wait.`);
+    for (const sitemap of unread) terminal.err(`${sitemap} is read only with --wait.`);
     if (omitted > 0) terminal.err(omittedText(omitted));
   }
   // Each region reports the same reason for a URL.
@@ -167,7 +208,7 @@ function show({ result, publicHosts, deferred }: PrefetchReport, options: Prefet
   if (reasons.length > LIMITS.problemErrors) {
     terminal.err(`... and ${reasons.length - LIMITS.problemErrors} more; --wait --json lists all.`);
   }
-  const missing = failed + unstored + omitted + failures.length + (options.wait ? 0 : deferred);
+  const missing = failed + unstored + omitted + failures.length + (options.wait ? 0 : deferred + unread.length);
   if ((options.wait ? warm : urls) === 0) terminal.exit(EXIT.failed);
   else terminal.exit(missing > 0 ? EXIT.partial : EXIT.done);
 }

@@ -2,27 +2,28 @@
 // API and prints the receipt. Exit 3: the state given by --wait was not reached everywhere.
 
 import { randomUUID } from "node:crypto";
-import { readFile } from "node:fs/promises";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { LIMITS } from "../../../../config/limits.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../../config/runtime/world/regions.ts";
-import type { Given } from "../../../api/route.ts";
-import { ROUTES } from "../../../api/routes.ts";
-import { dryRunSchema, receiptSchema } from "../../../api/schemas.ts";
-import type { ApiAnswer, ApiClient } from "../client.node.ts";
+import { batchesOf } from "../../../lists/batches.ts";
+import { type Listed, readList } from "../../../lists/read-list.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { maybeSent } from "../failure.ts";
 import { CLI_LIMITS } from "../limits.ts";
+import { faultyLines, readListFile } from "../list-file.node.ts";
 import { siteUrl } from "../local-run.node.ts";
+import { dryRunOf, summaryOf, summaryText, warningsOf } from "../purge/batch-summary.node.ts";
 import { gatherScopes, type ScopeOptions } from "../purge/purge-scopes.ts";
+import { type PurgeCall, type Sent, sendDryRun, sendPurge } from "../purge/send-purge.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { formatCount } from "../text/measures.ts";
 import { type ApiReceipt, dryRunText, receiptText } from "../text/receipt-text.node.ts";
 import { wholeNumber } from "../whole-number.node.ts";
 import { registerReceipts } from "./purge-receipts.node.ts";
 
 interface PurgeOptions extends CommonOptions, ScopeOptions {
-  readonly file?: string;
+  readonly file?: readonly string[];
   readonly soft?: boolean;
   readonly reason?: string;
   readonly wait: "accepted" | "applied" | "complete";
@@ -36,8 +37,6 @@ interface PurgeOptions extends CommonOptions, ScopeOptions {
   /** A guess for `--everything`. */
   readonly all?: boolean;
 }
-
-type PurgeRequestBody = Given<typeof ROUTES.purge>["body"];
 
 /** Adds `purge` with its subcommands. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
@@ -54,7 +53,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .addOption(new Option("--all").hideHelp())
     .option(
       "--file <file>",
-      "a list of scopes, one per line: URLs, or prefix:, tag:, host: and a value (- is standard input)",
+      "a list of scopes, one per line: URLs, paths, or prefix:, tag:, host: and a value (- is standard input)",
+      (file: string, before: readonly string[] = []) => [...before, file],
     )
     .option(
       "--soft",
@@ -90,7 +90,7 @@ Examples:
   npx meridian purge --tag release-7 --reason "new release" --wait complete
   npx meridian purge --prefix https://shop.example/blog --soft
   npx meridian purge --tag product-7 --settle 30 --not-etag v41
-  git diff --name-only HEAD~1 | sed 's|^|https://shop.example/|' | npx meridian purge --file -
+  git diff --name-only --no-renames HEAD~1 | sed 's|^|https://shop.example/|' | npx meridian purge --file -
 
 Exit codes: 0 done, 1 failed, 2 bad usage, 3 accepted, but not in the state that was waited for.`,
     )
@@ -112,62 +112,91 @@ async function ask(urls: readonly string[], command: Command, terminal: Terminal
         `For a path, write /${word}. For a tag, write --tag ${word}`,
     );
   }
-  const list = await readList(command, options.file, terminal);
-  const gathered = gatherScopes({ ...options, url: [...urls, ...(options.url ?? [])] }, list);
-  if (gathered.kind === "invalid") return command.error(`error: ${gathered.detail}`);
   const client = connect(command, options, terminal);
-  const whole = (url: string): string => siteUrl(url, client.api, terminal.folder);
-  const { scopes } = gathered;
-  const body = {
-    ...scopes,
-    urls: scopes.urls.map(whole),
-    prefixes: scopes.prefixes.map(whole),
-    soft: options.soft === true,
-    // A reason is one line; a message of several lines, as from a commit, is joined.
-    reason: options.reason?.trim().replaceAll(/\s+/g, " "),
-    ...settleFields(options),
-  };
-  const query = { via: options.via };
   try {
-    if (options.dryRun) {
-      const given = { query, body: { ...body, dryRun: true } };
-      const answer = await client.ask(ROUTES.purge, given, { as: dryRunSchema });
-      if (answer.kind === "failed") return fail(answer.failure, options, terminal);
-      terminal.out(options.json ? JSON.stringify(answer.value) : dryRunText(answer.value, terminal));
-      warn(answer.value, terminal);
-      return terminal.exit(answer.value.missing.length > 0 ? EXIT.partial : EXIT.done);
-    }
-    const key = options.idempotencyKey ?? `cli-${randomUUID()}`;
-    const full = { ...body, idempotencyKey: key, wait: options.wait };
-    const waitFor = (timeoutSeconds: number) =>
-      askTwice(client, { query, body: { ...full, timeoutSeconds } }, timeoutSeconds);
-    let answer = await waitFor(options.timeout ?? CLI_LIMITS.purgeWaitSeconds);
-    const edgesUntil = answer.kind !== "failed" && answer.status !== 200 ? answer.value.edgeLeasesUntil : undefined;
-    if (edgesUntil !== undefined && options.timeout === undefined) {
-      terminal.err(`A route sets edgeLeaseSeconds: waiting until the edges' leases expire at ${edgesUntil}.`);
-      const later = await waitFor(LIMITS.purgeWaitSeconds);
-      // The first receipt stays true if no other arrives.
-      if (later.kind !== "failed") answer = later;
-    }
-    if (answer.kind === "failed") {
-      fail(answer.failure, options, terminal);
-      if (maybeSent(answer.failure)) {
-        terminal.err(`It may have been accepted. To be sure, repeat it with: --idempotency-key ${key}`);
-      }
-      return;
-    }
-    terminal.out(options.json ? JSON.stringify(answer.value) : receiptText(answer.value, terminal));
-    warn(answer.value, terminal);
-    // 202: the requested state is not reached (yet).
-    terminal.exit(answer.status === 200 ? EXIT.done : EXIT.partial);
+    const use = { command, terminal, api: client.api };
+    let listed: readonly Listed[] | undefined;
+    for (const file of options.file ?? []) listed = [...(listed ?? []), ...(await readListFile(file, readList, use))];
+    const given = { ...options, url: [...urls, ...(options.url ?? [])] };
+    const gathered = gatherScopes(given, listed, (url) => siteUrl(url, client.api, terminal.folder));
+    if (gathered.kind === "invalid") return command.error(`error: ${gathered.detail}`);
+    const { scopes } = gathered;
+    noteReadings(scopes, terminal);
+    const body = {
+      everything: options.everything === true,
+      soft: options.soft === true,
+      // A reason is one line; a message of several lines, as from a commit, is joined.
+      reason: options.reason?.trim().replaceAll(/\s+/g, " "),
+      ...settleFields(options),
+    };
+    const batches = batchesOf(scopes);
+    const onProgress = (sent: number): void => {
+      if (batches.length > 1) terminal.err(`Sent ${formatCount(sent)} of ${formatCount(scopes.length)} scopes.`);
+    };
+    const call = { client, query: { via: options.via }, body, batches, say: terminal.err, onProgress };
+    await (options.dryRun ? dryRun(call, options, terminal) : purge(call, options, terminal));
   } finally {
     await client.close();
   }
 }
 
+async function dryRun(call: PurgeCall, options: PurgeOptions, terminal: Terminal): Promise<void> {
+  const sent = await sendDryRun(call);
+  if (hasFailed(sent, call, options, terminal)) return;
+  const result = dryRunOf(sent.answers.map(({ value }) => value));
+  terminal.out(options.json ? JSON.stringify(result) : dryRunText(result, terminal));
+  warn([result], terminal);
+  terminal.exit(result.missing.length > 0 ? EXIT.partial : EXIT.done);
+}
+
+async function purge(call: PurgeCall, options: PurgeOptions, terminal: Terminal): Promise<void> {
+  const key = options.idempotencyKey ?? `cli-${randomUUID()}`;
+  const sent = await sendPurge({ ...call, body: { ...call.body, wait: options.wait } }, key, options.timeout);
+  const receipts = sent.answers.map(({ value }) => value);
+  if (hasFailed(sent, call, options, terminal)) {
+    const again = `repeat it with: --idempotency-key ${key}`;
+    if (receipts.length > 0) {
+      terminal.err(`Only ${receipts.length} of ${call.batches.length} batches were accepted. For the rest, ${again}`);
+    } else if (maybeSent(sent.failure)) terminal.err(`It may have been accepted. To be sure, ${again}`);
+    return warn(receipts, terminal);
+  }
+  const [only] = receipts.length === 1 ? receipts : [];
+  const summary = summaryOf(receipts);
+  if (options.json) terminal.out(JSON.stringify(only ?? summary));
+  else terminal.out(only ? receiptText(only, terminal) : summaryText(summary, terminal));
+  warn(receipts, terminal);
+  // 202: the requested state is not reached (yet).
+  terminal.exit(sent.answers.every(({ status }) => status === 200) ? EXIT.done : EXIT.partial);
+}
+
+/** Reports the failure of a batch, if there was one. */
+function hasFailed<Value>(
+  sent: Sent<Value>,
+  { batches }: PurgeCall,
+  options: PurgeOptions,
+  terminal: Terminal,
+): sent is Required<Sent<Value>> {
+  if (sent.failure === undefined) return false;
+  fail(sent.failure, options, terminal);
+  for (const line of faultyLines(sent.failure, batches[sent.answers.length] ?? [])) terminal.err(line);
+  return true;
+}
+
+/** Explains why a receipt has more scopes than its list has lines. */
+function noteReadings(scopes: readonly Listed[], terminal: Terminal): void {
+  const unclear = new Set(scopes.filter(({ isAlternative }) => isAlternative).map(({ line }) => line));
+  const [first] = unclear;
+  if (first === undefined) return;
+  const readings = scopes.filter(({ line }) => line === first).map(({ value }) => value);
+  terminal.err(
+    `The list's line ${first} can be read in several ways, and all are used: ${readings.slice(0, 4).join("  ")}`,
+  );
+  if (unclear.size > 1) terminal.err(`The same holds for ${formatCount(unclear.size - 1)} more.`);
+}
+
 /** Warnings go to standard error, so that a script which keeps the output still shows them. */
-function warn({ warnings = [] }: Pick<ApiReceipt, "warnings">, terminal: Terminal): void {
-  for (const { detail } of warnings) terminal.err(`warning: ${detail}`);
+function warn(answers: readonly Pick<ApiReceipt, "warnings">[], terminal: Terminal): void {
+  for (const { detail } of warningsOf(answers) ?? []) terminal.err(`warning: ${detail}`);
 }
 
 /** The purge's fields for an origin that lags. A tag may lack its quotes, since shells remove them. */
@@ -175,36 +204,10 @@ function settleFields({
   settle,
   notEtag,
   modifiedSince,
-}: PurgeOptions): Pick<PurgeRequestBody, "settleSeconds" | "minVersion"> {
+}: PurgeOptions): Pick<PurgeCall["body"], "settleSeconds" | "minVersion"> {
   const notEtags = notEtag?.map((tag) => (tag.endsWith('"') ? tag : `"${tag}"`));
   const isGiven = notEtags !== undefined || modifiedSince !== undefined;
   return { settleSeconds: settle, minVersion: isGiven ? { notEtags, lastModified: modifiedSince } : undefined };
-}
-
-/** Retries once if no answer came: with the same idempotency key it is the same purge. */
-async function askTwice(
-  client: ApiClient,
-  given: Given<typeof ROUTES.purge>,
-  timeoutSeconds: number,
-): Promise<ApiAnswer<ApiReceipt>> {
-  const timeoutMillis = timeoutSeconds * 1000 + CLI_LIMITS.cliTimeoutMillis;
-  const ask = () => client.ask(ROUTES.purge, given, { as: receiptSchema, timeoutMillis });
-  const first = await ask();
-  return first.kind === "failed" && maybeSent(first.failure) ? ask() : first;
-}
-
-async function readList(command: Command, file: string | undefined, terminal: Terminal): Promise<string | undefined> {
-  if (file === undefined) return undefined;
-  let text: string;
-  try {
-    text = file === "-" ? await terminal.input() : await readFile(file, "utf8");
-  } catch (error) {
-    return command.error(`error: ${file} cannot be read: ${(error as Error).message}`);
-  }
-  if (text.length > CLI_LIMITS.scopeFileBytes) {
-    command.error(`error: ${file} is larger than ${CLI_LIMITS.scopeFileBytes} bytes`);
-  }
-  return text;
 }
 
 function region(text: string): RegionId {

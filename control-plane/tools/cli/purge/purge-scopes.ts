@@ -1,16 +1,8 @@
-// Collects a purge's scopes from options and from a list with one scope per line. It only sorts scopes into the API's
-// fields and rejects lines of no known kind; the API validates URLs and tags, since it has the rules.
+// Collects a purge's scopes from its options and its list. The API validates the options, since it has the rules.
 
-import { LIMITS } from "../../../../config/limits.ts";
-
-/** Scopes as the API's body takes them. */
-export interface PurgeScopes {
-  readonly urls: string[];
-  readonly prefixes: string[];
-  readonly tags: string[];
-  readonly hosts: string[];
-  everything: boolean;
-}
+import type { ScopeFields } from "../../../lists/batches.ts";
+import { type Listed, whyPattern } from "../../../lists/read-list.ts";
+import { spellings } from "../../../lists/readings.ts";
 
 /** The scope options of `meridian purge`. */
 export interface ScopeOptions {
@@ -22,63 +14,39 @@ export interface ScopeOptions {
 }
 
 export type GatheredScopes =
-  | { readonly kind: "scopes"; readonly scopes: PurgeScopes }
+  | { readonly kind: "scopes"; readonly scopes: readonly Listed[] }
   | { readonly kind: "invalid"; readonly detail: string };
 
-/**
- * Merges options and list. A line is a URL, or `url:`, `prefix:`, `tag:` or `host:` and a value; empty lines and those
- * that begin with `#` are skipped. "Everything" is an option only: a stray line must never purge everything.
- */
-export function gatherScopes(options: ScopeOptions, list: string | undefined): GatheredScopes {
-  const scopes: PurgeScopes = {
-    urls: [...(options.url ?? [])],
-    prefixes: [...(options.prefix ?? [])],
-    tags: [...(options.tag ?? [])],
-    hosts: [...(options.host ?? [])],
-    everything: options.everything === true,
-  };
-  for (const [index, line] of (list ?? "").split(/\r?\n/).entries()) {
-    const text = line.trim();
-    if (text === "" || text.startsWith("#")) continue;
-    if (!addLine(scopes, text)) {
-      return {
-        kind: "invalid",
-        detail: `line ${index + 1} is not a scope: "${text.slice(0, 80)}". A line is a URL, or url:, prefix:, tag: or host: and a value`,
-      };
-    }
-  }
-  const count = scopes.urls.length + scopes.prefixes.length + scopes.tags.length + scopes.hosts.length;
-  if (scopes.everything && count > 0) {
-    return { kind: "invalid", detail: "--everything includes all other scopes: use it alone" };
-  }
-  if (!scopes.everything && count === 0) {
-    return {
-      kind: "invalid",
-      detail: "give URLs, --prefix, --tag, --host or --everything, or a list with --file FILE (- is standard input)",
-    };
-  }
-  if (count > LIMITS.purgeScopes) {
-    return {
-      kind: "invalid",
-      detail: `${count} scopes exceed the limit of ${LIMITS.purgeScopes} per purge: split the list, or purge a tag or prefix`,
-    };
-  }
-  return { kind: "scopes", scopes };
-}
+const invalid = (detail: string): GatheredScopes => ({ kind: "invalid", detail });
 
-const FIELDS = { url: "urls", prefix: "prefixes", tag: "tags", host: "hosts" } as const;
-
-/** Returns whether the line is a scope. */
-function addLine(scopes: PurgeScopes, text: string): boolean {
-  const [, kind = "", value = ""] = /^(url|prefix|tag|host):\s*(\S.*)$/i.exec(text) ?? [];
-  if (value !== "") scopes[FIELDS[kind.toLowerCase() as keyof typeof FIELDS]].push(value);
-  else if (/^(https?:)?\/\//i.test(text)) scopes.urls.push(text);
-  else return false;
-  return true;
+/** Merges options and list; there are no scopes with `--everything`. `whole` completes a path. */
+export function gatherScopes(
+  { url = [], prefix = [], tag = [], host = [], everything = false }: ScopeOptions,
+  listed: readonly Listed[] | undefined,
+  whole: (text: string) => string,
+): GatheredScopes {
+  // The API has its own advice for a final `/*`.
+  const pattern = url.find((text) => !text.endsWith("/*") && whyPattern(text) !== undefined);
+  if (pattern !== undefined) return invalid(`${pattern}: ${whyPattern(pattern)}`);
+  const pasted = (kind: "url" | "prefix", text: string): Listed[] =>
+    (/[\s#]/.test(text) ? [text] : spellings(text)).map((value) => ({ kind, value: whole(value) }));
+  const scopes: Listed[] = [
+    ...url.flatMap((text) => pasted("url", text)),
+    ...prefix.flatMap((text) => pasted("prefix", text)),
+    ...tag.map((value) => ({ kind: "tag", value }) as const),
+    ...host.map((value) => ({ kind: "host", value }) as const),
+    ...(listed ?? []),
+  ];
+  if (everything && scopes.length > 0) return invalid("--everything includes all other scopes: use it alone");
+  if (everything || scopes.length > 0) return { kind: "scopes", scopes };
+  if (listed !== undefined) return invalid("the list is empty, so nothing was purged");
+  return invalid(
+    "give URLs, --prefix, --tag, --host or --everything, or a list with --file FILE (- is standard input)",
+  );
 }
 
 /** `2 URLs, tag release-7`: a purge's scopes on one line. */
-export function describeScopes(scopes: Readonly<PurgeScopes>): string {
+export function describeScopes(scopes: ScopeFields & { readonly everything?: boolean }): string {
   if (scopes.everything) return "everything";
   const part = (values: readonly string[], one: string, many: string): string[] => {
     if (values.length === 0) return [];

@@ -40,7 +40,8 @@ export function receiptText(receipt: ApiReceipt, terminal: Terminal): string {
     ),
   ];
   // A mistyped URL is a valid purge, too.
-  if (receipt.regions.every(({ entries }) => entries === 0)) {
+  const isWidened = receipt.warnings?.some(({ code }) => code === "widened");
+  if (!isWidened && receipt.regions.every(({ entries }) => entries === 0)) {
     const url = receipt.scopes.urls[0] ?? "URL";
     lines.push(
       "",
@@ -128,7 +129,8 @@ export function proofText(proof: PurgeProof, terminal: Terminal): string {
   ].join("\n");
 }
 
-function stateText(state: string, { colours }: Terminal): string {
+/** A state of a purge, in its colour. */
+export function stateText(state: string, { colours }: Terminal): string {
   if (state === "applied" || state === "complete") return colours.green(state);
   return state === "partial" || state === "pending" ? colours.yellow(state) : state;
 }

@@ -45,6 +45,33 @@ const ended: Extract<PrefetchLine, { kind: "ended" }> = {
   omitted: 0,
 };
 
+describe("a list", () => {
+  async function listed(answering: Answering, input: string, ...args: string[]) {
+    const words = ["prefetch", "--file", "-", ...args, "--api", await api.start(answering), "--token", "secret"];
+    return runCommand(register, words, { input });
+  }
+  const long = Array.from({ length: 6_000 }, (_, index) => `https://h/${index}`).join("\n");
+  const warmsAll: Answering = ({ body }) => {
+    const { length } = (body?.urls ?? []) as string[];
+    return told({ ...began, urls: length, visits: length }, { ...ended, warm: length });
+  };
+
+  it("is read like that of a purge, and only each line's likeliest URL is requested", async () => {
+    await listed(warmsAll, 'URL\r\n"https://h/a"\r\nhttps://h/b,\r\n', "--wait");
+    expect(api.asked.map(({ body }) => body)).toEqual([{ urls: ["https://h/a", "https://h/b"] }]);
+  });
+
+  it("is requested in parts if it is long, with one result", async () => {
+    const run = await listed(warmsAll, long, "--wait", "--json");
+    expect([run.exit, api.asked.length, JSON.parse(run.out)]).toMatchObject([0, 3, { urls: 6_000, warm: 6_000 }]);
+  });
+
+  it("says what is left without --wait, and exits with 3", async () => {
+    const run = await listed(warmsAll, long, "--sitemap", "https://h/s.xml");
+    expect(run).toMatchObject({ exit: 3, err: expect.stringMatching(/3500 more .*\nhttps:\/\/h\/s.xml is read only/) });
+  });
+});
+
 describe("the request", () => {
   it("has the given URLs, sitemap, regions, place and purge", async () => {
     const run = await prefetch(

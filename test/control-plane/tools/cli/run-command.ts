@@ -1,6 +1,7 @@
 // Runs one command in this process, with a terminal that records all output and the exit code. Usage errors become exit
 // code 2 as in main.node.ts.
 
+import { Readable } from "node:stream";
 import { Command, CommanderError } from "commander";
 import pc from "picocolors";
 import type { Terminal } from "../../../../control-plane/tools/cli/terminal.node.ts";
@@ -14,7 +15,7 @@ export interface CommandRun {
 export interface Surroundings {
   readonly environment?: Record<string, string>;
   readonly folder?: string;
-  readonly input?: string;
+  readonly input?: string | Uint8Array;
   /** Called with the terminal's interrupt, for commands that run until Ctrl-C. */
   readonly interrupt?: (interrupt: () => void) => void;
   /** Called after each line of the result. */
@@ -43,7 +44,7 @@ export async function runCommand(
     watched: false,
     environment: surroundings.environment ?? {},
     folder: surroundings.folder ?? NOWHERE,
-    input: async () => surroundings.input ?? "",
+    input: () => Readable.from([Buffer.from(surroundings.input ?? "")]),
     exit: (code) => {
       exit = code;
     },

@@ -1,0 +1,20 @@
+// Warns that a purge has made its hub replace older scopes by wider ones (control-plane/purge/fold.ts). The purge does
+// all that it should, but the origin will get requests for pages that nobody has named.
+
+import type { Scope } from "../../purge/event.ts";
+import type { TokenRecord } from "../access/access.ts";
+import { mayPurge } from "../access/token-limits.ts";
+import type { UnsignedReceipt } from "./receipts.ts";
+
+/** A token learns only the names of hosts that it may purge. */
+export function widenedWarnings(
+  widened: readonly Scope[],
+  token: TokenRecord,
+): NonNullable<UnsignedReceipt["warnings"]> {
+  const nameOf = (scope: Scope): string =>
+    scope.kind !== "host" ? "everything" : mayPurge(token, scope) ? `the whole host ${scope.host}` : "a whole host";
+  return [...new Set(widened.map(nameOf))].map((name) => ({
+    code: "widened",
+    detail: `Too many scopes were purged to keep them apart, so older ones were widened to ${name}. Pages that no purge has named may be fetched again. A prefix or a tag covers many pages with one scope.`,
+  }));
+}

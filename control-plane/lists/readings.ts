@@ -1,0 +1,88 @@
+// What an item of a list may mean. A comma can be part of a URL or end it, and a zero-width space can be pasted by
+// accident. Nothing shows which it is. So a purge takes every reading: one too many costs a fetch, and one too few leaves
+// an old page behind a receipt that says `complete`.
+
+/** The likeliest comes first. */
+export type Readings = readonly [string, ...string[]];
+
+/** Characters without width that never belong to a name. Joiners do, in Persian and in emoji. */
+const ACCIDENTAL = /[^\P{Cf}\u200c\u200d]/gu;
+const INVISIBLE = /\p{Cf}/gu;
+/** Most URLs have only one reading. */
+const ORDINARY = /^[\w\-.~%/:?=+@]*[\w/=]$/;
+
+/** The readings of a URL or a path. */
+export function urlReadings(text: string, uncut: readonly string[] = []): Readings {
+  if (uncut.length === 0 && ORDINARY.test(text)) return [text];
+  return distinct([text, ...uncut].flatMap(beginningsOf).flatMap(spellings));
+}
+
+/** A text up to each place where a URL may end. */
+function beginningsOf(text: string): string[] {
+  const whole = withoutEnd(text, /[\s,;|\p{Cf}]/u);
+  const cuts = [/\s/, /,/, /;/, /\|/].map((separator) => withoutEnd(whole.split(separator, 1)[0] ?? "", /[,;|]/));
+  return [...new Set([...[whole, ...cuts].flatMap(withoutPunctuation), text.trim()])];
+}
+
+/** The readings of each tag or host in a text that may have several. */
+export function nameReadings(text: string): Readings[] {
+  const names = text.replace(INVISIBLE, "").split(/[\s,]+/);
+  return names.flatMap((name) => {
+    const parts = name.split(/[;|]/).map((part) => part.replace(/^["'`“‘„«[]+|["'`”’“»\]]+$/g, ""));
+    const bare = parts.filter((part) => part !== "");
+    return bare.map((part) => distinct([part, name, withoutEnd(name, /[;|]/)]));
+  });
+}
+
+/** The URLs that pasted text may stand for, without looking for its end. */
+export function spellings(text: string): string[] {
+  const visible = [text.replace(ACCIDENTAL, ""), text.replace(INVISIBLE, ""), text];
+  const unescaped = [...new Set(visible)].flatMap((one) => [one.replaceAll("&amp;", "&"), one]);
+  // macOS writes accents in file names as characters of their own.
+  const letters = [...new Set(unescaped)].flatMap((one) => [decodedAgain(one) ?? one, one, one.normalize("NFC")]);
+  // Clients never send a fragment, but a file's name may have a `#`.
+  const sent = [...new Set(letters)].flatMap((one) => [one.split("#", 1)[0] as string, one.replaceAll("#", "%23")]);
+  return [...new Set(sent.map((one) => one.replace(/\s/g, encodeURIComponent)))];
+}
+
+/** The text, and the same without each further mark that may end a sentence, a quote or a list in code. */
+function withoutPunctuation(text: string): string[] {
+  const forms = [text];
+  for (let last = text; forms.length <= 3 && endsInPunctuation(last); forms.push(last)) last = last.slice(0, -1);
+  return forms;
+}
+
+const endsInPunctuation = (text: string): boolean =>
+  /[.!:"'`”’»>…]$/.test(text) || isUnopened(text, "(", ")") || isUnopened(text, "[", "]");
+
+const isUnopened = (text: string, opener: string, closer: string): boolean =>
+  text.endsWith(closer) && text.split(closer).length > text.split(opener).length;
+
+/** The characters that Windows-1252 has for the bytes from 0x80 on, where it differs from Latin-1. */
+const WINDOWS_1252 = "€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ";
+
+/** `café` for `cafÃ©`: what a spreadsheet makes of UTF-8 that it takes for Windows-1252. Undefined for other text. */
+function decodedAgain(text: string): string | undefined {
+  if (!/[Â-ô]/.test(text)) return undefined;
+  const escaped = text.replaceAll("%", "%25").replace(/[^\0-\x7f]/g, (character) => {
+    const index = WINDOWS_1252.indexOf(character);
+    const byte = index < 0 ? character.charCodeAt(0) : 0x80 + index;
+    return byte > 0xff ? "%" : `%${byte.toString(16)}`;
+  });
+  try {
+    return decodeURIComponent(escaped);
+  } catch {
+    // These bytes are not UTF-8, so the text is what it seems.
+    return undefined;
+  }
+}
+
+function withoutEnd(text: string, character: RegExp): string {
+  let end = text.length;
+  while (end > 0 && character.test(text[end - 1] as string)) end -= 1;
+  return text.slice(0, end);
+}
+
+function distinct([first = "", ...rest]: readonly string[]): Readings {
+  return [first, ...new Set(rest.filter((other) => other !== first))];
+}
