@@ -229,7 +229,7 @@ const OTHER_READERS = [
   "control-plane/tools/local/supervision/processes.node.ts",
 ];
 /** Files that read a user's text by themselves, and should not. */
-const OWN_READERS = ["control-plane/tools/cli/commands/purge.node.ts", "control-plane/tools/cli/settings-file.node.ts"];
+const OWN_READERS = ["control-plane/tools/cli/settings-file.node.ts"];
 
 /** Reads that bypass the one reader, and so misread byte order marks, UTF-16 and invalid bytes. */
 export const fileReads: Rule = (files) =>

@@ -5,6 +5,7 @@
 import { randomUUID } from "node:crypto";
 import { appendFileSync } from "node:fs";
 import { decodeText } from "../../../config/runtime/decode-text.web.ts";
+import { printable } from "../../../config/runtime/printable.ts";
 import { batchesOf, fieldsOf } from "../../lists/batches.ts";
 import { type Listed, type ReadList, readList, readUrls } from "../../lists/read-list.ts";
 import { MeridianClient, MeridianError, type Receipt } from "../client.web.ts";
@@ -22,7 +23,7 @@ function listed(name: string, read: (text: string) => ReadList): readonly Listed
 
 /** Shows an annotation. A line break would end the command, so it is escaped. */
 const annotate = (level: "error" | "warning", text: string): void =>
-  console.log(`::${level}::${text.replaceAll("%", "%25").replaceAll("\r", "%0D").replaceAll("\n", "%0A")}`);
+  console.log(`::${level}::${printable(text).replaceAll("%", "%25").replaceAll("\n", "%0A")}`);
 
 function output(name: string, value: string | number): void {
   console.log(`${name}: ${value}`);

@@ -1,5 +1,5 @@
 // Options that commander would drop without a word: all but the last of a repeated one, and those of a command that
-// are given to a command below it. Each is either used or refused, in every command.
+// are given to a command below it. Each is used, refused or named, in every command.
 
 import type { Command, Option } from "commander";
 
@@ -9,12 +9,15 @@ const LIST = /<(?:list|ids)>$/;
 /** They say where the API is, not what to do, and scripts add them to every command. */
 const CONNECTION = ["--api", "--token"];
 
-/** Joins the values of a repeated list, and refuses another option if it is repeated with a different value. */
+/**
+ * Joins the values of a repeated list. Of another option the last value counts, with a warning: that is how a caller
+ * overrides what a script has written.
+ */
 export function keepRepeatedOptions(command: Command): void {
   for (const option of command.options) {
     if (option.variadic || !(option.required || option.optional)) continue;
     if (LIST.test(option.flags)) joinValues(option);
-    else refuseSecondValue(command, option);
+    else nameSecondValue(command, option);
   }
 }
 
@@ -27,13 +30,13 @@ function joinValues(option: Option): void {
   });
 }
 
-function refuseSecondValue(command: Command, option: Option): void {
+function nameSecondValue(command: Command, option: Option): void {
   let last: { readonly text: unknown; readonly value: unknown } | undefined;
   // Commander's own listener has stored the value by now.
   command.on(`option:${option.name()}`, (text: unknown) => {
     const value: unknown = command.getOptionValue(option.attributeName());
     if (last !== undefined && last.text !== text && !continues(value, last.value)) {
-      command.error(`error: ${option.long} takes one value, but is given twice`);
+      command.configureOutput().writeErr?.(`warning: ${option.long} takes one value, so only the last one counts\n`);
     }
     last = { text, value };
   });

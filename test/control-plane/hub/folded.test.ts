@@ -23,3 +23,16 @@ test("a hub logs folds with the tokens responsible, and only when there are too 
     folds: { subdomains: 0, everything: 0 },
   });
 });
+
+test("the purge that overfills the set learns the wider scope, also when it is repeated", async () => {
+  const network = new Network(["weur"]);
+  const widened: unknown[] = [];
+  for (const part of [1, 2, 3, 3]) {
+    const urls = Array.from({ length: 125 }, (_, index) => `https://h.example/${part}/${index}/${"x".repeat(8_000)}`);
+    const scopes = urls.map((url) => ({ kind: "url", url }) as const);
+    const outcome = await network.purge("weur", { scopes, idempotencyKey: `${part}` });
+    widened.push(outcome.kind === "receipt" ? outcome.receipt.widened : outcome);
+  }
+  const host = [{ kind: "host", host: "h.example" }];
+  expect(widened).toEqual([undefined, undefined, host, host]);
+});

@@ -25,8 +25,6 @@ it.each([
   ["latency --sample 3", "unknown option '--sample'\n(Did you mean --samples?)"],
   ["purge list --tag a", "--tag is an option of purge, not of purge list"],
   ["latency history --places DE", "--places is an option of latency, not of latency history"],
-  ["audit --by a --by b", "--by takes one value, but is given twice"],
-  ["up --origin http://a.example --origin http://b.example", "--origin takes one value, but is given twice"],
   ["--version", "0.3.0\n"],
 ])("meridian %s is answered with advice", async (words, advice) => {
   expect(await complaint(words)).toContain(advice);
@@ -45,6 +43,13 @@ it.each([
 });
 
 afterEach(() => vi.restoreAllMocks());
+
+it("a second value of an option overrides the first, with a warning", async () => {
+  const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  const audit = (await buildProgram()).commands.find((each) => each.name() === "audit");
+  audit?.parseOptions(["--by", "a", "--by", "b"]);
+  expect([audit?.opts().by, write.mock.calls.join("")]).toEqual(["b", expect.stringContaining("--by takes one value")]);
+});
 
 it.each([["X"], ["region", "X"], ["top", "--rows", "X"], ["region", "drain", "X"], ["top", "--X"]])(
   "the error of meridian %s %s shows escape sequences as text",
