@@ -74,6 +74,8 @@ export const LIMITS = {
   // --- actions of a route
   /** Rules in one list of an action: each is evaluated for every request, and longer lists belong at the origin. */
   actionRules: 64,
+  /** Redirects of paths in one route: all pages of a site that has moved. They are looked up, not tried in turn. */
+  redirectPaths: 20_000,
   /** A pattern of a route's conditions: longer than the texts by which programs name themselves. */
   conditionCharacters: 256,
   /** Characters of a field value that an action sets: what common servers accept in one line, with a margin. */
@@ -86,10 +88,15 @@ export const LIMITS = {
   errorPagesCharacters: 128 * KiB,
 
   // --- versions of the configuration
-  /** Characters of one as JSON: as much as all error pages together. */
-  versionCharacters: 128 * KiB,
-  /** Versions that hubs keep besides those in use: a hub has all of them in memory. */
+  /** Routes and origins as JSON with their defaults: 10,000 redirects with two paths of 120 bytes, and 256 routes. */
+  settingsBytes: 3 * MiB,
+  /** A version's text: the same, with room for the addresses and backups that a local run puts in. */
+  versionBytes: 3 * MiB + 16 * KiB,
+  /** Characters of the largest version that hubs up to release 0.3.0 accept. */
+  earlierVersionCharacters: 128 * KiB,
+  /** Versions that hubs keep besides those in use, and their characters together: a hub has all of them in memory. */
   versionsKept: 6,
+  versionsKeptCharacters: 6 * MiB,
   /**
    * How long an edge may use a version after a shard has confirmed it. Every request in which no shard takes part
    * depends on this: a shorter time brings changes sooner, and a longer one spares more of these requests a question to

@@ -122,19 +122,23 @@ export const actionsSchema = z.strictObject({
         .refine(({ from, to }) => !from.includes(to), { error: "must not be one of `from`", path: ["to"] })
         .optional(),
       /** The first that matches: `from` is a path or ends in `*`, whose text takes the place of the `*` in `to`. */
-      paths: list(
-        z
-          .strictObject({
-            from: path,
-            to: pathOrUrl,
-            status: z
-              .union([z.literal(301), z.literal(302), z.literal(303), z.literal(307), z.literal(308)])
-              .default(302),
-            query: z.enum(["keep", "drop"]).default("keep"),
-          })
-          .superRefine(hasItsStar)
-          .superRefine(leadsAway),
-      ).optional(),
+      paths: z
+        .array(
+          z
+            .strictObject({
+              from: path,
+              to: pathOrUrl,
+              status: z
+                .union([z.literal(301), z.literal(302), z.literal(303), z.literal(307), z.literal(308)])
+                .default(302),
+              query: z.enum(["keep", "drop"]).default("keep"),
+            })
+            .superRefine(hasItsStar)
+            .superRefine(leadsAway),
+        )
+        .min(1)
+        .max(LIMITS.redirectPaths)
+        .optional(),
     })
     .optional(),
   /**

@@ -11,9 +11,10 @@ import { checkActions, checkErrorPagesTogether } from "./validate-actions.ts";
 
 /** Reports all faults of the routes of a configuration that matches the schema. */
 export function checkRoutes(config: Config, report: Report): void {
-  for (const [index, route] of config.routes.entries()) {
+  const spelt = config.routes.map(withSpeltPaths);
+  for (const [index, route] of spelt.entries()) {
     const reportRoute: Report = (detail, ...path) => report(detail, "routes", index, ...path);
-    const earlier = config.routes.slice(0, index);
+    const earlier = spelt.slice(0, index);
     if (earlier.some((other) => other.name === route.name)) {
       reportRoute(`must be unique: "${route.name}" is another route's name`, "name");
     }
@@ -112,6 +113,12 @@ function checkTimes({ ttl }: Route, { maxRetentionSeconds: longest }: Config, re
 // cases, one earlier route at a time: two that together cover a third are not detected. Patterns are those of
 // edge/route/match-route.ts.
 
+/** Each route is compared with all before it, so its paths are spelt once. */
+const withSpeltPaths = (route: Route): Route =>
+  route.match.paths === undefined
+    ? route
+    : { ...route, match: { ...route.match, paths: route.match.paths.map(spellPart) } };
+
 /** The first of `earlier` that matches every request that `route` matches; undefined if there is none. */
 const routeCovering = (earlier: readonly Route[], route: Route): Route | undefined =>
   earlier.find(
@@ -119,7 +126,7 @@ const routeCovering = (earlier: readonly Route[], route: Route): Route | undefin
       // Requests that do not meet the conditions are left to later routes.
       match.when === undefined &&
       allCovered(match.hosts, route.match.hosts) &&
-      allCovered(match.paths?.map(spellPart), route.match.paths?.map(spellPart)) &&
+      allCovered(match.paths, route.match.paths) &&
       methodsCovered(match.methods, route.match.methods),
   );
 

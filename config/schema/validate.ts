@@ -10,6 +10,7 @@ import { normalHost } from "../runtime/spelling/normal-host.ts";
 import { configuredShields, regionsOf } from "../runtime/world/places.ts";
 import type { RegionId } from "../runtime/world/regions.ts";
 import { withFramework } from "./frameworks.ts";
+import { lostCharacters } from "./lost-characters.ts";
 import { originGroup } from "./origin-group.ts";
 import type { Report } from "./rules.ts";
 import { type Config, configSchema } from "./schema.ts";
@@ -32,6 +33,13 @@ const validConfigSchema = configSchema.superRefine((config, context) => {
 
 /** Validates a configuration as written, and fills in its defaults. Never throws for any `input`. */
 export function validate(input: unknown): Validation {
+  const result = validateStored(input);
+  const errors = result.kind === "valid" ? lostCharacters(result.config) : [];
+  return errors.length === 0 ? result : { kind: "invalid", errors };
+}
+
+/** The same for a version, which may be in use already: earlier releases stored settings with lost characters. */
+export function validateStored(input: unknown): Validation {
   const { upgraded } = upgradeSettings(input);
   const parsed = readShape(validConfigSchema, upgraded);
   if (!parsed.success) return { kind: "invalid", errors: describeIssues(parsed.error.issues, configSchema, upgraded) };

@@ -10,7 +10,8 @@ import { originGroup } from "../schema/origin-group.ts";
 import type { Config, ConfigInput, Route } from "../schema/schema.ts";
 import type { ConfigError } from "../schema/schema-errors.ts";
 import { sentSecrets } from "../schema/secrets.ts";
-import { type Validation, validate } from "../schema/validate.ts";
+import { type Validation, validateStored } from "../schema/validate.ts";
+import { tooLarge, utf8Length } from "./size.ts";
 import { COMPILED, type VersionContent, type VersionId } from "./version.ts";
 
 /** The part of a configuration that can change at run time, as it is written. */
@@ -27,9 +28,8 @@ export const nameOfCompiled = ({ origins, routes }: Settings): string => shortHa
 
 /** The compiled configuration with these settings, or the faults of the result. Never throws. */
 export function withSettings(compiled: Config, settings: string): Validation {
-  if (settings.length > LIMITS.versionCharacters) {
-    return invalid("", `must have at most ${LIMITS.versionCharacters} characters as JSON, but has ${settings.length}`);
-  }
+  const bytes = utf8Length(settings);
+  if (bytes > LIMITS.versionBytes) return invalid("", tooLarge(bytes));
   let parsed: unknown;
   try {
     parsed = JSON.parse(settings);
@@ -42,7 +42,7 @@ export function withSettings(compiled: Config, settings: string): Validation {
   const { origins, routes, ...others } = migrated.settings;
   const fixed = Object.keys(others).map((path) => ({ path, detail: "cannot change at run time: deploy it" }));
   if (fixed.length > 0) return { kind: "invalid", errors: fixed };
-  const result = validate({ ...compiled, origins, routes });
+  const result = validateStored({ ...compiled, origins, routes });
   const errors = result.kind === "invalid" ? [] : secretsForOthers(compiled, result.config);
   return errors.length === 0 ? result : { kind: "invalid", errors };
 }

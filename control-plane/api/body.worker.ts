@@ -8,13 +8,13 @@ import { API_LIMITS } from "./limits.ts";
 import { problem, type Result, refusedFor } from "./problems.ts";
 
 /** The body's text. Problems: unsupported-media-type, body-too-large, malformed-body. */
-export async function readBody(request: Request): Promise<Result<string>> {
-  return isJson(request) ? readText(request) : NOT_JSON;
+export async function readBody(request: Request, most: number = API_LIMITS.apiBodyBytes): Promise<Result<string>> {
+  return isJson(request) ? readText(request, most) : NOT_JSON;
 }
 
 /** The same for an optional body: an empty one needs no media type, and its text is empty. */
 export async function readBodyIfAny(request: Request): Promise<Result<string>> {
-  const read = await readText(request);
+  const read = await readText(request, API_LIMITS.apiBodyBytes);
   return read.kind === "problem" || read.value === "" || isJson(request) ? read : NOT_JSON;
 }
 
@@ -33,9 +33,9 @@ const isNoOtherCharset = (parameter: string): boolean => {
   return name.trim() !== "charset" || /^"?utf-?8"?$/.test(value.trim());
 };
 
-async function readText(request: Request): Promise<Result<string>> {
-  const tooLarge = problem("body-too-large", `a body may have at most ${API_LIMITS.apiBodyBytes} bytes`);
-  if (Number(request.headers.get("content-length") ?? 0) > API_LIMITS.apiBodyBytes) return refusedFor(tooLarge);
+async function readText(request: Request, most: number): Promise<Result<string>> {
+  const tooLarge = problem("body-too-large", `a body may have at most ${most} bytes`);
+  if (Number(request.headers.get("content-length") ?? 0) > most) return refusedFor(tooLarge);
   const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: false });
   let read = 0;
   let text = "";
@@ -43,7 +43,7 @@ async function readText(request: Request): Promise<Result<string>> {
     const reader = request.body?.getReader();
     for (let part = await reader?.read(); part !== undefined && !part.done; part = await reader?.read()) {
       read += part.value.byteLength;
-      if (read > API_LIMITS.apiBodyBytes) {
+      if (read > most) {
         if (reader !== undefined) await drain(reader, API_LIMITS.apiDrainedBytes - read);
         return refusedFor(tooLarge);
       }
@@ -72,8 +72,9 @@ async function drain(reader: ReadableStreamDefaultReader<Uint8Array>, most: numb
 export async function readAs<Schema extends z.ZodType>(
   schema: Schema,
   request: Request,
+  most?: number,
 ): Promise<Result<z.output<Schema>>> {
-  const text = await readBody(request);
+  const text = await readBody(request, most);
   if (text.kind === "problem") return text;
   const json = readJson(text.value);
   if (json.kind === "problem") return json;

@@ -12,6 +12,8 @@ export const API_LIMITS = {
   // --- the control API
   /** A request body to the API: 5,000 scopes of usual length. */
   apiBodyBytes: 1 * MiB,
+  /** One with routes and origins: the largest version, with indentation or escaped accents, and a preview's URLs. */
+  apiSettingsBodyBytes: 8 * MiB,
   /**
    * How much of a larger body is read and discarded, so that its sender receives the error: far more than a mistake
    * has.

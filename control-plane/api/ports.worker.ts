@@ -12,6 +12,7 @@ import type { Warmed, WarmQuery } from "../../config/runtime/warming.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import type { ConfigError } from "../../config/schema/schema-errors.ts";
+import type { FixedSettings } from "../../config/version/fixed-settings.ts";
 import type { TokenRecord } from "./access/access.ts";
 import type { CheckToken } from "./access/team-member.worker.ts";
 import type { ReceiptSigner } from "./purges/receipt-signer.worker.ts";
@@ -20,6 +21,8 @@ export interface ControlPorts {
   readonly config: Config;
   /** The compiled configuration as it is written. */
   readonly writtenConfig: ConfigInput;
+  /** In a local run: those of its file, because `config` has the run's own regions and aliases. */
+  readonly fixedSettings?: FixedSettings | undefined;
   /** Whether a secret is set in the environment. */
   hasSecret(name: string): boolean;
   /** What would not work on the platform in a version of the configuration. Absent where that does not run on it. */

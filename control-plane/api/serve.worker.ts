@@ -54,6 +54,7 @@ function build(request: Request, env: Environment, edge: EdgePorts): ControlApp 
   return controlApp({
     config,
     writtenConfig: writtenConfigOf(env),
+    fixedSettings: env.MERIDIAN_FIXED_SETTINGS === undefined ? undefined : JSON.parse(env.MERIDIAN_FIXED_SETTINGS),
     hasSecret: (name) => Object.hasOwn(env, name),
     platformFaults: platformFaultsOf(request, env),
     ownRegion: region,

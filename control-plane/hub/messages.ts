@@ -49,7 +49,7 @@ const minVersion = z.object({
 
 const requested = { by: z.string(), client: z.string().optional() };
 const version = {
-  settings: z.string().max(LIMITS.versionCharacters),
+  settings: z.string().max(LIMITS.versionBytes),
   kept: z.record(z.string(), z.string()),
   neverCached: z.array(z.string()).optional(),
   replaces: z.string(),

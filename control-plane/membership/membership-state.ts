@@ -80,7 +80,11 @@ function withoutOldVersions(events: readonly MembershipEvent[]): readonly Member
   const decisions = [...activationsOf({ events }).values(), activationForAll({ events })];
   const used = decisions.flatMap((decision) => decision?.version ?? []);
   const kept = new Set([...used, ...used.map((id) => versions.get(id)?.replaces)]);
-  for (const id of [...versions.keys()].slice(-LIMITS.versionsKept)) kept.add(id);
+  let characters = 0;
+  for (const [id, { settings }] of [...versions].slice(-LIMITS.versionsKept).reverse()) {
+    characters += settings.length;
+    if (characters <= LIMITS.versionsKeptCharacters) kept.add(id);
+  }
   return events.filter((event) => event.kind !== "version" || kept.has(formatDot(event.dot)));
 }
 

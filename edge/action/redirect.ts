@@ -5,10 +5,21 @@
 import type { Actions } from "../../config/schema/action-schema.ts";
 import { type PathRule, pathRule, targetOf } from "../request/path-pattern.ts";
 
+/** A rule with its place in the list. */
+interface RedirectPath extends PathRule {
+  readonly place: number;
+  readonly status: Redirect["status"];
+  readonly query: "keep" | "drop";
+}
+
 export interface RedirectRules {
   readonly https: boolean;
   readonly hosts: { readonly from: ReadonlySet<string>; readonly to: string } | undefined;
-  readonly paths: readonly (PathRule & { readonly status: Redirect["status"]; readonly query: "keep" | "drop" })[];
+  /** The first rule for each path, and for each prefix. */
+  readonly exact: ReadonlyMap<string, RedirectPath>;
+  readonly prefixes: ReadonlyMap<string, RedirectPath>;
+  /** The lengths that prefixes have, shortest first. */
+  readonly prefixLengths: readonly number[];
 }
 
 export interface Redirect {
@@ -17,11 +28,27 @@ export interface Redirect {
 }
 
 /** Prepares the rules of a route. */
-export const redirectRules = ({ https, hosts, paths }: NonNullable<Actions["redirect"]>): RedirectRules => ({
-  https,
-  hosts: hosts && { from: new Set(hosts.from), to: hosts.to },
-  paths: (paths ?? []).map((rule) => ({ ...pathRule(rule), status: rule.status, query: rule.query })),
-});
+export function redirectRules({ https, hosts, paths = [] }: NonNullable<Actions["redirect"]>): RedirectRules {
+  const [exact, prefixes] = [new Map<string, RedirectPath>(), new Map<string, RedirectPath>()];
+  for (const [place, written] of paths.entries()) {
+    const { from, to, open } = pathRule(written);
+    const rules = open ? prefixes : exact;
+    if (!rules.has(from)) rules.set(from, { from, to, open, place, status: written.status, query: written.query });
+  }
+  const prefixLengths = [...new Set([...prefixes.keys()].map(({ length }) => length))].sort((a, b) => a - b);
+  return { https, hosts: hosts && { from: new Set(hosts.from), to: hosts.to }, exact, prefixes, prefixLengths };
+}
+
+/** The first rule that matches. The look-ups are bounded by the path's length, however many rules there are. */
+function firstRule({ exact, prefixes, prefixLengths }: RedirectRules, path: string): RedirectPath | undefined {
+  let first = exact.get(path);
+  for (const length of prefixLengths) {
+    if (length > path.length) break;
+    const rule = prefixes.get(path.slice(0, length));
+    if (rule !== undefined && (first === undefined || rule.place < first.place)) first = rule;
+  }
+  return first;
+}
 
 /**
  * The redirect for `url` (normalised); undefined if there is none. `secure` is whether the client used TLS; it is
@@ -35,9 +62,9 @@ export function redirectOf(
   const { protocol, host, hostname, pathname, search } = new URL(request.url);
   const scheme = rules.https && request.secure === "no" ? "https:" : protocol;
   const site = rules.hosts?.from.has(hostname) ? rules.hosts.to : host;
-  for (const rule of rules.paths) {
-    const target = targetOf(rule, pathname);
-    if (target === undefined) continue;
+  const rule = firstRule(rules, pathname);
+  const target = rule && targetOf(rule, pathname);
+  if (rule !== undefined && target !== undefined) {
     const base = target.startsWith("/") ? `${scheme}//${site}${target}` : target;
     return { status: rule.status, location: rule.query === "keep" ? base + search : base };
   }

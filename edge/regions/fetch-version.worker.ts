@@ -17,7 +17,7 @@ const unusable = new Set<VersionId>();
 
 export const isUnusable = (id: VersionId): boolean => unusable.has(id);
 
-/** The whole configuration; undefined if the hub does not have it, or if this release cannot use it. Never rejects. */
+/** A version for a shard; undefined if the hub does not have it, or if this release cannot use it. Never rejects. */
 export async function fetchVersion(
   env: Environment,
   region: RegionId,
@@ -29,12 +29,23 @@ export async function fetchVersion(
     const asked = { path: `/versions/${id}`, timeoutMillis: SHARD_LIMITS.syncTimeoutMillis, after };
     const content = await askNode<VersionContent>(nodesOf(env).hub(region), asked);
     const config = await readVersion(env, id, content);
-    return config && { config, content: versionContent(content) };
+    return config && { config: withoutRedirects(config), content: versionContent(content) };
   } catch {
     // An unreachable hub is an expected state: the sender of the request then does without this node.
     return undefined;
   }
 }
+
+/** A shard knows several versions, and only edges redirect. A list of redirects may take megabytes. */
+const withoutRedirects = (config: Config): Config => ({
+  ...config,
+  routes: config.routes.map((route) =>
+    route.actions?.redirect === undefined ? route : { ...route, actions: { ...route.actions, redirect: undefined } },
+  ),
+});
+
+/** A preview explains hundreds of URLs under the same two versions, and a large one takes long to validate. */
+const validated = new WeakMap<VersionContent, Config>();
 
 /** Validates a version. Undefined if this release cannot use it, which is logged once. */
 export async function readVersion(
@@ -42,10 +53,15 @@ export async function readVersion(
   id: VersionId,
   content: VersionContent,
 ): Promise<Config | undefined> {
+  const known = validated.get(content);
+  if (known !== undefined) return known;
   // Loaded here, because without such a version an isolate needs no schema (control-plane/worker.ts).
   const { configOfVersion } = await import("../../config/version/settings.ts");
   const result = configOfVersion(configOf(env), id, content);
-  if (result.kind === "valid") return result.config;
+  if (result.kind === "valid") {
+    validated.set(content, result.config);
+    return result.config;
+  }
   const { errors } = result;
   const error = errors.map(({ path, detail }) => `${path} ${detail}`.trim())[0];
   if (!unusable.has(id)) log("error", "a node cannot use a version of the configuration", { id, error, errors });

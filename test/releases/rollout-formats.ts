@@ -63,5 +63,6 @@ export const ROLLOUT_FORMATS: { readonly [Name in keyof RolloutMessages]: Format
       seconds: "seconds",
       "counts?": { region: requestCounts, others: requestCounts },
     },
+    "versionBytes?": "number",
   },
 };

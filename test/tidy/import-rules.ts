@@ -227,6 +227,7 @@ const OTHER_READERS = [
   "control-plane/tools/append-lines.node.ts",
   "control-plane/tools/local/door/geo-database.node.ts",
   "control-plane/tools/local/supervision/processes.node.ts",
+  "control-plane/tools/package/wrangler-file.node.ts",
 ];
 /** Files that read a user's text by themselves, and should not. */
 const OWN_READERS = ["control-plane/tools/cli/settings-file.node.ts"];

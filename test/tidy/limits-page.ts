@@ -230,8 +230,17 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
     ["`backups` of an origin", count(LIMITS.originBackups), "The configuration is invalid."],
     ["Grants in `controlAccess`", count(LIMITS.accessGrants), "The configuration is invalid."],
-    ["A version for `meridian config apply`, as JSON", characters(LIMITS.versionCharacters), "The version is refused."],
-    ["Versions that hubs keep, besides those in use", count(LIMITS.versionsKept), "The oldest is dropped."],
+    ["Redirects of paths in one route", count(LIMITS.redirectPaths), "The configuration is invalid."],
+    [
+      "Routes and origins, as JSON with their defaults",
+      `${count(LIMITS.settingsBytes)} bytes`,
+      "The configuration is refused: at a start, a deployment and `meridian config apply`.",
+    ],
+    [
+      "Versions that hubs keep, besides those in use",
+      `${count(LIMITS.versionsKept)}, with ${characters(LIMITS.versionsKeptCharacters)} together`,
+      "The oldest is dropped.",
+    ],
     [
       "Trial of a version in one region",
       `${seconds(ROLLOUT_LIMITS.trialSeconds.least)} to ${seconds(ROLLOUT_LIMITS.trialSeconds.most)}`,

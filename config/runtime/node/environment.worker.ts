@@ -18,6 +18,8 @@ export interface Environment {
   readonly MERIDIAN_ROUTES?: string;
   /** Local: the configuration (`compiledText` of config/version/compiled.ts), instead of the bundled one. */
   readonly MERIDIAN_CONFIG?: string;
+  /** In a local run: the JSON of its file's `FixedSettings`. */
+  readonly MERIDIAN_FIXED_SETTINGS?: string;
   /** Local: the name of its routes and origins, which does not depend on the release's defaults. */
   readonly MERIDIAN_SETTINGS_NAME?: string;
   /** Local: the region of this process. Absent in production, where one script serves all regions. */

@@ -1,15 +1,19 @@
 // The routes under /v1/config. The API validates a version, decides which routes keep what they have stored, and
 // selects the region that tries it first. The hubs do the rest, so a client may disconnect.
 
+import { LIMITS } from "../../../config/limits.ts";
+import { sha256 } from "../../../config/runtime/digest.worker.ts";
 import type { MeterTotals } from "../../../config/runtime/metrics/tally.ts";
 import type { Tops } from "../../../config/runtime/metrics/tops.ts";
 import { migrateSettings } from "../../../config/runtime/stored/applied-settings.ts";
 import { seconds } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { lostCharacters } from "../../../config/schema/lost-characters.ts";
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import type { ConfigError } from "../../../config/schema/schema-errors.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
+import { fixedSettings } from "../../../config/version/fixed-settings.ts";
 import {
   configOfVersion,
   keptRoutes,
@@ -25,6 +29,7 @@ import { requesterOf } from "../access/request-facts.worker.ts";
 import { isLimited, limitsOf } from "../access/token-limits.ts";
 import { readAs } from "../body.worker.ts";
 import { invalidBody } from "../json-body.ts";
+import { API_LIMITS } from "../limits.ts";
 import { answersIn, askAll, askHubs, problemOf, reasonOf } from "../nodes.worker.ts";
 import { topsAnswer } from "../observe/top.ts";
 import type { ControlPorts } from "../ports.worker.ts";
@@ -73,7 +78,8 @@ async function stateAnswer(ports: ControlPorts, status = 200, written?: VersionI
     ports.ownRegion,
   );
   if (state === undefined) return problemResponse(problem("hub-unreachable", "no hub answers"));
-  return jsonResponse(configStateSchema, { ...state, ...(written && { written }) }, status);
+  const fixed = ports.fixedSettings ?? (await fixedSettings(ports.config, sha256));
+  return jsonResponse(configStateSchema, { ...state, fixedSettings: fixed, ...(written && { written }) }, status);
 }
 
 /**
@@ -91,7 +97,7 @@ const refusalOf = (token: TokenRecord): ApiProblem | undefined =>
 async function applyVersion(ports: ControlPorts, { context, token }: Call<unknown>): Promise<Response> {
   const refusal = refusalOf(token);
   if (refusal !== undefined) return problemResponse(refusal);
-  const body = await readAs(versionBodySchema, context.req.raw);
+  const body = await readAs(versionBodySchema, context.req.raw, API_LIMITS.apiSettingsBodyBytes);
   if (body.kind === "problem") return problemResponse(body.problem);
   const { origins, routes, comment, canary, trialSeconds } = body.value;
   const regions = regionsOf(ports.config);
@@ -102,7 +108,7 @@ async function applyVersion(ports: ControlPorts, { context, token }: Call<unknow
   const settings = settingsText({ origins, routes } as ConfigInput);
   const present = await presentVersion(ports);
   if (present.kind === "problem") return problemResponse(present.problem);
-  const command = commandFor(ports, {
+  const command = commandForNew(ports, {
     settings,
     replaces: present.value,
     ...requesterOf(ports, context),
@@ -111,7 +117,7 @@ async function applyVersion(ports: ControlPorts, { context, token }: Call<unknow
   if (command.kind === "problem") return problemResponse(command.problem);
   const region = canary === "none" ? undefined : (canary ?? (await quietRegion(ports)));
   const trial = region === undefined ? {} : { trial: { region, seconds: seconds(trialSeconds) } };
-  return send(ports, { path: "/versions", command: { ...command.value, ...trial } });
+  return send(ports, { ...command.value, ...trial });
 }
 
 async function rollback(ports: ControlPorts, { context, token }: Call<unknown>): Promise<Response> {
@@ -154,17 +160,17 @@ async function rollback(ports: ControlPorts, { context, token }: Call<unknown>):
     comment: said,
   });
   if (command.kind === "problem") return problemResponse(command.problem);
-  return send(ports, { path: "/versions", command: command.value });
+  return send(ports, command.value);
 }
 
 async function previewVersion(ports: ControlPorts, { context, token }: Call<unknown>): Promise<Response> {
-  const body = await readAs(previewBodySchema, context.req.raw);
+  const body = await readAs(previewBodySchema, context.req.raw, API_LIMITS.apiSettingsBodyBytes);
   if (body.kind === "problem") return problemResponse(body.problem);
   const { origins, routes, urls } = body.value;
   const present = await presentVersion(ports);
   if (present.kind === "problem") return problemResponse(present.problem);
   const settings = settingsText({ origins, routes } as ConfigInput);
-  const next = commandFor(ports, { settings, replaces: present.value, ...requesterOf(ports, context) });
+  const next = commandForNew(ports, { settings, replaces: present.value, ...requesterOf(ports, context) });
   if (next.kind === "problem") return problemResponse(next.problem);
   const asked = urls ?? (await topUrls(ports, token));
   const changed = await changesOf(ports, asked, { before: present.value, next: { id: NEXT, ...next.value } });
@@ -178,6 +184,13 @@ const NEXT: VersionId = "next";
 async function topUrls(ports: ControlPorts, token: TokenRecord): Promise<readonly string[]> {
   const { bodies, missing } = answersIn(await askAll<Tops>(ports, ports.meter, { path: "/tops" }));
   return topsAnswer(bodies, missing, token).urls.map(({ name }) => name);
+}
+
+/** Like `commandFor`, for settings that no version has yet. A rollback may return to what an earlier release took. */
+function commandForNew(ports: ControlPorts, version: Parameters<typeof commandFor>[1]): Result<VersionCommand> {
+  const command = commandFor(ports, version);
+  const lost = command.kind === "problem" ? [] : lostCharacters(JSON.parse(version.settings));
+  return lost.length === 0 ? command : invalidBody(lost.map(pointed));
 }
 
 /** The command for a version, or the problem with its settings. */
@@ -232,11 +245,26 @@ async function quietRegion(ports: ControlPorts): Promise<RegionId | undefined> {
   return (enough ?? inOrder.at(-1))?.region ?? regionsOf(ports.config)[0];
 }
 
-async function send(ports: ControlPorts, question: Parameters<typeof askHubs>[2]): Promise<Response> {
-  const answer = await askHubs<RolloutState>(ports, ports.ownRegion, question);
+/**
+ * Why a version must wait for the end of a deployment. A hub of an earlier release refuses every message with a large
+ * one, and so would not get the purges after it.
+ */
+async function refusalOfEarlierHubs(ports: ControlPorts, settings: string): Promise<ApiProblem | undefined> {
+  if (settings.length <= LIMITS.earlierVersionCharacters) return undefined;
+  const { bodies } = answersIn(await askAll<RolloutState>(ports, ports.hub, { path: "/rollout" }));
+  const earlier = bodies.filter(({ versionBytes }) => versionBytes === undefined).map(({ region }) => region);
+  if (earlier.length === 0) return undefined;
+  const detail = `is too large for the earlier release in ${earlier.join(", ")}: try again when the deployment is over`;
+  return invalidBody([{ pointer: "", detail }]).problem;
+}
+
+async function send(ports: ControlPorts, command: VersionCommand): Promise<Response> {
+  const refusal = await refusalOfEarlierHubs(ports, command.settings);
+  if (refusal !== undefined) return problemResponse(refusal);
+  const answer = await askHubs<RolloutState>(ports, ports.ownRegion, { path: "/versions", command });
   if (answer.kind !== "answer") return problemResponse(problemOf(answer));
   // A hub takes a version only if the one that it was made from is in use, so the newest one made from that is this
   // request's.
-  const { replaces } = question.command as Partial<VersionCommand>;
+  const { replaces } = command;
   return stateAnswer(ports, 202, answer.body.versions.find((version) => version.replaces === replaces)?.id);
 }

@@ -86,6 +86,10 @@ export const configStateSchema = z
   .strictObject({
     version: version.meta({ description: "The version that is not on trial" }),
     written: version.optional().meta({ description: "The version that this request wrote, if it wrote one" }),
+    fixedSettings: z
+      .record(z.string(), z.string())
+      .optional()
+      .meta({ description: "A digest of each setting that only a deployment changes" }),
     regions: z.array(
       z.strictObject({
         region,

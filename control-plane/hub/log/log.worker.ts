@@ -167,8 +167,12 @@ export class SqlLog implements EventLog {
         const [by, key] = event.kind === "purge" ? [event.by, event.idempotencyKey ?? null] : [null, null];
         const text = JSON.stringify(event);
         bytes += text.length;
-        // Only a purge can be too long. An earlier release then purges more than was requested, never less.
-        const body = this.#parts.rowFor([hub, counter], text, { ...event, scopes: [EVERYTHING] });
+        // Only a purge or a version can be too long. An earlier release then purges more than was requested, never
+        // less, and refuses the version.
+        const short = event.kind === "version" ? { ...event, settings: "" } : { ...event, scopes: [EVERYTHING] };
+        const body = this.#parts.rowFor([hub, counter], text, short);
+        // The audit log shows no settings, and keeps far more versions than a hub has room for.
+        const audited = event.kind === "version" ? JSON.stringify(short) : body;
         this.#sql.exec(
           "INSERT INTO events (hub, counter, at, kind, body, by, key) VALUES (?, ?, ?, ?, ?, ?, ?)",
           hub,
@@ -179,7 +183,7 @@ export class SqlLog implements EventLog {
           by,
           key,
         );
-        if (event.kind !== "purge" && isAudited(event)) this.#trail.add(event, body);
+        if (event.kind !== "purge" && isAudited(event)) this.#trail.add(event, audited);
       }
     });
     this.#vector = vector;

@@ -86,6 +86,8 @@ export interface RolloutState {
   readonly versions: readonly VersionSummary[];
   readonly activations: readonly ActivationSummary[];
   readonly trial?: TrialState;
+  /** The largest version that this hub accepts. Absent up to release 0.3.0. */
+  readonly versionBytes?: number;
 }
 
 /** 409: `trial-under-way`, or `version-replaced` if another version was applied meanwhile. */

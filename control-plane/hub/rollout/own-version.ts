@@ -70,6 +70,8 @@ export class OwnVersionKeeper {
   readonly #context: OwnVersionContext;
   /** Validation delays leases, so each version in use is validated once. */
   #checked: Pick<OwnVersion, "version" | "problem"> | undefined;
+  /** The same for a decided version that the region cannot use, which every lease asks about. */
+  #refused: Pick<OwnVersion, "version" | "problem"> | undefined;
 
   constructor(context: OwnVersionContext) {
     this.#context = context;
@@ -119,6 +121,10 @@ export class OwnVersionKeeper {
   #faultOf(version: string, membership: MembershipState): string | undefined {
     if (version === COMPILED) return undefined;
     const content = versionsOf(membership).get(version);
-    return content === undefined ? "its hub does not know this version" : this.#context.place.usable?.faultOf(content);
+    if (content === undefined) return "its hub does not know this version";
+    if (this.#refused?.version === version) return this.#refused.problem;
+    const problem = this.#context.place.usable?.faultOf(content);
+    if (problem !== undefined) this.#refused = { version, problem };
+    return problem;
   }
 }

@@ -2,6 +2,7 @@
 // uses, and judges the trial if its own region tries one. It looks at the meters only while requests or the control API
 // ask it for something, so an idle hub does nothing: without requests there is nothing to judge.
 
+import { LIMITS } from "../../../config/limits.ts";
 import {
   between,
   type EpochMillis,
@@ -129,6 +130,7 @@ export class Rollout {
         .slice(0, ROLLOUT_LIMITS.activationsListed)
         .map(activationOf),
       trial: trial && this.#stateOf(trial),
+      versionBytes: LIMITS.versionBytes,
     };
   }
 

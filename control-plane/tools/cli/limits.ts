@@ -48,4 +48,7 @@ export const CLI_LIMITS = {
   silentWaitMillis: 5_000,
   /** Linked pages that `doctor` and `deploy` request from each origin, to see in which fields it sends tags. */
   originPages: 6,
+  /** Differences that `config diff` prints, and characters of each value: a list of redirects may have megabytes. */
+  shownDifferences: 500,
+  differenceCharacters: 4_096,
 } as const;

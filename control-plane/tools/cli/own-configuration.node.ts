@@ -2,8 +2,7 @@
 // purge.
 
 import type { Command } from "commander";
-import { upgradeSettings } from "../../../config/legacy/settings.ts";
-import { type LoadedConfig, loadConfiguration, ownOrExample } from "../local/prepare/configuration.node.ts";
+import { type LoadedConfig, loadConfiguration, noticesOf, ownOrExample } from "../local/prepare/configuration.node.ts";
 import { EXIT } from "./exit-codes.ts";
 
 /**
@@ -13,13 +12,13 @@ import { EXIT } from "./exit-codes.ts";
 export async function ownConfiguration(command: Command): Promise<Extract<LoadedConfig, { kind: "loaded" }>> {
   const loaded = await loadConfiguration(ownOrExample());
   if (loaded.kind === "loaded") {
-    noteOldSettings(command, loaded.input);
+    noteOldSettings(command, noticesOf(loaded));
     return loaded;
   }
   return command.showHelpAfterError(false).error(`error: ${loaded.lines.join("\n")}`, { exitCode: EXIT.usage });
 }
 
-/** Prints a notice on standard error for each setting that has the form of an earlier release. */
-export function noteOldSettings(command: Command, written: unknown): void {
-  for (const text of upgradeSettings(written).notices) command.configureOutput().writeErr?.(`Note: ${text}\n`);
+/** Prints notices about settings of an earlier release on standard error. */
+export function noteOldSettings(command: Command, notices: readonly string[]): void {
+  for (const text of notices) command.configureOutput().writeErr?.(`Note: ${text}\n`);
 }

@@ -1,11 +1,16 @@
 // Reads the part of a configuration that can change at run time, from a configuration file or from JSON.
 
+import { hash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
+import { isJsonObject } from "../../../config/legacy/json-members.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
-import { type Validation, validate } from "../../../config/schema/validate.ts";
+import { lostCharacters } from "../../../config/schema/lost-characters.ts";
+import { durationSeconds } from "../../../config/schema/rules.ts";
+import { type Validation, validate, validateStored } from "../../../config/schema/validate.ts";
+import { type FixedSettings, fixedSettings } from "../../../config/version/fixed-settings.ts";
+import { invalidFile, readConfiguration, type Unusable } from "../local/prepare/configuration.node.ts";
 import { effectiveSettings, type StartedFrom } from "../local/prepare/effective-config.ts";
-import { importConfiguration } from "../package/import-configuration.node.ts";
 
 /** Origins and routes as they are written. The control API checks them. */
 export interface WrittenSettings {
@@ -14,31 +19,59 @@ export interface WrittenSettings {
 }
 
 export type SettingsFile =
-  | { readonly kind: "settings"; readonly settings: WrittenSettings }
-  | { readonly kind: "unusable"; readonly lines: readonly string[] };
+  /** `fixed`: the other settings that the file decides. One with `regions` is whole, and decides their defaults too. */
+  { readonly kind: "settings"; readonly settings: WrittenSettings; readonly fixed: FixedSettings } | Unusable;
 
-/** Reads a `.json` file, or the default export of a module. Never rejects. */
+const ALL_REGIONS = Object.fromEntries(REGION_IDS.map((region) => [region, {}]));
+const ANY_SETTINGS = { origins: { any: { url: "https://any.example" } }, routes: [{ name: "any", origin: "any" }] };
+
+/** What the control API says about a version besides its settings, so that a saved answer can be applied. */
+const ABOUT_A_VERSION = ["id", "at", "by", "comment", "replaces"];
+
+/** Reads a configuration, or a part of one that has origins and routes. Never rejects. */
 export async function readSettingsFile(path: string): Promise<SettingsFile> {
   const file = resolve(path);
-  try {
-    const content = file.endsWith(".json")
-      ? (JSON.parse(await readFile(file, "utf8")) as unknown)
-      : (await importConfiguration(file)).default;
-    const { origins, routes } = (content ?? {}) as Partial<WrittenSettings>;
-    if (typeof origins === "object" && origins !== null && Array.isArray(routes))
-      return { kind: "settings", settings: { origins, routes } };
+  const read = await readConfiguration(file);
+  if (read.kind === "unusable") return read;
+  const { origins, routes, ...rest } = isJsonObject(read.content) ? read.content : {};
+  if (!isJsonObject(origins) || !Array.isArray(routes)) {
     return { kind: "unusable", lines: [`${file} has no origins or no routes`] };
-  } catch (error) {
-    return { kind: "unusable", lines: [`${file} cannot be read: ${(error as Error).message}`] };
   }
+  const others = Object.entries(rest).filter(([name]) => !("id" in rest && ABOUT_A_VERSION.includes(name)));
+  const around = validate({ regions: ALL_REGIONS, ...Object.fromEntries(others), ...ANY_SETTINGS });
+  if (around.kind === "invalid") return invalidFile(file, around.errors);
+  const settings = { origins, routes };
+  // The control API of an earlier release would take these.
+  const checked = checkSettings(settings);
+  const lost = checked.kind === "valid" ? lostCharacters(checked.config) : [];
+  if (lost.length > 0) return invalidFile(file, lost);
+  const fixed = Object.entries(await fixedSettings(around.config, (text) => hash("sha256", text)));
+  const decided = fixed.filter(([name]) => "regions" in rest || name in rest);
+  return { kind: "settings", settings, fixed: Object.fromEntries(decided) };
 }
 
 /**
- * The settings with all defaults, and what is wrong with them. Whether the deployment has a route's regions is for the
- * control API.
+ * The settings with all defaults, and what is wrong with them. Whether they suit the deployment's regions and retention
+ * is for the control API.
  */
 export const checkSettings = ({ origins, routes }: WrittenSettings): Validation =>
-  validate({ origins, routes, regions: Object.fromEntries(REGION_IDS.map((region) => [region, {}])) });
+  validateStored({ origins, routes, regions: ALL_REGIONS, maxRetentionSeconds: durationSeconds.maxValue });
+
+/** A file's settings that no version can change, by name. Each list is absent if it is empty. */
+export interface Unapplied {
+  /** Those that differ from the running CDN's. */
+  readonly needsDeployment?: readonly string[];
+  /** Those that the CDN's release does not report. */
+  readonly notCompared?: readonly string[];
+}
+
+/** Compares a file's fixed settings with those that the CDN reports, if it does. */
+export function unapplied(file: FixedSettings, running: FixedSettings = {}): Unapplied {
+  const differing = Object.keys(file).filter((name) => file[name] !== running[name]);
+  const needsDeployment = differing.filter((name) => name in running);
+  const notCompared = differing.filter((name) => !(name in running));
+  return { ...(needsDeployment.length > 0 && { needsDeployment }), ...(notCompared.length > 0 && { notCompared }) };
+}
 
 /**
  * A file's settings as a local run has them, with its ports and without the regions that it leaves out. So

@@ -2,6 +2,7 @@
 // and the example origin. `launch` returns the Cluster with the run's operations. Invariants: every port is reserved
 // before anything is started, until its server binds it; a failed start leaves nothing behind.
 
+import { hash } from "node:crypto";
 import type { Server } from "node:http";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -11,6 +12,7 @@ import { isRegionId, type RegionId } from "../../../config/runtime/world/regions
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
+import { fixedSettings } from "../../../config/version/fixed-settings.ts";
 import { makeStateFolder } from "../package/locations.node.ts";
 import { createAdmin } from "./admin.node.ts";
 import { sendToken } from "./ask-region.node.ts";
@@ -228,6 +230,7 @@ async function addRegions(cluster: Cluster, plan: Plan, script: string): Promise
     ...secrets.bindings,
     MERIDIAN_CONFIG: compiledText(await withLocalLog(plan.config, plan.folder.requestLog(), cluster.servers)),
     MERIDIAN_SETTINGS_NAME: plan.settingsName,
+    MERIDIAN_FIXED_SETTINGS: JSON.stringify(await fixedSettings(plan.options.config, (text) => hash("sha256", text))),
     MERIDIAN_LOCAL: "1",
     CLUSTER_KEY: await plan.folder.clusterKey(),
     API_TOKENS: JSON.stringify([await plan.folder.adminRecord()]),

@@ -1,8 +1,11 @@
-// Imports a configuration file, wherever it is. Node alone would read it as CommonJS in many sites' repositories, find
-// no "meridian" outside the project, and refuse the imports without a file extension that bundlers allow.
+// Imports a configuration file, wherever it is: JSON or a module. Node alone would read a module as CommonJS in many
+// sites' repositories, find no "meridian" outside the project, and refuse the imports without a file extension that
+// bundlers allow. It would also take every file for UTF-8, and replace the bytes that are not.
 
-import { type ResolveHookSync, registerHooks } from "node:module";
-import { pathToFileURL } from "node:url";
+import { type LoadHookSync, type ResolveHookSync, registerHooks } from "node:module";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { readText } from "../../../config/runtime/read-text.node.ts";
+import { jsonFault } from "./json-fault.ts";
 import { moduleFile } from "./locations.node.ts";
 
 const ENTRY = pathToFileURL(moduleFile("config/schema.ts")).href;
@@ -21,13 +24,40 @@ const find: ResolveHookSync = (specifier, context, next) => {
   }
 };
 
-/** The module at this absolute path. Rejects with Node's error if it cannot be found, parsed or evaluated. */
+/** A file that cannot be read with certainty. The message names the file, the place and the remedy. */
+export class UnreadableSource extends Error {}
+
+const isJson = (file: string): boolean => /\.json$/i.test(file);
+
+/** Whether a file is code or JSON that people edit. Installed packages are read as their authors tested them. */
+export const isOwnSource = (file: string): boolean =>
+  /\.(?:[cm]?[jt]sx?|json)$/i.test(file) && !/[\\/]node_modules[\\/]/.test(file);
+
+/** The text of such a file. Throws `UnreadableSource`. */
+export function sourceOf(file: string): string {
+  const read = readText(file);
+  if (read.kind === "unreadable") throw new UnreadableSource(read.detail);
+  const fault = isJson(file) ? jsonFault(read.text) : undefined;
+  if (fault === undefined) return read.text;
+  throw new UnreadableSource(`${file}, line ${fault.line}, column ${fault.column}: ${fault.detail}`);
+}
+
+const load: LoadHookSync = (url, context, next) => {
+  const known = url.endsWith(".ts") ? { ...context, format: "module-typescript" } : context;
+  if (!url.startsWith("file:") || !isOwnSource(fileURLToPath(url))) return next(url, known);
+  const source = sourceOf(fileURLToPath(url));
+  // Without a package's "type", Node tells a module by its syntax, which it cannot see in UTF-16.
+  const isModule = !known.format && url.endsWith(".js") && /^\s*export\s/m.test(source);
+  return { ...next(url, isModule ? { ...known, format: "module" } : known), source };
+};
+
+/**
+ * The module at this absolute path; JSON is its default export. Rejects with `UnreadableSource`, or with Node's error if
+ * a module cannot be found, parsed or evaluated.
+ */
 export async function importConfiguration(file: string): Promise<{ readonly default?: unknown }> {
-  const hooks = registerHooks({
-    resolve: find,
-    load: (url, context, next) =>
-      next(url, url.endsWith(".ts") ? { ...context, format: "module-typescript" } : context),
-  });
+  if (isJson(file)) return { default: JSON.parse(sourceOf(file)) };
+  const hooks = registerHooks({ resolve: find, load });
   try {
     return await import(pathToFileURL(file).href);
   } finally {

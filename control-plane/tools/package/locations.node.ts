@@ -15,6 +15,10 @@ const CODE = fileURLToPath(new URL("../../../", import.meta.url));
 const PACKAGE = resolve(CODE, IS_COMPILED ? "../.." : ".");
 const CONFIGURATION = "meridian.config.ts";
 
+/** A folder's configuration: the module, or else JSON. */
+const configurationIn = (folder: string): string | undefined =>
+  [CONFIGURATION, "meridian.config.json"].map((name) => join(folder, name)).find(existsSync);
+
 /** A file of the package that is not compiled, by its path in a clone. */
 export const packageFile = (path: string): string => join(PACKAGE, path);
 
@@ -37,7 +41,7 @@ const installedAt = upwardFrom(process.cwd())
 export const IS_CLONE: boolean = !IS_COMPILED && installedAt === undefined;
 
 function isProject(folder: string): boolean {
-  if (existsSync(join(folder, CONFIGURATION))) return true;
+  if (configurationIn(folder) !== undefined) return true;
   const file = join(folder, "package.json");
   if (!existsSync(file)) return false;
   const manifest = parseJson(readTextLeniently(file)) as Record<string, object | undefined> | undefined;
@@ -46,11 +50,13 @@ function isProject(folder: string): boolean {
 
 const folder = IS_CLONE ? PACKAGE : (upwardFrom(process.cwd()).find(isProject) ?? process.cwd());
 
+const configurationFolder = join(folder, IS_CLONE ? "config" : "");
+
 /** The user's files. None of them need exist. */
 export const PROJECT = {
   /** The clone, else the nearest folder that has a configuration or depends on Meridian, else the working folder. */
   folder,
-  configuration: join(folder, IS_CLONE ? "config" : "", CONFIGURATION),
+  configuration: configurationIn(configurationFolder) ?? join(configurationFolder, CONFIGURATION),
   state: join(folder, ".meridian"),
   /** For what is built. A site's own `dist` is not ours to write to. */
   output: join(folder, IS_CLONE ? "dist" : ".meridian"),

@@ -2,9 +2,9 @@
 // file gets a folder of its own, because wrangler keeps secrets and state beside the file. A site's own configuration
 // is never changed, and never taken for Meridian's: a deployment would replace the site.
 
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { readTextLeniently } from "../../../config/runtime/read-text.node.ts";
+import { readText, readTextLeniently } from "../../../config/runtime/read-text.node.ts";
 import { IS_CLONE, PROJECT, upwardFrom, withDocumentPaths } from "./locations.node.ts";
 
 /** The compatibility settings of wrangler.toml, so that nothing behaves differently locally. */
@@ -17,6 +17,13 @@ const OWN_FOLDER = "meridian-cdn";
 const SCRIPT = ".meridian/script/worker.js";
 
 const filesIn = (folder: string): string[] => NAMES.map((name) => join(folder, name)).filter(existsSync);
+
+/** Why wrangler, which knows only UTF-8, would misread one of its files; undefined if it would not, or there is none. */
+export function whyWranglerMisreads(file: string): string | undefined {
+  const read = readText(file);
+  if (read.kind === "unreadable") return read.code === "ENOENT" ? undefined : read.detail;
+  return readFileSync(file).includes(0) ? `${file} is UTF-16, which wrangler cannot read: save it as UTF-8` : undefined;
+}
 
 /** Where Meridian's wrangler configuration is, or would be written. */
 export function wranglerFile(project: string = PROJECT.folder): string {
@@ -72,7 +79,7 @@ name = "${name}"
 
 main = "${up}${SCRIPT}"
 no_bundle = true
-build = { command = "npx --no-install meridian build", watch_dir = ["${up}meridian.config.ts", "${up}meridian.worker.ts"] }
+build = { command = "npx --no-install meridian build", watch_dir = ["${up}${basename(PROJECT.configuration)}", "${up}meridian.worker.ts"] }
 compatibility_date = "${COMPATIBILITY.date}"
 compatibility_flags = ["${COMPATIBILITY.flags.join('", "')}"]
 preview_urls = false

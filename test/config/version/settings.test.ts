@@ -63,7 +63,7 @@ describe("a version", () => {
     [JSON.stringify({ ...SETTINGS, regions: {} }), { path: "regions", detail: expect.stringContaining("deploy it") }],
     [settingsText(pages({ origin: "gone" })), { path: "routes[1].origin" }],
     [settingsText(pages({ residency: ["apac"] })), { path: "routes[1].residency[0]" }],
-    [" ".repeat(LIMITS.versionCharacters + 1), { path: "" }],
+    [" ".repeat(LIMITS.versionBytes + 1), { path: "" }],
   ])("is refused with the place of the fault: %.60s", (text, fault) => {
     expect(withSettings(COMPILED, text)).toMatchObject({ kind: "invalid", errors: [fault] });
   });
@@ -145,4 +145,10 @@ describe("a route's stored responses", () => {
     const configs = history(pages(change), pages({ ...change, showKey: true }), SETTINGS);
     expect(new Set(configs.map((config) => keyIn(config))).size).toBe(1);
   });
+});
+
+test("a lost character is refused in a configuration, but a stored version with one stays usable", () => {
+  const settings = pages({ match: { paths: ["/b\uFFFDro/*"] } });
+  expect(validate({ ...COMPILED, ...settings })).toMatchObject({ errors: [{ path: "routes[1].match.paths[0]" }] });
+  expect(withSettings(COMPILED, settingsText(settings)).kind).toBe("valid");
 });

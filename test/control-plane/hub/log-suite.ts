@@ -64,6 +64,16 @@ const ids = (events: readonly ControlEvent[]): string[] => events.map(({ dot }) 
 
 export const LOG_SUITE: readonly LogCase[] = [
   {
+    name: "a version that is longer than a row is read back whole",
+    run(log, reopen) {
+      const dot = { hub: "weur.aaaa", counter: 1 };
+      const content = { settings: LONG, kept: {}, replaces: "0", by: "test" };
+      log.append([{ v: 1, kind: "version", dot, at: epochMillis(1), ...content }]);
+      const [read] = reopen().read(dot.hub, 0, 1);
+      equal(read?.kind === "version" && read.settings === LONG, true, "its settings are the same");
+    },
+  },
+  {
     name: "an empty log has no identity and knows nothing",
     run(log) {
       equal(log.identity(), undefined, "identity");

@@ -3,6 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { LIMITS } from "../../../config/limits.ts";
 import { epochMillis, seconds } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { decidedVersions } from "../../../control-plane/hub/rollout/own-version.ts";
@@ -17,6 +18,7 @@ import {
   mergedState,
   NO_MEMBERSHIP_STATE,
   stateAfterDropping,
+  versionsOf,
   withDecision,
   withEvent,
 } from "../../../control-plane/membership/membership-state.ts";
@@ -196,4 +198,22 @@ describe("drained regions", () => {
     expect(drainedRegions(withDecision(before, undrain))).toEqual([]);
     expect(decidedAt(before, "me", epochMillis(3))).toBe(3);
   });
+});
+
+test.each([
+  [LIMITS.earlierVersionCharacters, LIMITS.versionsKept],
+  [LIMITS.settingsBytes, 2],
+])("of unused versions with %i characters, a hub keeps %i", (characters, kept) => {
+  const content = { settings: " ".repeat(characters), kept: {}, replaces: "0", by: "test" };
+  let state = NO_MEMBERSHIP_STATE;
+  for (let counter = 1; counter <= 8; counter++) {
+    state = withEvent(state, {
+      v: 1,
+      kind: "version",
+      dot: { hub: OWN, counter },
+      at: epochMillis(counter),
+      ...content,
+    });
+  }
+  expect(versionsOf(state).size).toBe(kept);
 });

@@ -129,3 +129,41 @@ describe("rewrites", () => {
     expect(originPath(routeSchema.parse({ name: "a", origin: "b" }), "/api/a?b")).toBe("/api/a?b");
   });
 });
+
+describe("a long list", () => {
+  test("gives the rule that trying each in turn would give", () => {
+    const path = fc.stringMatching(/^\/[ab/]{0,3}$/);
+    const from = fc.tuple(path, fc.constantFrom("", "*")).map((parts) => parts.join(""));
+    fc.assert(
+      fc.property(fc.array(from, { minLength: 1, maxLength: 30 }), path, (froms, asked) => {
+        const matches = (one: string): boolean =>
+          one.endsWith("*") ? asked.startsWith(one.slice(0, -1)) : asked === one;
+        const first = froms.findIndex(matches);
+        const list = froms.map((one, place) => ({ from: one, to: `https://to.example/${place}` }));
+        expect(go({ paths: list }, `https://h${asked}`)).toBe(
+          first < 0 ? undefined : `302 https://to.example/${first}`,
+        );
+      }),
+    );
+  });
+
+  test("costs as many look-ups with 10,000 rules as with 10", () => {
+    const lookUps = (length: number): number => {
+      const from = (n: number): string => `/été/${String(n).padStart(5, "0")}${n % 2 === 0 ? "/*" : ""}`;
+      const prepared = rules({ paths: Array.from({ length }, (_, n) => ({ from: from(n), to: `/${n}` })) });
+      let count = 0;
+      const counted = <Rules extends ReadonlyMap<string, unknown>>(map: Rules): Rules => {
+        const get = (path: string): unknown => {
+          count += 1;
+          return map.get(path);
+        };
+        return { get } as Rules;
+      };
+      const watched = { ...prepared, exact: counted(prepared.exact), prefixes: counted(prepared.prefixes) };
+      const url = new URL(`https://h${from(length - 2).replace("*", "a")}`).href;
+      expect(redirectOf(watched, { url, method: "GET", secure: "yes" })?.location).toBe(`https://h/${length - 2}`);
+      return count;
+    };
+    expect([lookUps(10), lookUps(10_000)]).toEqual([2, 2]);
+  });
+});

@@ -2,12 +2,14 @@
 // in it. An invalid configuration stops the build.
 
 import { mkdir, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { Command } from "commander";
 import type { Config } from "../../../../config/schema/schema.ts";
 import { secretNames } from "../../../../config/schema/secrets.ts";
 import { compiledText } from "../../../../config/version/compiled.ts";
 import { makeStateFolder, moduleFile, PROJECT } from "../../package/locations.node.ts";
+import { whyWranglerMisreads, wranglerFile } from "../../package/wrangler-file.node.ts";
+import { EXIT } from "../exit-codes.ts";
 import { ownConfiguration } from "../own-configuration.node.ts";
 
 /** Adds `build`. */
@@ -23,13 +25,18 @@ async function build(command: Command): Promise<void> {
   const { bundleProject } = await import("../../local/prepare/bundle.node.ts");
   const { prepareWranglerDev } = await import("../../local/prepare/before-wrangler-dev.node.ts");
   const { config, input } = await ownConfiguration(command);
+  const isForDev = process.env.WRANGLER_COMMAND === "dev";
+  for (const file of [wranglerFile(), ...(isForDev ? [join(dirname(wranglerFile()), ".dev.vars")] : [])]) {
+    const misread = whyWranglerMisreads(file);
+    if (misread !== undefined) command.showHelpAfterError(false).error(`error: ${misread}`, { exitCode: EXIT.usage });
+  }
   const script = await bundleProject(moduleFile("edge/worker.ts"), PROJECT.configuration, compiledText(input));
   makeStateFolder();
   // wrangler uploads everything in this folder that looks like a module, so it has nothing else.
   const folder = join(PROJECT.output, "script");
   await mkdir(folder, { recursive: true });
   await writeFile(join(folder, "worker.js"), script);
-  if (process.env.WRANGLER_COMMAND !== "dev") return;
+  if (!isForDev) return;
   await prepareWranglerDev(config);
   await noteIgnoredSecrets(config);
 }

@@ -3,13 +3,16 @@
 
 import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
+import { upgradeSettings } from "../../../../config/legacy/settings.ts";
 import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
+import type { FixedSettings } from "../../../../config/version/fixed-settings.ts";
+import { whyTooLarge } from "../../../../config/version/size.ts";
 import type { ConfigState } from "../../../api/rollout/schemas.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { ROLLOUT_LIMITS } from "../../../hub/rollout/limits.ts";
 import { fieldsOf } from "../../../lists/batches.ts";
 import { readUrls } from "../../../lists/read-list.ts";
-import { DEFAULT_CONFIG } from "../../local/prepare/configuration.node.ts";
+import { DEFAULT_CONFIG, invalidFile } from "../../local/prepare/configuration.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import type { ApiAnswer, ApiClient } from "../client.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
@@ -18,10 +21,16 @@ import { CLI_LIMITS } from "../limits.ts";
 import { readListFile } from "../list-file.node.ts";
 import { readRun } from "../local-run.node.ts";
 import { noteOldSettings } from "../own-configuration.node.ts";
-import { checkSettings, readSettingsFile, settingsInRun, type WrittenSettings } from "../settings-file.node.ts";
+import {
+  checkSettings,
+  readSettingsFile,
+  settingsInRun,
+  unapplied,
+  type WrittenSettings,
+} from "../settings-file.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { differences } from "../text/config-differences.ts";
-import { differencesText, historyText, previewText, progressText } from "../text/config-text.node.ts";
+import { differencesText, historyText, previewText, progressText, unappliedText } from "../text/config-text.node.ts";
 import { wholeNumber } from "../whole-number.node.ts";
 
 interface ApplyOptions extends CommonOptions {
@@ -44,7 +53,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .description("change routes and origins while the CDN serves, without a deployment")
     .addHelpText(
       "after",
-      "\nRegions, shards and secrets need a deployment. A deployment with other routes or origins replaces what was applied here.\n\n" +
+      "\nAll other settings need a deployment. A deployment with other routes or origins replaces what was applied here.\n" +
+        "Exit code 3: the file has such a setting that differs, or a region does not use the version.\n\n" +
         "Examples:\n  npx meridian config diff\n  npx meridian config apply --comment 'images for a day'\n  npx meridian config history\n  npx meridian config rollback",
     );
   const subcommand = (name: string, description: string, examples: string): Command =>
@@ -119,12 +129,12 @@ interface ConfigCall {
 /** What a command prints, as JSON and for people, and its exit code. */
 interface Done {
   readonly kind: "done";
-  readonly value: unknown;
+  readonly value: object;
   readonly text: string;
   readonly code: number;
 }
 
-const done = (value: unknown, text: string, code: number = EXIT.done): Done => ({ kind: "done", value, text, code });
+const done = (value: object, text: string, code: number = EXIT.done): Done => ({ kind: "done", value, text, code });
 
 type FailedCall = Extract<ApiAnswer<unknown>, { readonly kind: "failed" }>;
 
@@ -145,21 +155,45 @@ async function run(
   }
 }
 
-async function readFileOf({ client, command, terminal }: ConfigCall, file?: string): Promise<WrittenSettings> {
+/** A file's routes and origins as the CDN would have them, and its other settings. */
+interface ReadFile {
+  readonly settings: WrittenSettings;
+  readonly fixed: FixedSettings;
+  /** Why they cannot be a version. */
+  readonly tooLarge: string | undefined;
+}
+
+async function readFileOf({ client, command, terminal }: ConfigCall, file?: string): Promise<ReadFile> {
   const run = readRun(terminal.folder);
   const started = run?.control === client.api ? run.startedFrom : undefined;
   const read = await readSettingsFile(file ?? started?.file ?? DEFAULT_CONFIG);
   if (read.kind === "unusable") return command.error(`error: ${read.lines.join("\n")}`, { exitCode: EXIT.usage });
-  noteOldSettings(command, read.settings);
-  return started === undefined ? read.settings : settingsInRun(read.settings, started);
+  noteOldSettings(command, upgradeSettings(read.settings).notices);
+  const checked = checkSettings(read.settings);
+  return {
+    settings: started === undefined ? read.settings : settingsInRun(read.settings, started),
+    fixed: read.fixed,
+    tooLarge: checked.kind === "valid" ? whyTooLarge(checked.config) : undefined,
+  };
+}
+
+/**
+ * Adds the file's settings that only a deployment changes. **Decided: they do not stop the routes and origins.** A
+ * change that waits for a deployment must not keep an urgent one from the regions.
+ */
+function withUnapplied(result: Done | FailedCall, fixed: FixedSettings, state: ConfigState): Done | FailedCall {
+  if (result.kind === "failed") return result;
+  const left = unapplied(fixed, state.fixedSettings);
+  const code = result.code === EXIT.done && left.needsDeployment !== undefined ? EXIT.partial : result.code;
+  return done({ ...result.value, ...left }, [result.text, ...unappliedText(left)].join("\n"), code);
 }
 
 async function diff(call: ConfigCall, file?: string): Promise<Done | FailedCall> {
-  const settings = await readFileOf(call, file);
+  const { settings, fixed } = await readFileOf(call, file);
   const checked = checkSettings(settings);
   if (checked.kind === "invalid") {
-    const faults = checked.errors.map(({ path, detail }) => `  ${path}: ${detail}`);
-    return call.command.error(["error: the file is invalid:", ...faults].join("\n"), { exitCode: EXIT.usage });
+    const { lines } = invalidFile("the file", checked.errors);
+    return call.command.error(`error: ${lines.join("\n")}`, { exitCode: EXIT.usage });
   }
   const state = await call.client.ask(ROUTES.config, {});
   if (state.kind === "failed") return state;
@@ -167,7 +201,8 @@ async function diff(call: ConfigCall, file?: string): Promise<Done | FailedCall>
   const present = await call.client.ask(ROUTES.version, { parameters: { id } });
   if (present.kind === "failed") return present;
   const found = differences(present.value, settings);
-  return done({ version: id, differences: found }, differencesText(id, found, call.terminal));
+  const shown = done({ version: id, differences: found }, differencesText(id, found, call.terminal));
+  return withUnapplied(shown, fixed, state.value);
 }
 
 async function apply(call: ConfigCall, file?: string): Promise<Done | FailedCall> {
@@ -178,17 +213,22 @@ async function apply(call: ConfigCall, file?: string): Promise<Done | FailedCall
   if (canary !== undefined && region === undefined)
     return usage(`unknown region ${canary}; use one of ${REGION_IDS.join(" ")}, or none`);
   if (urls !== undefined && !dryRun) return usage("--urls needs --dry-run");
-  const settings = await readFileOf(call, file);
+  const { settings, fixed, tooLarge } = await readFileOf(call, file);
+  if (tooLarge !== undefined) return usage(`the file is too large: ${tooLarge}`);
   if (dryRun) {
     const use = { command, terminal, api: client.api };
     const listed = urls === undefined ? undefined : fieldsOf(await readListFile(urls, readUrls, use)).urls;
     if (listed?.length === 0) return usage(`${urls} lists no URLs`);
     const answer = await client.ask(ROUTES.previewVersion, { body: { ...settings, urls: listed } });
-    return answer.kind === "failed" ? answer : done(answer.value, previewText(answer.value, terminal));
+    if (answer.kind === "failed") return answer;
+    const shown = done(answer.value, previewText(answer.value, terminal));
+    if (Object.keys(fixed).length === 0) return shown;
+    const state = await client.ask(ROUTES.config, {});
+    return state.kind === "failed" ? state : withUnapplied(shown, fixed, state.value);
   }
   const body = { ...settings, trialSeconds: watch, comment, canary: region };
   const answer = await client.ask(ROUTES.applyVersion, { body });
-  return answer.kind === "failed" ? answer : follow(call, answer.value);
+  return answer.kind === "failed" ? answer : withUnapplied(await follow(call, answer.value), fixed, answer.value);
 }
 
 /** Shows the progress until every region uses the version that was decided, or has said why it does not. */
@@ -208,7 +248,10 @@ async function follow({ client, terminal }: ConfigCall, first: ConfigState): Pro
     state = answer.value;
   }
   const text = progressText(state);
-  if (state.version === wanted) return done(state, text);
+  const isEverywhere = state.regions.every((region) => region.state === "in-force");
+  const isNowhere = state.regions.every((region) => region.state !== "in-force");
+  if (state.version === wanted)
+    return done(state, text, isEverywhere ? EXIT.done : isNowhere ? EXIT.failed : EXIT.partial);
   const why = text.includes(`${wanted}`) ? "" : `Version ${wanted} is not used: another one has replaced it.\n`;
   return done(state, `${why}${text}`, EXIT.failed);
 }

@@ -3,7 +3,7 @@
 
 import type { Command } from "commander";
 import { CONFIG_NAME, installedFile, shown } from "../../package/locations.node.ts";
-import { addWranglerFile } from "../../package/wrangler-file.node.ts";
+import { addWranglerFile, whyWranglerMisreads, wranglerFile } from "../../package/wrangler-file.node.ts";
 import type { DeployOptions } from "../deploy.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { ownConfiguration } from "../own-configuration.node.ts";
@@ -33,6 +33,8 @@ It deploys ${CONFIG_NAME}. ${shown(installedFile("docs/deploying.md"))} leads to
       // Imported here, so that the other commands do not load wrangler.
       const { deploy, processMachine } = await import("../deploy.node.ts");
       const { config } = await ownConfiguration(command);
+      const misread = whyWranglerMisreads(wranglerFile());
+      if (misread !== undefined) command.showHelpAfterError(false).error(`error: ${misread}`, { exitCode: EXIT.usage });
       const written = addWranglerFile();
       if (written !== undefined) terminal.err(`Wrote ${shown(written)}.`);
       terminal.exit(await deploy(options, config, processMachine));

@@ -71,6 +71,9 @@ async function init(
     terminal.err(message);
     terminal.exit(EXIT.failed);
   };
+  if (print !== true && DEFAULT_CONFIG.endsWith(".json")) {
+    return fail(`init writes a module, which would hide ${CONFIG_NAME}: remove that file, or use --print`);
+  }
   if (print !== true && force !== true && !(await mayReplace(DEFAULT_CONFIG))) {
     return fail(`${CONFIG_NAME} is no longer the example's: use --force to replace it, or --print`);
   }

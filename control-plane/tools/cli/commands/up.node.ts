@@ -4,7 +4,6 @@
 
 import { resolve } from "node:path";
 import { type Command, InvalidArgumentError } from "commander";
-import { upgradeSettings } from "../../../../config/legacy/settings.ts";
 import { LIMITS } from "../../../../config/limits.ts";
 import { printable } from "../../../../config/runtime/printable.ts";
 import { bytes } from "../../../../config/runtime/units.ts";
@@ -46,7 +45,10 @@ export function register(program: Command): void {
       `these regions instead of the configured ones, comma-separated (of ${REGION_IDS.join(" ")})`,
       parseRegions,
     )
-    .option("--config <file>", `configuration file (default: ${CONFIG_NAME}, else the example shop's)`)
+    .option(
+      "--config <file>",
+      `configuration file, a module or JSON (default: ${CONFIG_NAME}, else the example shop's)`,
+    )
     .option("--no-delay", "do not emulate network distances")
     .option("--port <number>", "the front door's port; all other ports shift with it", parsePort, DEFAULT_FRONT_DOOR)
     .option("--state <folder>", "folder for tokens and state (default: .meridian in the project)")
@@ -59,7 +61,7 @@ async function up(options: UpOptions): Promise<void> {
   outliveReader();
   const display = createDisplay(options.json === true);
   // Imported here, so that the other commands do not load a runtime that they never use.
-  const [{ launch }, { CannotLaunch }, { ownOrExample, loadConfiguration }, state] = await Promise.all([
+  const [{ launch }, { CannotLaunch }, { ownOrExample, loadConfiguration, noticesOf }, state] = await Promise.all([
     import("../../local/launcher.node.ts"),
     import("../../local/prepare/cannot-launch.ts"),
     import("../../local/prepare/configuration.node.ts"),
@@ -70,7 +72,7 @@ async function up(options: UpOptions): Promise<void> {
   if (loaded.kind === "unusable") return fail(2, ...loaded.lines);
   const { config = loaded.config, notices } = await adaptedFor(options, configFile, loaded.input);
   const chosen = chooseRegions(loaded.config, options.regions);
-  const outdated = upgradeSettings(loaded.input).notices;
+  const outdated = noticesOf(loaded);
   for (const text of [...outdated, ...notices, chosen.notice, noMajorityWarning(chosen.regions.length)]) {
     if (text !== undefined) display.event({ kind: "notice", text });
   }

@@ -5,12 +5,14 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { unstable_readConfig } from "wrangler";
 import { PROJECT } from "../../package/locations.node.ts";
-import { wranglerFile } from "../../package/wrangler-file.node.ts";
+import { whyWranglerMisreads, wranglerFile } from "../../package/wrangler-file.node.ts";
 import type { PlatformSettings } from "../platform-settings.ts";
 
 /** The settings of an environment, with those of the others; none if there is no file. Throws if it is invalid. */
 export function readSettings(environment: string | undefined, config: string = wranglerFile()): PlatformSettings {
   if (!existsSync(config)) return {};
+  const misread = whyWranglerMisreads(config);
+  if (misread !== undefined) throw new Error(misread);
   // An empty name is the main environment, whatever CLOUDFLARE_ENV says.
   const read = (env: string | undefined) => ({
     ...unstable_readConfig({ config, env: env ?? "" }, { hideWarnings: true }),

@@ -2,6 +2,7 @@
 // route does not change all others; a changed order is a difference of its own. A field that is missing has its
 // default.
 
+import { LIMITS } from "../../../../config/limits.ts";
 import { withFramework } from "../../../../config/schema/frameworks.ts";
 import { originSchema } from "../../../../config/schema/origin-schema.ts";
 import { routeSchema } from "../../../../config/schema/schema.ts";
@@ -41,6 +42,10 @@ function named({ origins, routes }: Compared): object {
 
 function* compare(path: string, from: unknown, to: unknown): Iterable<Difference> {
   if (JSON.stringify(from) === JSON.stringify(to)) return;
+  if (Array.isArray(from) && Array.isArray(to) && Math.max(from.length, to.length) > LIMITS.actionRules) {
+    yield* compareItems(path, from, to);
+    return;
+  }
   if (!isPlain(from) || !isPlain(to)) {
     yield { path, from: withoutDefaults(path, from), to: withoutDefaults(path, to) };
     return;
@@ -48,6 +53,30 @@ function* compare(path: string, from: unknown, to: unknown): Iterable<Difference
   for (const name of new Set([...Object.keys(from), ...Object.keys(to)])) {
     yield* compare(path === "" ? name : `${path}.${name}`, from[name], to[name]);
   }
+}
+
+/** Of a long list: the items that are gone or new, by their places, and the first of the others that has moved. */
+function* compareItems(path: string, from: readonly unknown[], to: readonly unknown[]): Iterable<Difference> {
+  const [earlier, later] = [itemsOf(from), itemsOf(to)];
+  for (const [key, place] of earlier) if (!later.has(key)) yield { path: `${path}[${place}]`, from: from[place] };
+  for (const [key, place] of later) if (!earlier.has(key)) yield { path: `${path}[${place}]`, to: to[place] };
+  const before = [...earlier].filter(([key]) => later.has(key));
+  const after = [...later].filter(([key]) => earlier.has(key));
+  const moved = before.findIndex(([key], index) => key !== after[index]?.[0]);
+  const [was, is] = [before[moved], after[moved]];
+  if (was !== undefined && is !== undefined) yield { path: `order of ${path}`, from: from[was[1]], to: to[is[1]] };
+}
+
+/** The place of each item, by its text and how often that came before. */
+function itemsOf(list: readonly unknown[]): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  return new Map(
+    list.map((item, place) => {
+      const text = JSON.stringify(item);
+      counts.set(text, (counts.get(text) ?? 0) + 1);
+      return [`${counts.get(text)} ${text}`, place];
+    }),
+  );
 }
 
 /** A whole route or origin that is new or gone: only the fields that say something about it. */

@@ -1,6 +1,8 @@
 // Formats versions of the configuration: what a file would change, how a change spreads, and the history.
 
 import type { ConfigState, Preview } from "../../../api/rollout/schemas.ts";
+import { CLI_LIMITS } from "../limits.ts";
+import type { Unapplied } from "../settings-file.node.ts";
 import type { Terminal } from "../terminal.node.ts";
 import type { Difference } from "./config-differences.ts";
 import { formatShare } from "./measures.ts";
@@ -10,15 +12,31 @@ type Colours = Pick<Terminal, "colours">;
 
 export function differencesText(version: string, found: readonly Difference[], { colours }: Colours): string {
   if (found.length === 0) return `No differences from version ${version}, which the regions use.`;
+  const { shownDifferences, differenceCharacters } = CLI_LIMITS;
+  const cut = (text: string): string =>
+    text.length <= differenceCharacters ? text : `${text.slice(0, differenceCharacters)}... (--json has all of it)`;
   const side = (sign: string, value: unknown): string[] =>
-    value === undefined ? [] : [`  ${sign} ${JSON.stringify(value)}`];
-  return found
+    value === undefined ? [] : [`  ${sign} ${cut(JSON.stringify(value))}`];
+  const lines = found
+    .slice(0, shownDifferences)
     .flatMap(({ path, from, to }) => [
       colours.bold(path),
       ...side("-", from).map(colours.red),
       ...side("+", to).map(colours.green),
-    ])
-    .join("\n");
+    ]);
+  const more = found.length - shownDifferences;
+  return [...lines, ...(more > 0 ? [`${more} more differences: --json lists all.`] : [])].join("\n");
+}
+
+/** A line for each kind of setting that a file has, and that no version changes. */
+export function unappliedText({ needsDeployment, notCompared }: Unapplied): string[] {
+  const remedy = "a deployment, or a restart of the local run";
+  return [
+    needsDeployment && `The file differs from the running CDN in ${needsDeployment.join(", ")}. That needs ${remedy}.`,
+    notCompared &&
+      `This CDN has an earlier release, so these were not compared: ${notCompared.join(", ")}. ` +
+        `A change of them needs ${remedy}.`,
+  ].filter((line) => line !== undefined);
 }
 
 export function previewText({ checked, changed }: Preview, terminal: Colours): string {

@@ -8,6 +8,7 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { type BuildFailure, build, formatMessages, type Plugin } from "esbuild";
+import { isOwnSource, sourceOf, UnreadableSource } from "../../package/import-configuration.node.ts";
 import { BUILT_DASHBOARD, IS_COMPILED, moduleFile } from "../../package/locations.node.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG } from "./configuration.node.ts";
 
@@ -56,6 +57,15 @@ const joined = (entry: string, own: string): Plugin => ({
     onResolve({ filter: /^meridian\/worker$/ }, () => ({ path: entry }));
     onResolve({ filter: new RegExp(`^${JOINED_ENTRY}$`) }, ({ path }) => ({ path, namespace: "joined" }));
     onLoad({ filter: /./, namespace: "joined" }, () => ({ contents, resolveDir: dirname(own) }));
+    // The bundler, like Node, would take the team's files for UTF-8.
+    onLoad({ filter: /\.[cm]?[jt]sx?$/, namespace: "file" }, ({ path }) => {
+      try {
+        return isOwnSource(path) ? { contents: sourceOf(path), loader: "default" } : undefined;
+      } catch (error) {
+        if (error instanceof UnreadableSource) return { errors: [{ text: error.message }] };
+        throw error;
+      }
+    });
   },
 });
 

@@ -1,13 +1,17 @@
-// Reads and validates a configuration file (TypeScript, which Node runs directly). Errors are returned as lines that
+// Reads and validates a configuration file (JSON, or a module that Node runs). Errors are returned as lines that
 // name the field, or the line of the file; nothing starts with an invalid configuration. **Decided: commands load it
 // only when they need it.** Otherwise a typo in it would stop `meridian purge`, which does not.
 
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { upgradeSettings } from "../../../../config/legacy/settings.ts";
+import { LIMITS } from "../../../../config/limits.ts";
 import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";
+import type { ConfigError } from "../../../../config/schema/schema-errors.ts";
 import { validate } from "../../../../config/schema/validate.ts";
-import { importConfiguration } from "../../package/import-configuration.node.ts";
+import { startedUnlimited, whyTooLarge } from "../../../../config/version/size.ts";
+import { importConfiguration, UnreadableSource } from "../../package/import-configuration.node.ts";
 import { moduleFile, PROJECT } from "../../package/locations.node.ts";
 
 /** The configuration used without `--config`. */
@@ -19,37 +23,68 @@ export const EXAMPLE_CONFIG: string = moduleFile("config/example.config.ts");
 /** The project's configuration file, or the example's until there is one. */
 export const ownOrExample = (): string => (existsSync(DEFAULT_CONFIG) ? DEFAULT_CONFIG : EXAMPLE_CONFIG);
 
+/** Why a file cannot be used. */
+export interface Unusable {
+  readonly kind: "unusable";
+  readonly lines: readonly string[];
+}
+
 export type LoadedConfig =
   /** `input` is the configuration as written, without defaults. */
-  | { readonly kind: "loaded"; readonly config: Config; readonly input: ConfigInput }
-  | { readonly kind: "unusable"; readonly lines: readonly string[] };
+  { readonly kind: "loaded"; readonly config: Config; readonly input: ConfigInput } | Unusable;
 
-/** Loads the file at `path`, which exports its configuration by default. Never rejects. */
-export async function loadConfiguration(path: string): Promise<LoadedConfig> {
-  const file = resolve(path);
-  let module: { readonly default?: unknown };
+/** What the file at this absolute path contains, not yet validated. Every command reads through this. Never rejects. */
+export async function readConfiguration(
+  file: string,
+): Promise<{ readonly kind: "read"; readonly content: unknown } | Unusable> {
   try {
-    module = await importConfiguration(file);
+    const { default: content } = await importConfiguration(file);
+    if (content !== undefined) return { kind: "read", content };
+    return unusable(`${file} has no default export: add export default defineConfig({ ... })`);
   } catch (error) {
     return unusable(whyUnreadable(file, error as Error));
   }
-  if (module.default === undefined)
-    return unusable(`${file} has no default export: add export default defineConfig({ ... })`);
-  const result = validate(module.default);
-  if (result.kind === "valid") return { kind: "loaded", config: result.config, input: module.default as ConfigInput };
+}
+
+/** Loads the file at `path`. Never rejects. */
+export async function loadConfiguration(path: string): Promise<LoadedConfig> {
+  const file = resolve(path);
+  const read = await readConfiguration(file);
+  if (read.kind === "unusable") return read;
+  const result = validate(read.content);
+  if (result.kind === "invalid") return invalidFile(file, result.errors);
+  const { config } = result;
+  const tooLarge = startedUnlimited(config) ? undefined : whyTooLarge(config);
+  if (tooLarge !== undefined) return unusable(`${file} is too large: ${tooLarge}`);
+  return { kind: "loaded", config, input: read.content as ConfigInput };
+}
+
+/** What the user should change in a configuration that works only because an earlier release took it. */
+export function noticesOf({ config, input }: Extract<LoadedConfig, { kind: "loaded" }>): readonly string[] {
+  const tooLarge = whyTooLarge(config);
+  const size = tooLarge === undefined ? [] : [`this configuration cannot be applied or rolled back to: ${tooLarge}`];
+  return [...upgradeSettings(input).notices, ...size];
+}
+
+/** The lines for a file's faults. One mistake in a generated list is a fault of each item, so only the first are listed. */
+export function invalidFile(file: string, errors: readonly ConfigError[]): Unusable {
+  const more = errors.length - LIMITS.problemErrors;
   return unusable(
     `${file} is not a valid configuration:`,
-    ...result.errors.map(({ path, detail }) => `  ${path}: ${detail}`),
+    ...errors.slice(0, LIMITS.problemErrors).map(({ path, detail }) => `  ${path}: ${detail}`),
+    ...(more > 0 ? [`  and ${more} more`] : []),
   );
 }
 
 /** One line for an error of the import, with the line in the file, which Node names in the stack only. */
-function whyUnreadable(file: string, { message, stack = "" }: Error): string {
+function whyUnreadable(file: string, error: Error): string {
   if (!existsSync(file)) return `There is no file ${file}`;
+  const { message, stack = "" } = error;
+  if (error instanceof UnreadableSource) return message;
   // The stack has the file's path or its URL, in which a space is written as %20.
   const [, after = ""] = stack.replaceAll(pathToFileURL(file).href, file).split(file);
   const [, line] = /^:(\d+)/.exec(after) ?? [];
   return `${file}${line === undefined ? "" : `:${line}`} cannot be read: ${message}`;
 }
 
-const unusable = (...lines: readonly string[]): LoadedConfig => ({ kind: "unusable", lines });
+const unusable = (...lines: readonly string[]): Unusable => ({ kind: "unusable", lines });

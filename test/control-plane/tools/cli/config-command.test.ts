@@ -1,9 +1,12 @@
 // `meridian config` against a fake API: what it sends, how it shows a change, and its exit codes.
 
+import { hash } from "node:crypto";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { validate } from "../../../../config/schema/validate.ts";
+import { fixedSettings } from "../../../../config/version/fixed-settings.ts";
 import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
 import { register } from "../../../../control-plane/tools/cli/commands/config.node.ts";
 import { type Answering, FakeApi, problemReply } from "./fake-api.ts";
@@ -104,6 +107,70 @@ describe("meridian config", () => {
     expect(shown.out).toMatch(/shop\.example\/a\?x=1 +key +\/a\?x=1 +\/a\n\n1 of 1 URLs would change\.$/);
   });
 
+  describe.each([[["diff"]], [["apply", "--dry-run"]], [["apply", "--canary", "none"]]])("%j", (words) => {
+    const WHOLE = { ...SETTINGS, regions: { weur: {}, enam: {} }, aliases: { "www.a.example": "a.example" } };
+    async function against(release: "this" | "earlier", file: object) {
+      const running = validate(WHOLE);
+      if (running.kind === "invalid") throw new Error("the running configuration is invalid");
+      const reported = {
+        ...state,
+        fixedSettings:
+          release === "this" ? await fixedSettings(running.config, (text) => hash("sha256", text)) : undefined,
+      };
+      const answering: Answering = ({ url }) => {
+        if (url === "/v1/config/versions") return { status: 202, body: reported };
+        if (url === "/v1/config/preview") return { status: 200, body: EXAMPLES.preview };
+        return { status: 200, body: url === "/v1/config" ? reported : { id: "0", ...SETTINGS } };
+      };
+      const { exit, out } = await run(answering, ...words, fileWith(file), "--json");
+      const { needsDeployment, notCompared } = JSON.parse(out);
+      return { exit, needsDeployment, notCompared };
+    }
+
+    test.each([
+      ["the same in another order", { ...WHOLE, regions: { enam: {}, weur: { shards: 4 } } }, undefined],
+      ["only origins and routes", SETTINGS, undefined],
+      ["a saved version", { id: "0", by: "ci", ...SETTINGS }, undefined],
+      ["a part with another setting", { ...SETTINGS, strictPaths: false }, ["strictPaths"]],
+      ["a whole file without the aliases", { ...WHOLE, aliases: undefined }, ["aliases"]],
+    ])("names what needs a deployment in %s", async (_name, file, needsDeployment) => {
+      expect(await against("this", file)).toEqual({ exit: needsDeployment ? 3 : 0, needsDeployment });
+    });
+
+    test("says what it cannot compare with an earlier release", async () => {
+      const file = { ...SETTINGS, strictPaths: false };
+      expect(await against("earlier", file)).toEqual({ exit: 0, notCompared: ["strictPaths"] });
+    });
+  });
+
+  test.each([
+    [["in-force", "unreachable"], 3],
+    [["in-force", "kept"], 3],
+    [["kept", "kept"], 1],
+  ])("a rollback that leaves the regions %j exits with %i", async (states, exit) => {
+    const regions = states.map((one, index) => ({ region: ["weur", "enam"][index], state: one, reason: "why" }));
+    expect(await run(() => ({ status: 202, body: { ...state, regions } }), "rollback")).toMatchObject({ exit });
+  });
+
+  test("diff shows of a long list only the items that change, and a change of their order", async () => {
+    const list = Array.from({ length: 100 }, (_, n) => ({ from: `/${n}`, to: "/" }));
+    const having = (paths: object[]) => ({
+      ...SETTINGS,
+      routes: [{ name: "pages", origin: "shop", actions: { redirect: { paths } } }],
+    });
+    const answering: Answering = ({ url }) => ({
+      status: 200,
+      body: url === "/v1/config" ? state : { id: "0", ...having(list) },
+    });
+    const changed = [{ from: "/new", to: "/" }, ...list.slice(0, 99).reverse()];
+    const { differences } = JSON.parse((await run(answering, "diff", fileWith(having(changed)), "--json")).out);
+    expect(differences).toMatchObject([
+      { path: "routes.pages.actions.redirect.paths[99]", from: { from: "/99" } },
+      { path: "routes.pages.actions.redirect.paths[0]", to: { from: "/new" } },
+      { path: "order of routes.pages.actions.redirect.paths", from: { from: "/0" }, to: { from: "/98" } },
+    ]);
+  });
+
   test("history lists versions, and which region used which", async () => {
     const shown = await run(() => ({ status: 200, body: state }), "history");
     expect(shown.out).toMatch(new RegExp(`${ID} +2026-11-20 10:20:00 +deploy +0`));
@@ -122,9 +189,11 @@ describe("meridian config", () => {
   });
 
   test.each([
-    [["apply", "gone.json"], "cannot be read"],
+    [["apply", "gone.json"], "There is no file"],
     [["apply", fileWith({ routes: [] })], "no origins"],
     [["diff", fileWith({ origins: null, routes: [] })], "no origins"],
+    [["apply", fileWith({ ...SETTINGS, aliasses: {} })], "aliasses: is unknown; did you mean aliases?"],
+    [["diff", fileWith({ ...SETTINGS, memoryMiB: 500 })], "memoryMiB: must be 100 or less"],
     [["apply", fileWith(SETTINGS), "--canary", "mars"], "unknown region mars"],
     [["apply", fileWith(SETTINGS), "--urls", "x"], "--urls needs --dry-run"],
   ])("refuses %j before it asks", async (args, message) => {

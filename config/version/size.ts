@@ -1,0 +1,32 @@
+// The size of routes and origins. One limit holds at a start, a deployment and `config apply`, so whatever runs can be
+// applied and rolled back to. **Decided: it counts the defaults, too.** A local run fills them in before it stores a
+// version, and a file must not fit in one place and fail in another.
+
+import { LIMITS } from "../limits.ts";
+import type { Config } from "../schema/schema.ts";
+
+/** The length of a text in UTF-8. */
+export function utf8Length(text: string): number {
+  let length = text.length;
+  for (let index = 0; index < text.length; index++) {
+    const unit = text.charCodeAt(index);
+    // Each half of a surrogate pair stands for two bytes.
+    if (unit >= 0x80) length += unit < 0x800 || (unit >= 0xd800 && unit <= 0xdfff) ? 1 : 2;
+  }
+  return length;
+}
+
+/** The sentence for routes and origins of this size, which is beyond the limit. */
+export const tooLarge = (bytes: number): string =>
+  `routes and origins may have ${LIMITS.settingsBytes} bytes as JSON with their defaults, but have ${bytes}: ` +
+  "replace redirects by patterns, or leave the rarest to the origin";
+
+/** Why valid routes and origins cannot be a version; undefined if they can. */
+export function whyTooLarge({ origins, routes }: Pick<Config, "origins" | "routes">): string | undefined {
+  const bytes = utf8Length(JSON.stringify({ origins, routes }));
+  return bytes > LIMITS.settingsBytes ? tooLarge(bytes) : undefined;
+}
+
+/** Whether release 0.3.0 started with these routes. It limited each list, but not their size. */
+export const startedUnlimited = ({ routes }: Pick<Config, "routes">): boolean =>
+  routes.every(({ actions }) => (actions?.redirect?.paths?.length ?? 0) <= LIMITS.actionRules);

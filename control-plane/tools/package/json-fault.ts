@@ -1,0 +1,112 @@
+// Finds the first fault of a JSON text (RFC 8259), with its place. `JSON.parse` names none for many faults, and of two
+// members with one name it keeps the last without a word, which would drop a rule.
+
+export interface JsonFault {
+  readonly line: number;
+  readonly column: number;
+  readonly detail: string;
+}
+
+const BLANKS = /[ \t\n\r]*/y;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: JSON allows none in a text.
+const TEXT_PART = /[^"\\\x00-\x1f]+|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4}/y;
+const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
+
+/** Undefined if the text is JSON, and no object has a name twice. */
+export function jsonFault(text: string): JsonFault | undefined {
+  const scanner = new Scanner(text);
+  const detail = scanner.scan();
+  if (detail === undefined) return undefined;
+  const lines = text.slice(0, scanner.at).split("\n");
+  return { line: lines.length, column: (lines.at(-1)?.length ?? 0) + 1, detail };
+}
+
+/** Its methods return the fault at `at`, if they meet one. */
+class Scanner {
+  at = 0;
+  readonly #text: string;
+  /** What is open, innermost last: an object with its names, or a list. */
+  readonly #open: (Set<string> | "list")[] = [];
+
+  constructor(text: string) {
+    this.#text = text;
+  }
+
+  scan(): string | undefined {
+    do {
+      const depth = this.#open.length;
+      const fault = this.#name() ?? this.#value() ?? (this.#open.length > depth ? undefined : this.#afterValue());
+      if (fault !== undefined) return fault;
+    } while (this.#open.length > 0);
+    this.#match(BLANKS);
+    return this.at === this.#text.length ? undefined : this.#expected("the end of the file");
+  }
+
+  #name(): string | undefined {
+    const names = this.#open.at(-1);
+    if (!(names instanceof Set)) return undefined;
+    if (!this.#take('"')) return this.#expected("a name in double quotes");
+    const start = this.at - 1;
+    const fault = this.#restOfText();
+    if (fault !== undefined) return fault;
+    const name = JSON.parse(this.#text.slice(start, this.at)) as string;
+    if (names.has(name)) {
+      this.at = start;
+      return `${JSON.stringify(name)} comes twice in one object, and the first would be ignored: join the two`;
+    }
+    names.add(name);
+    return this.#take(":") ? undefined : this.#expected('":"');
+  }
+
+  /** Reads a value, or opens it. */
+  #value(): string | undefined {
+    if (this.#take('"')) return this.#restOfText();
+    if (this.#take("{")) {
+      if (!this.#take("}")) this.#open.push(new Set());
+    } else if (this.#take("[")) {
+      if (!this.#take("]")) this.#open.push("list");
+    } else if (!this.#match(LITERAL)) return this.#expected("a value");
+    return undefined;
+  }
+
+  /** Closes objects and lists, up to the next comma. */
+  #afterValue(): string | undefined {
+    while (this.#open.length > 0 && !this.#take(",")) {
+      const end = this.#open.pop() === "list" ? "]" : "}";
+      if (!this.#take(end)) return this.#expected(`"," or "${end}"`);
+    }
+    return undefined;
+  }
+
+  #restOfText(): string | undefined {
+    while (this.#text[this.at] !== '"') {
+      if (this.#match(TEXT_PART)) continue;
+      return this.#text[this.at] === "\\" ? "a backslash must be written twice" : this.#expected("a closing quote");
+    }
+    this.at += 1;
+    return undefined;
+  }
+
+  #expected(what: string): string {
+    const code = this.#text.codePointAt(this.at);
+    if (code === undefined) return `expected ${what}, but the file ends`;
+    const found = String.fromCodePoint(code);
+    const shown = /[!-~]/.test(found) ? found : `U+${code.toString(16).toUpperCase().padStart(4, "0")}`;
+    const hint = /[/\]}]/.test(found) ? " (JSON has no comments, and no comma after the last item)" : "";
+    return `expected ${what}, but found ${shown}${hint}`;
+  }
+
+  #take(sign: string): boolean {
+    this.#match(BLANKS);
+    const isThere = this.#text[this.at] === sign;
+    if (isThere) this.at += 1;
+    return isThere;
+  }
+
+  #match(pattern: RegExp): boolean {
+    pattern.lastIndex = this.at;
+    const isThere = pattern.test(this.#text);
+    if (isThere) this.at = pattern.lastIndex;
+    return isThere;
+  }
+}
