@@ -62,12 +62,15 @@ function normalised(text: string): NormalUrl {
   return { kind: "url", url: spelt };
 }
 
+/** An escape with a small letter, or of an unreserved character. Rewriting all would be slow for many accents. */
+const ABNORMAL_ESCAPE = /%(?:[a-f]|[0-9A-F][a-f]|2[DE]|3[0-9]|[46][1-9A-F]|[57][0-9A]|5F|7E)/;
+
 /**
  * `%7e` becomes `~` and `%2f` becomes `%2F`: an escape of anything but an unreserved character stays (RFC 3986 section
  * 2.3). Right after a stray "%" every escape stays, or `%%36%31` would become `%61`, which has yet another normal form.
  */
 const normalEscapes = (text: string): string =>
-  text.includes("%")
+  text.includes("%") && ABNORMAL_ESCAPE.test(text)
     ? text.replace(/(%[0-9a-f]?)?%([0-9a-f]{2})/gi, (_, stray: string | undefined, digits: string) => {
         const character = String.fromCharCode(Number.parseInt(digits, 16));
         if (stray !== undefined) return `${stray}%${digits.toUpperCase()}`;

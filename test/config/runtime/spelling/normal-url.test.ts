@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { normaliseUrl, partsOfUrl, targetOfUrl } from "../../../../config/runtime/spelling/normal-url.ts";
+import { normaliseUrl, partsOfUrl, spellPart, targetOfUrl } from "../../../../config/runtime/spelling/normal-url.ts";
 
 const spelling = (text: string): string => {
   const result = normaliseUrl(text);
@@ -128,4 +128,12 @@ describe("a URL is normalised", () => {
       { numRuns: 5000 },
     );
   });
+});
+
+test("every escape has its normal form, in any case of its digits", () => {
+  const digits = [..."0123456789abcdefABCDEF"];
+  for (const pair of digits.flatMap((first) => digits.map((second) => first + second))) {
+    const character = String.fromCharCode(Number.parseInt(pair, 16));
+    expect(spellPart(`/%${pair}`)).toBe(/[\w.~-]/.test(character) ? `/${character}` : `/%${pair.toUpperCase()}`);
+  }
 });
