@@ -229,12 +229,10 @@ const OTHER_READERS = [
   "control-plane/tools/local/supervision/processes.node.ts",
   "control-plane/tools/package/wrangler-file.node.ts",
 ];
-/** Files that read a user's text by themselves, and should not. */
-const OWN_READERS = ["control-plane/tools/cli/settings-file.node.ts"];
 
 /** Reads that bypass the one reader, and so misread byte order marks, UTF-16 and invalid bytes. */
 export const fileReads: Rule = (files) =>
   files
-    .filter(({ path }) => !path.startsWith("test/") && ![READER, ...OTHER_READERS, ...OWN_READERS].includes(path))
+    .filter(({ path }) => !path.startsWith("test/") && ![READER, ...OTHER_READERS].includes(path))
     .filter(({ text }) => /\b(?:readFile|readFileSync|createReadStream)\b/.test(withoutComments(text)))
     .map(({ path }) => `${path} reads a file by itself: it should call readText of ${READER}`);

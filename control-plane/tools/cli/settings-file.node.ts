@@ -1,7 +1,6 @@
 // Reads the part of a configuration that can change at run time, from a configuration file or from JSON.
 
 import { hash } from "node:crypto";
-import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { isJsonObject } from "../../../config/legacy/json-members.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";

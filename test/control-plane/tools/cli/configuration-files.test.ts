@@ -7,6 +7,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { parseJson } from "../../../../config/runtime/parse-json.ts";
+import { bundleProject } from "../../../../control-plane/tools/local/prepare/bundle.node.ts";
 import { loadConfiguration, noticesOf } from "../../../../control-plane/tools/local/prepare/configuration.node.ts";
 import { jsonFault } from "../../../../control-plane/tools/package/json-fault.ts";
 import { whyWranglerMisreads } from "../../../../control-plane/tools/package/wrangler-file.node.ts";
@@ -95,4 +96,14 @@ test("wrangler's files must be UTF-8", () => {
   );
   expect([marked, whyWranglerMisreads(join(folder, "none"))]).toEqual([undefined, undefined]);
   for (const reason of [little, big, windows]) expect(reason).toMatch(/as UTF-8/);
+});
+
+test("the team's own Worker is bundled from UTF-16, and refused in Windows-1252", async () => {
+  const entry = save("entry.ts", "export default {};");
+  const bundle = (encode: (text: string) => Buffer): Promise<string> => {
+    save("meridian.worker.ts", encode('const path: string = "/büro";\nexport default { path };'));
+    return bundleProject(entry, join(folder, "meridian.config.json"));
+  };
+  expect(await bundle(SAVED.little)).toContain(String.raw`/b\xFCro`);
+  await expect(bundle(SAVED.windows)).rejects.toThrow("meridian.worker.ts, line 1 has a character");
 });
