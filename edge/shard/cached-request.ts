@@ -121,7 +121,7 @@ export class CachedRequest {
     for (;;) {
       switch (state.at) {
         case "look":
-          state = this.#look();
+          state = this.#parts.judge.hasLostLease(this.#request) ? await this.#lookAfterRenewal() : this.#look();
           break;
         case "lease":
           this.#request = await this.#parts.judge.withLease(this.#request);
@@ -134,6 +134,13 @@ export class CachedRequest {
           return state.answer;
       }
     }
+  }
+
+  /** The request has waited for so long that its lease has ended, as for an owner that turned out to be lost. */
+  async #lookAfterRenewal(): Promise<RequestState> {
+    const { judge } = this.#parts;
+    this.#request = await judge.withLease(this.#request);
+    return judge.trust(this.#request) === "refuse" ? this.#fail(FAILURES.cutOff) : this.#look();
   }
 
   #look(): RequestState {

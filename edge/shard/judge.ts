@@ -57,6 +57,11 @@ export class Judge {
     return { ...shardRequest, leaseState: await knowledge.ensure(request.context.vector, route) };
   }
 
+  /** Whether the lease under which a request began has ended. */
+  hasLostLease({ leaseState, route }: ShardRequest): boolean {
+    return leaseState.kind === "leased" && this.#ports.knowledge.leaseLeftFor(route) === 0;
+  }
+
   /** How far the stored responses can be trusted for this request. */
   trust({ leaseState, route, request }: ShardRequest): Trust {
     return trustOf(leaseState, route, request.context.tier, this.#ports.now());

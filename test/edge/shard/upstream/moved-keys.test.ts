@@ -21,7 +21,7 @@ class Region {
   readonly shards: readonly [ShardWorld, ShardWorld] = [this.#world(0), this.#world(1)];
   /** How shards asked each other. */
   readonly asked: RequestContext["askedAs"][] = [];
-  reply: ShardReply | undefined;
+  reply: ShardReply | Promise<ShardReply> | undefined;
 
   #world(shard: number): ShardWorld {
     const { config } = new ShardWorld();
@@ -139,6 +139,21 @@ test("a shard answers for an owner that is lost, but not for one that is overloa
   expect(statusOf(await stored(region.shards[0], "/a"))).toMatch(/^meridian-shard;hit/);
   region.reply = { kind: "overloaded" };
   expect((await stored(region.shards[0], "/a")).status).toBe(503);
+});
+
+test("a shard that has waited for a lost owner beyond its lease renews that before it answers", async () => {
+  const region = new Region();
+  await region.moveWith("/a");
+  const lost = Promise.withResolvers<ShardReply>();
+  region.reply = lost.promise;
+  const [world] = region.shards;
+  const sent = world.send("/a");
+  await world.settle();
+  region.purge({ kind: "tag", tag: "news" });
+  await region.pass(3_000);
+  lost.resolve({ kind: "lost" });
+  (await world.only()).answer(200, PAGE, "new");
+  expect(await textOf(await sent)).toBe("new");
 });
 
 test("the segments of a large object move like objects", async () => {
