@@ -431,7 +431,7 @@ export const SHARD_LIMITS = {
    * What a request takes of the flights' memory until its response begins, in the shard and in an edge in the same
    * isolate.
    */
-  requestBytes: 28 * KiB,
+  requestBytes: 32 * KiB,
   /**
    * How long a request waits for a fill if a stale response may be served after an error. The origin's own timeout is
    * made for long polls.
