@@ -3,14 +3,16 @@
 // would misread.
 
 import { readFileSync, writeFileSync } from "node:fs";
-import { misreadings } from "./compare.ts";
+import { misreadings, UNDERSTOOD } from "./compare.ts";
 import { FORMATS } from "./formats.ts";
 import { recordedReleases } from "./recorded.node.ts";
 
 const manifest = readFileSync(new URL("../../package.json", import.meta.url), "utf8");
 const { version } = JSON.parse(manifest) as { readonly version: string };
 const recorded = recordedReleases();
-const problems = recorded.flatMap(({ release, formats }) => misreadings(release, formats, FORMATS));
+const problems = recorded
+  .flatMap(({ release, formats }) => misreadings(release, formats, FORMATS))
+  .filter((difference) => UNDERSTOOD[difference] === undefined);
 if (recorded.some(({ release }) => release === version))
   problems.unshift(`release ${version} is recorded: raise the version in package.json`);
 if (problems.length === 0) {

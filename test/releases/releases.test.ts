@@ -9,20 +9,10 @@ import { decodePush } from "../../control-plane/meter/push.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import type { RequestContext, ResponseFacts } from "../../edge/tier/wire.ts";
 import { ShardWorld } from "../fixtures/shard-world.ts";
-import { misreadings } from "./compare.ts";
+import { misreadings, UNDERSTOOD } from "./compare.ts";
 import { FORMATS } from "./formats.ts";
 import { recordedReleases } from "./recorded.node.ts";
 import { type Extent, samples } from "./samples.ts";
-
-/** Differences that nodes of earlier releases handle safely although they do not know them, each with the reason. */
-const UNDERSTOOD: Readonly<Record<string, string>> = Object.fromEntries(
-  ["0.1.0", "0.2.0", "0.3.0"].flatMap((release) =>
-    ["/edge-lease", "/edge-lease answer"].map((message) => [
-      `${message} is gone, but nodes of ${release} still use it: keep it until no such node is left`,
-      "An edge that gets no lease sends every request to a shard.",
-    ]),
-  ),
-);
 
 const recorded = recordedReleases();
 if (recorded.length === 0) throw new Error("no release is recorded: npm run formats");
