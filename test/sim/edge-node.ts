@@ -5,6 +5,7 @@
 import { hash32 } from "../../config/runtime/hash.ts";
 import type { Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { longLeaseOf } from "../../config/schema/edge-lease.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { Cancellation } from "../../edge/body/in-flight.ts";
 import { Fields } from "../../edge/http/fields.ts";
@@ -195,7 +196,8 @@ export class EdgeNode {
     const delivered = (bytes: Uint8Array): void => {
       this.#around.releases.delivered(client.id, answer, releasedAt, bytes, admitted.demanded);
       this.#around.copies.delivered(client.id, answer);
-      this.#around.changes.delivered(served.region, client.askedAt, bytes);
+      const longLease = answer.facts?.answered.by === "edge" ? longLeaseOf(admitted.route) : undefined;
+      this.#around.changes.delivered(served.region, client.askedAt, bytes, longLease);
       this.#around.sharing.delivered(visit, answer, bytes);
     };
     client.status = answer.status;

@@ -1,8 +1,10 @@
 // Checks changes by unsafe methods: once a region has confirmed one, it answers no later request with an older version.
+// Under a long lease an edge may, until that ends.
 
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Findings } from "../findings.ts";
 import { type Origin, pathOf } from "../origin.ts";
+import { MOST_DRIFT } from "../plan.ts";
 import type { Scheduler } from "../scheduler.ts";
 
 interface Change {
@@ -29,15 +31,18 @@ export class ChangeChecks {
     this.#confirmed.push({ region, object, version, confirmedAt: this.#scheduler.now });
   }
 
-  /** A client that sent its request at `askedAt` gets these first bytes from `region`. */
-  delivered(region: RegionId, askedAt: number, bytes: Uint8Array): void {
+  /**
+   * A client that sent its request at `askedAt` gets these first bytes from `region`. `longLease`: in milliseconds, if
+   * an edge has answered on a route with one.
+   */
+  delivered(region: RegionId, askedAt: number, bytes: Uint8Array, longLease = 0): void {
     const content = this.#origin.contentOf(bytes);
     if (content === undefined) return;
     const change = this.#confirmed.find(
       (one) =>
         one.region === region &&
         one.object === content.object &&
-        one.confirmedAt < askedAt &&
+        one.confirmedAt + longLease * (1 + 2 * MOST_DRIFT) < askedAt &&
         one.version > content.version,
     );
     if (change === undefined) return;
