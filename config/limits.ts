@@ -158,7 +158,7 @@ export const LIMITS = {
   probedUrls: 4,
   /** Requests that a probe sends at once: an even number above the platform's six connections. */
   probeBurst: 8,
-  /** URLs of one prefetch, including those of its sitemaps; more are counted and omitted. */
+  /** URLs of one request for a prefetch, including those of its sitemaps; more are left to further requests. */
   prefetchUrls: 5_000,
   /** The same after the client has disconnected: the platform lets an invocation continue for 30 s. */
   prefetchUnheardMillis: 20_000,

@@ -5,6 +5,9 @@
 import type { Bytes, Millis } from "./units.ts";
 import type { RegionId } from "./world/regions.ts";
 
+/** A body that is read once. Reading throws if the body ends early, and leaving it cancels the rest. */
+export type Chunks = AsyncIterable<Uint8Array>;
+
 export interface WarmQuery {
   /** Absolute, as clients use it. */
   readonly url: string;
@@ -14,12 +17,12 @@ export interface WarmQuery {
   readonly from?: string;
   /** The id of a purge's receipt: older responses do not count as warm. */
   readonly after?: string;
-  /** Return the body if it has at most this many bytes. Routes that store nothing are then requested too. */
-  readonly keep?: Bytes;
+  /** The caller reads the body of a response with status 200. Routes that store nothing are then requested too. */
+  readonly keep?: true;
 }
 
 export type Warmed =
-  /** The response's body was read to its end. `stored` is absent if another request's fill decides it. */
+  /** Without `content`, the body was read to its end. `stored` is absent if another request's fill decides it. */
   | {
       readonly kind: "answered";
       readonly region: RegionId;
@@ -36,8 +39,8 @@ export type Warmed =
       readonly originHosts?: readonly string[];
       readonly bytes: Bytes;
       readonly took: Millis;
-      /** With `keep`, unless the body was larger. */
-      readonly content?: Uint8Array;
+      /** With `keep`: the body, which the caller must begin to read. */
+      readonly content?: Chunks;
     }
   /** The query is invalid for every client. */
   | { readonly kind: "invalid"; readonly parameter: "url" | "from" | "after"; readonly detail: string }

@@ -11,10 +11,10 @@ import { answerLines } from "./json-lines.worker.ts";
 import { API_LIMITS } from "./limits.ts";
 import type { ControlPorts } from "./ports.worker.ts";
 import { readPrefetchBody, whyNotServed } from "./prefetch/body.ts";
-import { PREFETCH_LIMITS } from "./prefetch/limits.ts";
 import type { PrefetchLine } from "./prefetch/lines.ts";
 import type { Prefetch } from "./prefetch/ports.ts";
 import { prefetch } from "./prefetch/prefetch.ts";
+import { textOf } from "./prefetch/sitemap-text.worker.ts";
 import { type ApiProblem, problem } from "./problems.ts";
 import { type Call, type Mount, mount, problemResponse } from "./route.worker.ts";
 import { ROUTES } from "./routes.ts";
@@ -61,34 +61,4 @@ function urlsOutside(token: TokenRecord, { urls, sitemap }: Prefetch): ApiProble
   if (sitemap !== undefined && !mayRead(token, sitemap)) errors.push({ pointer: "/sitemap", detail });
   if (errors.length === 0) return undefined;
   return problem("host-not-allowed", `the token ${token.name} may warm only URLs within its limits`, errors);
-}
-
-/** The first two bytes identify gzip (RFC 1952) and UTF-16 (XML 1.0 appendix F). Anything else must be UTF-8. */
-async function textOf(content: Uint8Array, most: number, layer = 0): Promise<string | undefined> {
-  const mark = ((content[0] ?? 0) << 8) | (content[1] ?? 0);
-  try {
-    if (mark === 0x1f8b) {
-      const inner = layer < PREFETCH_LIMITS.sitemapCodings ? await gunzip(content, most) : undefined;
-      return inner && (await textOf(inner, most, layer + 1));
-    }
-    const encoding = mark === 0xfffe ? "utf-16le" : mark === 0xfeff ? "utf-16be" : "utf-8";
-    return new TextDecoder(encoding, { fatal: true, ignoreBOM: false }).decode(content);
-  } catch (fault) {
-    // It cannot be decompressed or decoded.
-    if (fault instanceof TypeError) return undefined;
-    throw fault;
-  }
-}
-
-/** Undefined if the result has more than `most` bytes. */
-async function gunzip(content: Uint8Array, most: number): Promise<Uint8Array | undefined> {
-  const stream = new Blob([content as Uint8Array<ArrayBuffer>]).stream().pipeThrough(new DecompressionStream("gzip"));
-  const parts: Uint8Array<ArrayBuffer>[] = [];
-  let length = 0;
-  for await (const part of stream) {
-    length += part.byteLength;
-    if (length > most) return undefined;
-    parts.push(part as Uint8Array<ArrayBuffer>);
-  }
-  return new Uint8Array(await new Blob(parts).arrayBuffer());
 }

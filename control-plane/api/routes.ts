@@ -123,7 +123,7 @@ export const ROUTES = {
     responses: {
       200: {
         description:
-          "Progress, one JSON object per line, each with a `kind`: `began`, `sitemap`, `visited`, `passed-over`, `failed`, and last `ended`, whose `left` lists the URLs to request again",
+          "Progress, one JSON object per line, each with a `kind`: `began`, `sitemap`, `visited`, `passed-over`, `failed`, and last `ended`, whose `left` and `unread` list the URLs and sitemaps for further requests",
         content: { "application/jsonl": { schema: z.string() } },
       },
     },

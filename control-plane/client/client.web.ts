@@ -4,7 +4,6 @@
 
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import type { PrefetchLine } from "../api/prefetch/lines.ts";
-import { PrefetchSum } from "../api/prefetch/result.ts";
 import type { ROUTES } from "../api/routes.ts";
 import {
   faultOfServiceToken,
@@ -26,6 +25,7 @@ import type {
   Receipt,
   RegionList,
 } from "./messages.ts";
+import { bodyOf, listedUrls, PrefetchRun, partsOf } from "./prefetch-run.ts";
 import { type ApiCall, type CallAnswer, type CallFailure, callApi, jsonLinesOf } from "./transport.web.ts";
 
 export type * from "./messages.ts";
@@ -112,21 +112,18 @@ export class MeridianClient {
    * are no error.
    */
   async prefetch(request: PrefetchRequest): Promise<PrefetchResult> {
-    const { sitemap, ...rest } = request;
-    const sum = new PrefetchSum();
-    for (let body: PrefetchRequest | undefined = request; body !== undefined; ) {
+    const { urls = [], sitemap, ...rest } = request;
+    const parts = partsOf(listedUrls(urls), sitemap === undefined ? [] : [sitemap]);
+    // The API says what is wrong with an empty request.
+    const run = new PrefetchRun(parts.length === 0 ? [{ batch: [] }] : parts);
+    for (let part = run.next(); part !== undefined; part = run.next()) {
+      const body = { ...rest, ...bodyOf(part) };
       const timeoutMillis = CLIENT_LIMITS.clientPrefetchMillis;
       const isWhole = (text: string) => /"kind":"ended"[^\n]*\n$/.test(text);
       const { status, text } = await send(this.#options, { path: PATHS.prefetch, body, timeoutMillis }, isWhole);
-      let left: readonly string[] = [];
-      for (const json of jsonLinesOf(text)) {
-        const line = this.#read<PrefetchLine>({ status, json }, "kind");
-        sum.add(line);
-        if (line.kind === "ended") left = line.left;
-      }
-      body = left.length === 0 ? undefined : { ...rest, urls: left };
+      for (const json of jsonLinesOf(text)) run.add(this.#read<PrefetchLine>({ status, json }, "kind"));
     }
-    return sum.result;
+    return run.result;
   }
 
   /** The state of each region and its hub. */

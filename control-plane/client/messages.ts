@@ -10,7 +10,7 @@ import type { dryRunSchema, problemSchema, receiptSchema, regionListSchema } fro
 
 type Routes = typeof ROUTES;
 type PurgeOrder = Given<Routes["purge"]>["body"];
-type PrefetchOrder = Given<Routes["prefetch"]>["body"];
+type PrefetchOrder = Omit<Given<Routes["prefetch"]>["body"], "skip">;
 type ExplainQuestion = Given<Routes["explain"]>["query"];
 type ReceiptAnswer = z.output<typeof receiptSchema>;
 type DryRunAnswer = z.output<typeof dryRunSchema>;

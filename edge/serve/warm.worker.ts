@@ -9,8 +9,7 @@ import { ownRegion } from "../../config/runtime/node/nodes.worker.ts";
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import { listOf } from "../../config/runtime/structured.ts";
 import { bytes, millis } from "../../config/runtime/units.ts";
-import type { Warmed, WarmQuery } from "../../config/runtime/warming.ts";
-import { joined } from "../../origin/chunks.ts";
+import type { Chunks, Warmed, WarmQuery } from "../../config/runtime/warming.ts";
 import type { Body } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
 import { edgeConfig } from "../regions/edge-version.worker.ts";
@@ -88,8 +87,9 @@ async function warmVariant(
   );
   if (served.kind === "refused") return { kind: "failed", detail: served.detail };
   const { answer, region } = served;
-  const read = await readToEnd(answer.body, query.keep);
-  if (read === undefined) return { kind: "failed", detail: "the body ended early" };
+  const content = query.keep && answer.status === 200 ? chunksOf(answer.body) : undefined;
+  const length = content === undefined ? await lengthOf(answer.body) : 0;
+  if (length === undefined) return { kind: "failed", detail: "the body ended early" };
   const outcome = answer.facts?.answered.outcome ?? "bypass";
   const location = answer.status >= 300 && answer.status < 400 ? answer.fields.get("location") : undefined;
   return {
@@ -103,9 +103,9 @@ async function warmVariant(
       location !== undefined && URL.canParse(location, asked.url) ? new URL(location, asked.url).href : undefined,
     originHosts: originHostsOf(asked),
     others: browserVariants(asked.route, answer.fields),
-    bytes: bytes(read.length),
+    bytes: bytes(length),
     took: millis(now() - arrivedAt),
-    content: read.content,
+    content,
   };
 }
 
@@ -145,41 +145,38 @@ function admitted(
   return { ...admission, client: { scheme } };
 }
 
-/**
- * The length of a body, and the body itself if it is wanted and small enough. Undefined if it failed or took too long.
- */
-async function readToEnd(
-  body: Body,
-  keep: number | undefined,
-): Promise<{ readonly length: number; readonly content?: Uint8Array } | undefined> {
-  switch (body.kind) {
-    case "none":
-      return { length: 0, content: keep === undefined ? undefined : new Uint8Array() };
-    case "bytes": {
-      const { bytes: content } = body;
-      return { length: content.length, content: keep !== undefined && content.length <= keep ? content : undefined };
-    }
-    case "stream":
-      break;
-  }
+/** Throws if the body fails, takes too long or is truncated. */
+async function* chunksOf(body: Body): Chunks {
+  if (body.kind === "bytes") yield body.bytes;
+  if (body.kind !== "stream") return;
   const source = body.open();
-  const kept: Uint8Array[] = [];
-  let length = 0;
-  const stop = after(millis(LIMITS.warmBodyMillis), () => source.cancel());
+  let [length, isLate, isRead] = [0, false, false];
+  const stop = after(millis(LIMITS.warmBodyMillis), () => {
+    isLate = true;
+    source.cancel();
+  });
   try {
     for (let chunk = await source.read(); chunk !== undefined; chunk = await source.read()) {
       length += chunk.length;
-      if (keep !== undefined && length <= keep) kept.push(chunk);
+      yield chunk;
     }
-  } catch {
-    // The body is truncated, and no tier stores it.
-    return undefined;
+    isRead = true;
   } finally {
     stop();
+    if (!isRead) source.cancel();
   }
-  if (body.length !== undefined && length < body.length) return undefined;
-  if (keep === undefined || length > keep) return { length };
-  return { length, content: joined(kept, length) };
+  if (isLate || length < (body.length ?? 0)) throw new Error("the body ended early");
+}
+
+/** Reads a body to its end. Undefined if it does not get there, and then no tier stores it. */
+async function lengthOf(body: Body): Promise<number | undefined> {
+  let length = 0;
+  try {
+    for await (const chunk of chunksOf(body)) length += chunk.length;
+  } catch {
+    return undefined;
+  }
+  return length;
 }
 
 /** Whether the region's shard stores it now, by the shard's member of Cache-Status (RFC 9211 section 2.5). */

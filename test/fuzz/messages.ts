@@ -13,18 +13,18 @@ import { readCloudflarePurge } from "../../control-plane/api/compat/cloudflare.t
 import { readFastlyPurge } from "../../control-plane/api/compat/fastly.ts";
 import { readWait } from "../../control-plane/api/compat/wait.ts";
 import { readPrefetchBody } from "../../control-plane/api/prefetch/body.ts";
-import { readSitemap } from "../../control-plane/api/prefetch/sitemap.ts";
+import { InvalidSitemap, SitemapReader } from "../../control-plane/api/prefetch/sitemap.ts";
 import { type PurgeBody, readPurgeBody } from "../../control-plane/api/purges/purge-body.ts";
 import { answerShapes } from "../../control-plane/dashboard/build.node.ts";
 import { type AnswerName, faultIn } from "../../control-plane/dashboard/check.ts";
 import { problemOf } from "../../control-plane/dashboard/model.ts";
 import { answers, messages, queries } from "../../control-plane/hub/messages.ts";
 import { parseCursor } from "../../control-plane/hub/receipts/purge-list.ts";
+import { readList } from "../../control-plane/lists/read-list.ts";
 import { decodePush } from "../../control-plane/meter/push.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { scopeKey } from "../../control-plane/purge/scope.ts";
 import { register as registerSign } from "../../control-plane/tools/cli/commands/sign.node.ts";
-import { gatherScopes } from "../../control-plane/tools/cli/purge/purge-scopes.ts";
 import { judgeRun, judgeSecret } from "../../control-plane/tools/local/state/state-files.ts";
 import { canonicalUrls } from "../../edge/request/cache-key.ts";
 import { readAddressRecord } from "../../edge/route/geo/address-record.ts";
@@ -227,9 +227,14 @@ export const MESSAGES_TARGETS: readonly Target[] = [
       "<constructor>",
     ),
     (text) => {
-      const read = readSitemap(text, 10);
-      if (read.kind !== "invalid")
-        must(read.locations.length <= 10 && read.omitted >= 0, "names many:", read.locations.length);
+      const reader = new SitemapReader(0, 10);
+      try {
+        reader.add(text);
+        const { locations } = reader.end();
+        must(locations.length <= 10, "names many:", locations.length);
+      } catch (fault) {
+        if (!(fault instanceof InvalidSitemap)) throw fault;
+      }
     },
   ),
 
@@ -379,13 +384,11 @@ export const MESSAGES_TARGETS: readonly Target[] = [
 
   target(
     "scope-list",
-    fc.tuple(
-      textOf("url:", "prefix:", "tag:", "host:", "\n", "#", " ", "https://h/a", "everything"),
-      textOf("https://h/a"),
-    ),
-    ([list, url]) => {
-      const read = gatherScopes({ url: [url] }, list);
-      if (read.kind === "scopes") must(!read.scopes.everything, "a line purges everything:", list);
+    textOf("url:", "prefix:", "tag:", "host:", "\n", "#", " ", ",", '"', "/a", "https://h/a", "everything"),
+    (text) => {
+      const read = readList(text, { site: "https://h" });
+      if (read.kind === "invalid") must(/^line \d/.test(read.detail), "a refusal names no line:", read.detail);
+      else for (const scope of read.scopes) must(scope.value !== "", "a scope is empty:", scope);
     },
   ),
 

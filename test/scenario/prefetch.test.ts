@@ -3,6 +3,7 @@
 
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
+import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE } from "../../config/runtime/browser-fields.ts";
 import { API_LIMITS } from "../../control-plane/api/limits.ts";
@@ -11,7 +12,7 @@ import { cacheStatusOf, HIT, opaqueTagOf, type Running, regionOf, startCdn } fro
 
 let cdn: Running;
 let site: Server;
-let sitemaps: Readonly<Record<string, string>> = {};
+let sitemaps: Readonly<Record<string, string | Buffer>> = {};
 const asked: string[] = [];
 let underWay = 0;
 let mostAtOnce = 0;
@@ -173,5 +174,19 @@ describe("a prefetch", () => {
     const lines = await prefetch({ sitemap: url("/site/index.xml"), regions: ["enam"] });
     expect(lines.at(-1)).toMatchObject({ kind: "ended", warm: 2, failed: 0 });
     expect(asked.sort()).toEqual(["/site/a?b=1&c=2", "/site/b", "/site/index.xml", "/site/map.xml"]);
+  });
+
+  test.each([
+    ["/site/large.xml", (text: string) => text],
+    ["/site/large.xml.gz", gzipSync],
+  ])("reads %s of 50,000 URLs and 20 MB to its end", async (path, encode) => {
+    const translation = `<xhtml:link rel="alternate" hreflang="de" href="${url("/site/de/übersetzt")}"/>`.repeat(4);
+    const entries = Array.from(
+      { length: 50_000 },
+      (_, page) => `<url><loc>${url(`/site/${page}`)}</loc>${translation}</url>`,
+    );
+    sitemaps = { [path]: encode(`<urlset>${entries.join("\n")}</urlset>`) };
+    const lines = await prefetch({ sitemap: url(path), skip: 49_999, regions: ["weur"] });
+    expect(lines.slice(2)).toMatchObject([{ url: url("/site/49999") }, { kind: "ended", warm: 1, omitted: 0 }]);
   });
 });

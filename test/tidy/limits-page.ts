@@ -165,16 +165,21 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
   ],
   Prefetch: [
-    ["URLs", count(LIMITS.prefetchUrls), "A longer list is refused. Further URLs of sitemaps are counted and omitted."],
+    ["URLs, with those of sitemaps", count(LIST_LIMITS.listItems), "The rest of the sitemaps is counted and omitted."],
     [
-      "One call of the API",
+      "URLs and sitemaps in one call of the API",
+      `${count(LIMITS.prefetchUrls)} and ${count(PREFETCH_LIMITS.sitemaps)}`,
+      "A longer list is refused. The answer lists the rest of the sitemaps.",
+    ],
+    [
+      "Work of one call",
       `${count(PREFETCH_LIMITS.prefetchVisits)} visits (a URL in a region), or ${duration(PREFETCH_LIMITS.prefetchMillis)}`,
       "The answer lists the remaining URLs.",
     ],
     [
-      "Sitemaps",
-      `${count(PREFETCH_LIMITS.sitemaps)}, each of ${size(PREFETCH_LIMITS.sitemapBytes)} when decompressed`,
-      "The rest is not read.",
+      "A sitemap",
+      `${size(PREFETCH_LIMITS.sitemapBytes)} when decompressed, within ${count(PREFETCH_LIMITS.indexDepth)} indexes`,
+      "It is reported, and not read.",
     ],
     ["Redirects from one URL", count(PREFETCH_LIMITS.prefetchRedirects), "They are not followed."],
   ],

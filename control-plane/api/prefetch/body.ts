@@ -29,6 +29,9 @@ export const prefetchBodySchema = z
       description: "A sitemap or an index of them, on a configured route; its URLs are warmed as well",
       example: "https://shop.example/sitemap.xml",
     }),
+    skip: z.int().min(0).optional().meta({
+      description: "Locations at the start of `sitemap` to pass over, as an earlier answer's `unread` gives them",
+    }),
     regions: z.array(z.enum(REGION_IDS)).min(1).max(REGION_IDS.length).optional().meta({
       description: "All of the deployment's regions by default; with `from`, the one that serves a client from there",
     }),
@@ -61,7 +64,7 @@ export function readPrefetchBody(
   if (json.kind === "problem") return json;
   const parsed = readShape(prefetchBodySchema, json.value);
   if (!parsed.success) return invalidBody(parsed.error.issues.flatMap(faultsOf));
-  const { urls = [], sitemap, regions, from, after } = parsed.data;
+  const { urls = [], sitemap, skip, regions, from, after } = parsed.data;
   const errors: BodyError[] = [];
   const known = new Set<string>();
   const read = (written: string, pointer: string): string => {
@@ -79,6 +82,7 @@ export function readPrefetchBody(
   }
   if (urls.length === 0 && sitemapUrl === undefined)
     errors.push({ pointer: "", detail: "must have at least one URL, or a sitemap" });
+  if (skip !== undefined && sitemap === undefined) errors.push({ pointer: "/skip", detail: "needs a sitemap" });
   if (errors.length > 0) return invalidBody(errors);
   const all = regionsOf(config);
   return {
@@ -86,6 +90,7 @@ export function readPrefetchBody(
     prefetch: {
       urls: [...known],
       sitemap: sitemapUrl,
+      skip,
       regions: regions === undefined ? (from === undefined ? all : undefined) : [...new Set(regions)],
       from,
       after,

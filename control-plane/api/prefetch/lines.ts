@@ -7,6 +7,11 @@ import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 const region = z.enum(REGION_IDS);
 const count = z.int().min(0);
 
+/** The rest of a sitemap or an index: a request with `sitemap` and `skip` continues with its other `locations`. */
+const unreadSchema = z.object({ sitemap: z.string(), skip: count, locations: count });
+
+export type Unread = z.output<typeof unreadSchema>;
+
 export const prefetchLineSchema = z
   .discriminatedUnion("kind", [
     z.object({
@@ -67,8 +72,9 @@ export const prefetchLineSchema = z
       bytes: count,
       /** URLs that were not reached: request these again. */
       left: z.array(z.string()),
-      /** URLs of sitemaps beyond the limit of one prefetch. */
+      /** Locations of sitemaps and indexes beyond the limits of one request, and where they are. */
       omitted: count,
+      unread: z.array(unreadSchema).optional(),
     }),
   ])
   .meta({
@@ -94,7 +100,7 @@ export const prefetchResultSchema = z
     }),
     failed: count.meta({ description: "No answer, or a status of 400 or more" }),
     bytes: count,
-    omitted: count.meta({ description: "URLs of sitemaps beyond the limit of one prefetch" }),
+    omitted: count.meta({ description: "URLs and sitemaps beyond the limit of one prefetch" }),
     failures: z.array(z.strictObject({ url: z.string(), region: z.string().optional(), detail: z.string() })),
   })
   .meta({ id: "PrefetchResult" });

@@ -2,7 +2,7 @@
 // (../prefetch.worker.ts), and tests provide fakes.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
-import type { Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
+import type { Chunks, Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { PrefetchLine } from "./lines.ts";
 
@@ -10,6 +10,8 @@ import type { PrefetchLine } from "./lines.ts";
 export interface Prefetch {
   readonly urls: readonly string[];
   readonly sitemap?: string;
+  /** Locations of the sitemap that earlier requests have taken. */
+  readonly skip?: number;
   /** Undefined: for each URL the region that would serve a client from `from`. */
   readonly regions: readonly RegionId[] | undefined;
   readonly from?: string;
@@ -18,8 +20,8 @@ export interface Prefetch {
 
 export interface PrefetchPorts {
   warm(query: WarmQuery): Promise<Warmed>;
-  /** The text of a sitemap, decompressed if needed; undefined if it is not text, or larger than `most`. */
-  textOf(content: Uint8Array, most: number): Promise<string | undefined>;
+  /** The text of a sitemap, decompressed if needed. Throws `InvalidSitemap` if it has none. */
+  textOf(content: Chunks): AsyncIterable<string>;
   /** Whether the token may request this URL. */
   mayRequest(url: string): boolean;
   /** Replaces an alias in a normalised URL by its site's host. By default there are no aliases. */

@@ -25,9 +25,8 @@ export async function prefetch(wanted: Prefetch, ports: PrefetchPorts): Promise<
   const ended = { kind: "ended" as const, warm: 0, unstored: 0, passedOver: 0, failed: 0, bytes: 0, omitted: 0 };
 
   const urls = new Set(wanted.urls);
-  if (wanted.sitemap !== undefined) {
-    ended.omitted = await addSitemapUrls(wanted.sitemap, urls, { wanted, ports, send, isTimeUp });
-  }
+  const unread = await addSitemapUrls(urls, { wanted, ports, send, isTimeUp });
+  for (const { locations } of unread) ended.omitted += locations;
   const list = [...urls];
   const perUrl = wanted.regions?.length ?? 1;
   const taken = Math.min(list.length, Math.max(1, Math.floor(PREFETCH_LIMITS.prefetchVisits / perUrl)));
@@ -55,7 +54,7 @@ export async function prefetch(wanted: Prefetch, ports: PrefetchPorts): Promise<
   };
   await Promise.all(Array.from({ length: Math.max(1, ports.concurrency) }, work));
   const left = [...new Set(visits.slice(next).map(({ url }) => url)), ...list.slice(taken)];
-  await send({ ...ended, left });
+  await send({ ...ended, left, unread: unread.length === 0 ? undefined : unread });
 }
 
 interface Visit {

@@ -1,14 +1,13 @@
-// Collects the URLs of a sitemap, or of all sitemaps below an index. Sitemaps come through the CDN, so nothing but
-// configured origins is ever fetched. Each is read once, whatever cycles the indexes have. Every URL and sitemap that
-// is left out is reported or counted.
+// Collects the URLs of a sitemap, or of all sitemaps below an index, as far as one request may. Sitemaps come through
+// the CDN, so nothing but configured origins is ever fetched. Each is read once, whatever cycles the indexes have. Every
+// URL and sitemap that is left out is reported, or left to a further request.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { bytes } from "../../../config/runtime/units.ts";
 import { PREFETCH_LIMITS } from "./limits.ts";
-import type { PrefetchLine } from "./lines.ts";
+import type { PrefetchLine, Unread } from "./lines.ts";
 import type { Prefetch, PrefetchPorts } from "./ports.ts";
 import { onSite, publicHostOf, type WrittenIn, warmFollowing } from "./site-urls.ts";
-import { readSitemap, type Sitemap } from "./sitemap.ts";
+import { InvalidSitemap, type Sitemap, SitemapReader } from "./sitemap.ts";
 
 /** The request whose sitemaps are read, and where their results go. */
 export interface SitemapReading {
@@ -18,57 +17,59 @@ export interface SitemapReading {
   readonly isTimeUp: () => boolean;
 }
 
-/** Adds the URLs of the sitemap `first` to `urls`, and returns how many were beyond the limit. */
-export async function addSitemapUrls(first: string, urls: Set<string>, reading: SitemapReading): Promise<number> {
-  const { ports, send, isTimeUp } = reading;
-  const count = { read: 0, listed: 0, refused: 0, omitted: 0, unqueued: 0 };
-  // The loop also visits the sitemaps that it adds.
-  const sitemaps = new Set([first]);
-  for (const url of sitemaps) {
-    if (count.read > 0 && (urls.size + count.refused >= LIMITS.prefetchUrls || isTimeUp())) break;
-    count.read += 1;
-    const found = await fetchSitemap(url, reading);
-    if (found.kind === "invalid") {
-      count.refused += 1;
-      await send({ kind: "no-sitemap", url, detail: found.detail });
-      continue;
-    }
-    const { locations, omitted, source, publicHost } = found;
-    const [into, most, beyond] =
-      found.kind === "index"
-        ? ([sitemaps, PREFETCH_LIMITS.sitemaps, "unqueued"] as const)
-        : ([urls, LIMITS.prefetchUrls, "omitted"] as const);
-    for (const location of locations) {
-      const listed = onSite(location, source, ports);
-      if (listed.kind !== "url") {
-        count.refused += 1;
-        await send(listed);
-      } else if (into.size < most || into.has(listed.url)) into.add(listed.url);
-      else count[beyond] += 1;
-    }
-    count[beyond] += omitted;
-    if (found.kind === "urls") count.listed += locations.length;
+/** Adds the URLs of the request's sitemap to `urls`, and returns the rest of each file in which it stopped. */
+export async function addSitemapUrls(urls: Set<string>, reading: SitemapReading): Promise<Unread[]> {
+  const { wanted, ports, send, isTimeUp } = reading;
+  const sitemaps = new Set<string>();
+  const unread: Unread[] = [];
+  let [refused, pages] = [0, 0];
+  const refuse = (line: PrefetchLine): Promise<void> => {
+    refused += 1;
+    return send(line);
+  };
+  const isFull = (): boolean => unread.length > 0 || urls.size + refused >= LIMITS.prefetchUrls;
+
+  async function read(url: string, skip: number, depth: number): Promise<void> {
+    sitemaps.add(url);
+    const found = await fetchSitemap(url, skip, reading);
+    if (found.kind === "invalid") return refuse({ kind: "no-sitemap", url, detail: found.detail });
+    const { kind, locations, omitted, source, publicHost } = found;
     await send({ kind: "sitemap", url, locations: locations.length, omitted, publicHost });
+    if (kind === "index" && depth === PREFETCH_LIMITS.indexDepth) {
+      return refuse({ kind: "no-sitemap", url, detail: `it is an index within ${depth} others` });
+    }
+    if (kind === "urls") pages += locations.length;
+    let taken = 0;
+    for (const location of locations) {
+      // An index gives at least one sitemap, so that every request gets further.
+      const isOver = kind === "index" && taken > 0 && (sitemaps.size >= PREFETCH_LIMITS.sitemaps || isTimeUp());
+      if (isOver || isFull()) break;
+      taken += 1;
+      const listed = onSite(location, source, ports);
+      if (listed.kind !== "url") await refuse(listed);
+      else if (kind === "urls") urls.add(listed.url);
+      else if (!sitemaps.has(listed.url)) await read(listed.url, 0, depth + 1);
+    }
+    const rest = locations.length + omitted - taken;
+    if (rest > 0) unread.push({ sitemap: url, skip: skip + taken, locations: rest });
   }
-  const unread = sitemaps.size - count.read + count.unqueued;
-  if (unread > 0) await send({ kind: "no-sitemap", url: first, detail: unreadText(unread) });
-  else if (count.listed + count.refused === 0)
-    await send({ kind: "no-sitemap", url: first, detail: "it lists no URLs" });
-  return count.omitted;
+
+  const { sitemap, skip = 0 } = wanted;
+  if (sitemap === undefined) return [];
+  await read(sitemap, skip, 0);
+  if (skip + pages + refused + unread.length === 0) {
+    await send({ kind: "no-sitemap", url: sitemap, detail: "it lists no URLs" });
+  }
+  return unread;
 }
 
-const unreadText = (unread: number): string =>
-  `the last ${unread} of its sitemaps are beyond the limits of one prefetch (${PREFETCH_LIMITS.sitemaps} sitemaps, ` +
-  `${LIMITS.prefetchUrls} URLs, ${PREFETCH_LIMITS.prefetchMillis / 1000} s): prefetch them one by one`;
-
 type FetchedSitemap =
-  | Extract<Sitemap, { kind: "invalid" }>
-  | (Exclude<Sitemap, { kind: "invalid" }> & { readonly source: WrittenIn; readonly publicHost: string | undefined });
+  | { readonly kind: "invalid"; readonly detail: string }
+  | (Sitemap & { readonly source: WrittenIn; readonly publicHost: string | undefined });
 
-async function fetchSitemap(first: string, { wanted, ports }: SitemapReading): Promise<FetchedSitemap> {
+async function fetchSitemap(first: string, skip: number, { wanted, ports }: SitemapReading): Promise<FetchedSitemap> {
   const { from, after } = wanted;
-  const keep = bytes(PREFETCH_LIMITS.sitemapBytes);
-  const { url, warmed } = await warmFollowing({ url: first, keep, from, after }, ports);
+  const { url, warmed } = await warmFollowing({ url: first, keep: true, from, after }, ports);
   const invalid = (detail: string): FetchedSitemap => ({
     kind: "invalid",
     detail: url === first ? detail : `after a redirect to ${url}, ${detail}`,
@@ -77,13 +78,15 @@ async function fetchSitemap(first: string, { wanted, ports }: SitemapReading): P
   if (warmed.kind !== "answered") return invalid(warmed.detail);
   const { status, redirect, content, originHosts = [] } = warmed;
   if (redirect !== undefined) return invalid(`it redirects to ${redirect}, outside its site or the token's limits`);
-  if (status !== 200) return invalid(`the response has status ${status}`);
-  const tooLarge = `it has more than ${keep} bytes`;
-  if (content === undefined) return invalid(tooLarge);
-  const text = await ports.textOf(content, keep);
-  if (text === undefined) return invalid(`${tooLarge}, or is not text in UTF-8 or UTF-16`);
-  const sitemap = readSitemap(text, LIMITS.prefetchUrls);
-  if (sitemap.kind === "invalid") return invalid(sitemap.detail);
+  if (content === undefined) return invalid(`the response has status ${status}`);
+  const reader = new SitemapReader(skip, LIMITS.prefetchUrls);
+  let sitemap: Sitemap;
+  try {
+    for await (const piece of ports.textOf(content)) reader.add(piece);
+    sitemap = reader.end();
+  } catch (fault) {
+    return invalid(fault instanceof InvalidSitemap ? fault.message : "the body ended early");
+  }
   const publicHost = publicHostOf(sitemap.locations, ports);
   return { ...sitemap, publicHost, source: { url, otherNames: originHosts.concat(publicHost ?? []) } };
 }

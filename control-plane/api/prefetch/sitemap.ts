@@ -1,97 +1,143 @@
 // Reads a sitemap (sitemaps.org protocol 0.9): the `<loc>` of each `<url>`, or of each `<sitemap>` of an index. It is a
 // scanner rather than an XML library, because little is needed and much must be refused. Document types are an error,
-// and so is every entity except XML's own five. Nesting is limited, and memory is bounded by the text. Elements of
-// other vocabularies (`image:loc`) are ignored. Text that is not well-formed is invalid as a whole. A sitemap
-// may also be plain text, with one URL on each line.
+// and so is every entity in a location except XML's own five. Elements of other vocabularies (`image:loc`) are ignored.
+// Text that is not well-formed is invalid as a whole. A sitemap may also be plain text, with one URL on each line.
+// The text comes in pieces, and only the wanted locations are kept.
 
+import { LIMITS } from "../../../config/limits.ts";
 import { PREFETCH_LIMITS } from "./limits.ts";
 
-export type Sitemap =
-  /** `locations` are distinct and in order, at most `most`; `omitted` counts those beyond that. */
-  | { readonly kind: "urls" | "index"; readonly locations: readonly string[]; readonly omitted: number }
-  | { readonly kind: "invalid"; readonly detail: string };
+export interface Sitemap {
+  readonly kind: "urls" | "index";
+  /** The wanted ones, in order. */
+  readonly locations: readonly string[];
+  /** Locations after those. */
+  readonly omitted: number;
+}
 
-const invalid = (detail: string): Sitemap => ({ kind: "invalid", detail });
+/** Its message says why a response is no sitemap. */
+export class InvalidSitemap extends Error {}
 
 /** The possible root elements, each with the element that contains a location. */
-const ENTRIES: Readonly<Record<string, { readonly kind: "urls" | "index"; readonly entry: string }>> = {
+const ENTRIES: Readonly<Record<string, { readonly kind: Sitemap["kind"]; readonly entry: string }>> = {
   urlset: { kind: "urls", entry: "url" },
   sitemapindex: { kind: "index", entry: "sitemap" },
 };
 
-/** Reads the text of a sitemap. */
-export function readSitemap(text: string, most: number): Sitemap {
-  if (/^\s*<(?:!doctype\s+)?html/i.test(text)) return invalid("it is an HTML page, not a sitemap");
-  return /^\s*https?:\/\//i.test(text) ? readLines(text, most) : readXml(text, most);
-}
+/** Text, character data, a comment, an instruction or a tag, whose attributes may have a quoted `>`. */
+const TOKEN =
+  /([^<]+)|<!\[CDATA\[(.*?)\]\]>|<!--.*?-->|<\?.*?\?>|<(\/?)([^\s<>/="'!?]+)(?=[\s/>])[^<>"']*(?:(?:"[^"]*"|'[^']*')[^<>"']*)*>/sy;
 
-function readLines(text: string, most: number): Sitemap {
-  const locations = new Set<string>();
-  let omitted = 0;
-  for (const [line] of text.matchAll(/\S[^\r\n]*/g)) {
-    const location = line.trimEnd();
-    if (locations.size < most) locations.add(location);
-    else if (!locations.has(location)) omitted += 1;
+/** Enough to tell XML from a list of URLs and from a page. */
+const START_CHARACTERS = 32;
+
+/** Reads the text of one sitemap. Its methods throw `InvalidSitemap`. */
+export class SitemapReader {
+  readonly #skip: number;
+  readonly #most: number;
+  readonly #locations: string[] = [];
+  #count = 0;
+  /** The end of the text so far, which is no whole line or token yet. */
+  #rest = "";
+  #format: "lines" | "xml" | undefined;
+  readonly #open: string[] = [];
+  #root: string | undefined;
+  /** The text of the open element, if that is a location. */
+  #location: string | undefined;
+
+  /** Keeps at most `most` locations, after the first `skip`. */
+  constructor(skip: number, most: number) {
+    this.#skip = skip;
+    this.#most = most;
   }
-  return { kind: "urls", locations: [...locations], omitted };
-}
 
-function readXml(text: string, most: number): Sitemap {
-  const locations = new Set<string>();
-  const open: string[] = [];
-  let root: string | undefined;
-  let omitted = 0;
-  let content = "";
-  let at = text.startsWith("\uFEFF") ? 1 : 0;
-  while (at < text.length) {
-    if (text[at] !== "<") {
-      const end = indexOr(text, "<", at);
-      const characters = plainText(text.slice(at, end));
-      if (characters === undefined) return invalid("it has an entity that XML does not define");
-      if (open.length === 0 && characters.trim() !== "") return invalid("it has text outside the root element");
-      content += characters;
-      at = end;
-      continue;
+  add(piece: string): void {
+    this.#rest += piece;
+    this.#scan(false);
+    if (this.#rest.length + (this.#location?.length ?? 0) > PREFETCH_LIMITS.sitemapTokenCharacters) {
+      throw new InvalidSitemap("a line, text or tag is malformed or too long");
     }
-    const special = SPECIAL.find(({ begin }) => text.startsWith(begin, at));
-    if (special !== undefined) {
-      const end = text.indexOf(special.end, at + special.begin.length);
-      if (end < 0) return invalid(`${special.begin} has no end`);
-      if (special.isText) content += text.slice(at + special.begin.length, end);
-      at = end + special.end.length;
-      continue;
+  }
+
+  end(): Sitemap {
+    this.#scan(true);
+    const locations = this.#locations;
+    const omitted = Math.max(0, this.#count - this.#skip - locations.length);
+    if (this.#format === "lines") return { kind: "urls", locations, omitted };
+    if (this.#rest !== "") throw new InvalidSitemap("a tag is malformed or has no end");
+    if (this.#root === undefined || this.#open.length > 0) throw new InvalidSitemap("it is incomplete");
+    const entries = entriesOf(this.#root);
+    if (entries !== undefined) return { kind: entries.kind, locations, omitted };
+    throw new InvalidSitemap(`the root element is ${this.#root.slice(0, 64)}, not urlset or sitemapindex`);
+  }
+
+  #scan(isWhole: boolean): void {
+    if (this.#format === undefined) {
+      this.#rest = this.#rest.trimStart();
+      if (this.#rest.length < START_CHARACTERS && !isWhole) return;
+      if (/^<(?:!doctype\s+)?html/i.test(this.#rest)) throw new InvalidSitemap("it is an HTML page, not a sitemap");
+      this.#format = /^https?:\/\//i.test(this.#rest) ? "lines" : "xml";
     }
-    const tag = tagAt(text, at);
-    if (tag === undefined)
-      return invalid(text[at + 1] === "!" ? "document types are not supported" : "a tag is malformed");
-    at = tag.end;
-    if (tag.kind === "close") {
-      if (open.at(-1) !== tag.name) return invalid(`</${tag.name}> closes nothing`);
-      if (isLocation(open)) {
-        const location = content.trim();
-        if (location !== "" && locations.size < most) locations.add(location);
-        else if (location !== "" && !locations.has(location)) omitted += 1;
+    this.#rest = this.#format === "lines" ? this.#scanLines(this.#rest, isWhole) : this.#scanXml(this.#rest, isWhole);
+  }
+
+  #scanLines(text: string, isWhole: boolean): string {
+    const lines = text.split(/[\r\n]/);
+    const rest = isWhole ? "" : (lines.pop() ?? "");
+    for (const line of lines) this.#found(line);
+    return rest;
+  }
+
+  #scanXml(text: string, isWhole: boolean): string {
+    for (let at = 0; ; at = TOKEN.lastIndex) {
+      TOKEN.lastIndex = at;
+      const [token, characters, data, slash, name] = TOKEN.exec(text) ?? [];
+      if (token === undefined && /^<![^[-]/.test(text.slice(at, at + 3))) {
+        throw new InvalidSitemap("document types are not supported");
       }
-      open.pop();
-    } else {
-      if (open.length === 0 && root !== undefined) return invalid("it has two root elements");
-      root ??= tag.name;
-      if (tag.kind === "open") open.push(tag.name);
-      if (open.length > PREFETCH_LIMITS.sitemapDepth) return invalid("elements are nested too deeply");
+      // The next piece may complete an entity.
+      const mayContinue = characters !== undefined && TOKEN.lastIndex === text.length && !isWhole;
+      if (token === undefined || mayContinue) return text.slice(at);
+      if (name === undefined) this.#addText(characters, data);
+      else if (slash === "/") this.#close(name);
+      else this.#begin(name, token.endsWith("/>"));
     }
-    content = "";
   }
-  if (root === undefined || open.length > 0) return invalid("it is incomplete");
-  const entries = entriesOf(root);
-  if (entries === undefined) return invalid(`the root element is ${root.slice(0, 64)}, not urlset or sitemapindex`);
-  return { kind: entries.kind, locations: [...locations], omitted };
-}
 
-const SPECIAL = [
-  { begin: "<?", end: "?>", isText: false },
-  { begin: "<!--", end: "-->", isText: false },
-  { begin: "<![CDATA[", end: "]]>", isText: true },
-] as const;
+  #addText(characters = "", data = ""): void {
+    if (this.#open.length === 0 && characters.trim() !== "") {
+      throw new InvalidSitemap("it has text outside the root element");
+    }
+    if (this.#location === undefined) return;
+    const plain = plainText(characters);
+    if (plain === undefined) throw new InvalidSitemap("it has an entity that XML does not define");
+    this.#location += plain + data;
+  }
+
+  #begin(name: string, isEmpty: boolean): void {
+    const open = this.#open;
+    if (open.length === 0 && this.#root !== undefined) throw new InvalidSitemap("it has two root elements");
+    this.#root ??= name;
+    if (!isEmpty) open.push(name);
+    if (open.length > PREFETCH_LIMITS.sitemapDepth) throw new InvalidSitemap("elements are nested too deeply");
+    this.#location = isLocation(open) ? "" : undefined;
+  }
+
+  #close(name: string): void {
+    if (this.#open.pop() !== name) throw new InvalidSitemap(`</${name.slice(0, 64)}> closes nothing`);
+    this.#found(this.#location ?? "");
+    this.#location = undefined;
+  }
+
+  #found(text: string): void {
+    // One character beyond the limit of URLs is enough to refuse it.
+    const location = text.trim().slice(0, LIMITS.urlCharacters + 1);
+    if (location === "") return;
+    this.#count += 1;
+    // A slice would keep its whole piece in memory, so this is a copy.
+    if (this.#count > this.#skip && this.#locations.length < this.#most) this.#locations.push([...location].join(""));
+  }
+}
 
 /** The namespace prefix of a name, with its colon; empty if it has none. */
 const prefixOf = (name: string): string => name.slice(0, name.indexOf(":") + 1);
@@ -107,39 +153,6 @@ function isLocation([root = "", entry, name, ...deeper]: readonly string[]): boo
   const entries = entriesOf(root);
   return entries !== undefined && deeper.length === 0 && is(entry, entries.entry) && is(name, "loc");
 }
-
-interface Tag {
-  readonly kind: "open" | "close" | "empty";
-  readonly name: string;
-  readonly end: number;
-}
-
-/** The tag that begins at `start`. Attributes are skipped, including a quoted `>`. */
-function tagAt(text: string, start: number): Tag | undefined {
-  NAME.lastIndex = start;
-  const match = NAME.exec(text);
-  if (match === null) return undefined;
-  const [whole, slash, name] = match as unknown as [string, string, string];
-  let quote = "";
-  for (let at = start + whole.length; at < text.length; at++) {
-    const character = text[at] as string;
-    if (quote !== "") quote = character === quote ? "" : quote;
-    else if (character === '"' || character === "'") quote = character;
-    else if (character === "<") return undefined;
-    else if (character === ">") {
-      const kind = slash === "/" ? "close" : text[at - 1] === "/" ? "empty" : "open";
-      return { kind, name, end: at + 1 };
-    }
-  }
-  return undefined;
-}
-
-const NAME = /<(\/?)([^\s<>/="'!?]+)/y;
-
-const indexOr = (text: string, what: string, from: number): number => {
-  const index = text.indexOf(what, from);
-  return index < 0 ? text.length : index;
-};
 
 const ENTITIES: ReadonlyMap<string, string> = new Map([
   ["amp", "&"],

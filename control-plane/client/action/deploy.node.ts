@@ -46,7 +46,7 @@ async function deploy(): Promise<void> {
   const { warm, failures, omitted } = await client.prefetch({ urls, sitemap, after: receipt?.id });
   output("warm", warm);
   for (const { url, detail } of failures) annotate("warning", `${url} was not warmed: ${detail}`);
-  if (omitted > 0) annotate("warning", `${omitted} URLs of the sitemap were not warmed: it has too many`);
+  if (omitted > 0) annotate("warning", `At least ${omitted} URLs of the sitemap were not warmed: it has too many`);
 }
 
 /** The last batch's receipt. Undefined if nothing is listed: a step that lists what a commit changed may find nothing. */

@@ -19,6 +19,10 @@ const linesOf = async (response: Response): Promise<PrefetchLine[]> =>
     .split("\n")
     .map((line) => prefetchLineSchema.parse(JSON.parse(line)));
 
+async function* byteByByte(bytes: Uint8Array) {
+  for (const byte of bytes) yield Uint8Array.of(byte);
+}
+
 test("URLs are warmed in all regions of the deployment, unless some are named", async () => {
   const world = await Deployment.start();
   const response = await ask(world, { urls: ["https://shop.example/a", "https://SHOP.example:443/a"] });
@@ -43,7 +47,7 @@ test.each<[string, (text: string) => Buffer]>([
     const answer = answered(query);
     return query.keep === undefined || answer.kind !== "answered"
       ? answer
-      : { ...answer, content: new Uint8Array(encode(sitemap)) };
+      : { ...answer, content: byteByByte(encode(sitemap)) };
   };
   const lines = await linesOf(await ask(world, { sitemap: "https://shop.example/sitemap.xml.gz", regions: ["weur"] }));
   expect(lines.map(({ kind }) => kind)).toEqual(["sitemap", "began", "visited", "ended"]);
@@ -54,16 +58,28 @@ test.each<[string, Uint8Array]>([
   ["what only looks packed", new Uint8Array([0x1f, 0x8b, 1, 2, 3])],
   ["what is packed three times", new Uint8Array(gzipSync(gzipSync(gzipSync("https://shop.example/b"))))],
   ["what is no UTF-8", new Uint8Array([0x3c, 0xff, 0xfe])],
-  ["what unpacks to far too much", new Uint8Array(gzipSync(Buffer.alloc(9 * 1024 * 1024)))],
+  ["what is packed but not whole", gzipSync("https://shop.example/b").subarray(0, -9)],
 ])("%s is reported as no sitemap, and the prefetch continues", async (_what, content) => {
   const world = await Deployment.start();
   const answered = world.warming;
-  world.warming = (query) => ({ ...answered(query), content }) as ReturnType<typeof answered>;
+  world.warming = (query) => ({ ...answered(query), content: byteByByte(content) }) as ReturnType<typeof answered>;
   const lines = await linesOf(
     await ask(world, { sitemap: "https://shop.example/s.xml", urls: ["https://shop.example/"] }),
   );
   expect(lines[0]).toMatchObject({ kind: "no-sitemap", detail: expect.stringContaining("not text") });
   expect(lines.at(-1)).toMatchObject({ kind: "ended", warm: 3 });
+});
+
+test.each([
+  [49, { kind: "sitemap", locations: 1 }],
+  [51, { kind: "no-sitemap", detail: expect.stringContaining("more than 52428800 bytes") }],
+])("a sitemap that unpacks to %i MiB gives %j", async (size, line) => {
+  const world = await Deployment.start();
+  const answered = world.warming;
+  const comments = `<!--${" ".repeat(1_017)}-->`.repeat(size * 1_024);
+  const packed = gzipSync(`<urlset>${comments}<url><loc>https://shop.example/b</loc></url></urlset>`, { level: 1 });
+  world.warming = (query) => ({ ...answered(query), content: new Blob([packed]).stream() });
+  expect((await linesOf(await ask(world, { sitemap: "https://shop.example/s.xml.gz" })))[0]).toMatchObject(line);
 });
 
 test("a prefetch ends by itself after its client disconnects", async () => {
@@ -101,6 +117,7 @@ test.each<[string, unknown, string]>([
   ["a region that is none", { urls: ["https://a.example/"], regions: ["moon"] }, "/regions/0"],
   ["a region of no use here", { urls: ["https://a.example/"], regions: ["me"] }, "/regions/0"],
   ["no purge's id", { urls: ["https://a.example/"], after: "yesterday" }, "/after"],
+  ["a skip without a sitemap", { urls: ["https://a.example/"], skip: 1 }, "/skip"],
   ["a misspelt member", { url: ["https://a.example/"] }, "/url"],
   ["too many URLs", { urls: new Array(5001).fill("https://a.example/") }, "/urls"],
 ])("a body with %s is refused with the location", async (_what, body, pointer) => {

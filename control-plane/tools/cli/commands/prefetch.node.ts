@@ -7,10 +7,10 @@ import { LIMITS } from "../../../../config/limits.ts";
 import { bytes } from "../../../../config/runtime/units.ts";
 import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import type { PrefetchResult } from "../../../api/prefetch/lines.ts";
-import { PrefetchSum } from "../../../api/prefetch/result.ts";
 import type { Given } from "../../../api/route.ts";
 import { ROUTES } from "../../../api/routes.ts";
-import { batchesOf, fieldsOf } from "../../../lists/batches.ts";
+import { bodyOf, type PrefetchPart, PrefetchRun, partsOf } from "../../../client/prefetch-run.ts";
+import { LIST_LIMITS } from "../../../lists/limits.ts";
 import { type Listed, readUrls } from "../../../lists/read-list.ts";
 import type { ApiClient } from "../client.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
@@ -94,22 +94,8 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
   }
 }
 
-/** What one request may name. */
-interface PrefetchPart {
-  readonly batch: readonly Listed[];
-  readonly sitemap?: string | undefined;
-}
-
-/** The first sitemap shares the request of a short list. */
-function partsOf(listed: readonly Listed[], sitemaps: readonly string[]): PrefetchPart[] {
-  const batches = listed.length === 0 ? [] : batchesOf(listed);
-  const isShort = batches.length === 1 && listed.every(({ line }) => line === undefined);
-  if (isShort) return [{ batch: listed, sitemap: sitemaps[0] }, ...partsOf([], sitemaps.slice(1))];
-  return [...batches.map((batch) => ({ batch })), ...sitemaps.map((sitemap) => ({ batch: [], sitemap }))];
-}
-
 /** What is requested, the arguments that all requests share, and whether to wait until all is done. */
-interface PrefetchRun {
+interface PrefetchOrder {
   readonly parts: readonly PrefetchPart[];
   readonly rest: PrefetchArguments;
   readonly wait: boolean;
@@ -131,44 +117,36 @@ interface PrefetchReport {
  */
 async function follow(
   client: ApiClient,
-  { parts, rest, wait }: PrefetchRun,
+  { parts, rest, wait }: PrefetchOrder,
   onProgress: (done: number, total: number) => void,
 ): Promise<
   PrefetchReport & { readonly failure?: { readonly cause: CommandFailure; readonly batch: readonly Listed[] } }
 > {
-  const sum = new PrefetchSum();
-  const report: PrefetchReport = { result: sum.result, publicHosts: new Set(), deferred: 0, unread: [] };
-  let [done, urls] = [0, 0];
+  const run = new PrefetchRun(parts);
+  const report: PrefetchReport = { result: run.result, publicHosts: new Set(), deferred: 0, unread: [] };
+  let done = 0;
   // A visit may be silent for as long as its earlier variants, one more request and its body may take.
   const longest = 2 * LIMITS.requestBudgetMillis + LIMITS.warmBodyMillis + CLI_LIMITS.cliTimeoutMillis;
-  const queue = parts.map((part) => ({ ...part, isRest: false }));
-  for (let part = queue.shift(); part !== undefined; part = queue.shift()) {
-    const { batch, sitemap, isRest } = part;
-    let left: readonly string[] | undefined;
-    let hasBegun = false;
-    const body = { ...rest, urls: fieldsOf(batch).urls, sitemap };
-    const cause = await client.follow(ROUTES.prefetch, { body }, longest, (line) => {
-      sum.add(line);
-      if (line.kind === "ended") left = line.left;
+  for (let part = run.next(); part !== undefined; part = run.next()) {
+    const { batch, isLeft } = part;
+    let isOver = false;
+    const cause = await client.follow(ROUTES.prefetch, { body: { ...rest, ...bodyOf(part) } }, longest, (line) => {
+      run.add(line);
       if (line.kind === "sitemap" && line.publicHost !== undefined) report.publicHosts.add(line.publicHost);
-      if (line.kind === "began" && !isRest) {
-        urls += line.urls;
-        report.result.urls = urls;
-        report.deferred = line.urls - line.visits / line.regions;
-        if (!wait) report.result.omitted = line.omitted ?? 0;
-        hasBegun = true;
-        onProgress(done, urls * line.regions);
+      if (line.kind === "began" && !isLeft) {
+        report.deferred = line.urls - line.visits / line.regions + (line.omitted ?? 0);
+        if (!wait) report.result.urls += line.omitted ?? 0;
+        onProgress(done, run.result.urls * line.regions);
       }
       if (line.kind === "visited" || ("region" in line && line.region !== undefined)) onProgress(++done, 0);
-      return line.kind === "began" && !wait ? "enough" : "more";
+      isOver = line.kind === (wait ? "ended" : "began");
+      return isOver && !wait ? "enough" : "more";
     });
-    if (cause !== undefined) return { ...report, failure: { cause, batch } };
-    if (!wait && hasBegun) break;
-    if (left === undefined) return { ...report, failure: { cause: interrupted(client.api), batch } };
-    const later = left.length === 0 ? [] : batchesOf(left.map((value) => ({ kind: "url", value })));
-    queue.unshift(...later.map((batch) => ({ batch, isRest: true })));
+    if (cause !== undefined || !isOver)
+      return { ...report, failure: { cause: cause ?? interrupted(client.api), batch } };
+    if (!wait) break;
   }
-  for (const { batch, sitemap } of queue) {
+  for (const { batch, sitemap } of run.waiting) {
     report.result.urls += batch.length;
     report.deferred += batch.length;
     if (sitemap !== undefined) report.unread.push(sitemap);
@@ -200,7 +178,6 @@ function show(report: PrefetchReport, options: PrefetchOptions, terminal: Termin
       terminal.err(`It continues in the background for at most ${most} s. Use --wait to wait for the result.`);
     if (deferred > 0) terminal.err(`${deferred} more are requested only with --wait.`);
     for (const sitemap of unread) terminal.err(`${sitemap} is read only with --wait.`);
-    if (omitted > 0) terminal.err(omittedText(omitted));
   }
   // Each region reports the same reason for a URL.
   const reasons = [...new Set(failures.map(({ url, detail }) => `${url}: ${detail}`))];
@@ -213,9 +190,6 @@ function show(report: PrefetchReport, options: PrefetchOptions, terminal: Termin
   else terminal.exit(missing > 0 ? EXIT.partial : EXIT.done);
 }
 
-const omittedText = (omitted: number): string =>
-  `${omitted} left out: one prefetch takes at most ${LIMITS.prefetchUrls} URLs.`;
-
 function resultLines(result: PrefetchResult): string[] {
   const { urls, regions, warm, alreadyWarm, unstored, passedOver, failed, omitted } = result;
   const read = formatBytes(bytes(result.bytes));
@@ -223,6 +197,11 @@ function resultLines(result: PrefetchResult): string[] {
   if (unstored > 0) lines.push(`${unstored} answered but not stored: the origin or the route forbids it.`);
   if (passedOver > 0) lines.push(`${passedOver} skipped: the route stores nothing, or is restricted to other regions.`);
   if (failed > 0) lines.push(`${failed} failed.`);
-  if (omitted > 0) lines.push(omittedText(omitted));
+  if (omitted > 0) {
+    const most = LIST_LIMITS.listItems;
+    lines.push(
+      `At least ${omitted} left out: one prefetch takes about ${most} URLs. Give an index's sitemaps one by one.`,
+    );
+  }
   return lines;
 }

@@ -8,6 +8,9 @@ import { PREFETCH_LIMITS } from "../../../../control-plane/api/prefetch/limits.t
 import type { PrefetchLine } from "../../../../control-plane/api/prefetch/lines.ts";
 import type { Prefetch } from "../../../../control-plane/api/prefetch/ports.ts";
 import { prefetch } from "../../../../control-plane/api/prefetch/prefetch.ts";
+import { textOf } from "../../../../control-plane/api/prefetch/sitemap-text.worker.ts";
+import { bodyOf, PrefetchRun, partsOf } from "../../../../control-plane/client/prefetch-run.ts";
+import { LIST_LIMITS } from "../../../../control-plane/lists/limits.ts";
 
 type Answered = Extract<Warmed, { readonly kind: "answered" }>;
 /** Differences from a response that is stored, or another kind of result. */
@@ -29,7 +32,7 @@ class World {
       { urls: [], regions: ["weur"], ...asked },
       {
         warm: (query) => this.#warm(query),
-        textOf: async (content) => new TextDecoder().decode(content),
+        textOf,
         mayRequest: (url) => this.mayRequest(url),
         siteOf: (url) => this.siteOf(url),
         isServed: (url) => new URL(url).host.endsWith(".example"),
@@ -44,6 +47,16 @@ class World {
     const last = this.lines.at(-1);
     if (last?.kind !== "ended") throw new Error("the last line says how it ended");
     return last;
+  }
+
+  /** Makes all requests for a sitemap, as a client does. With `visits: false`, it drops the URLs that each leaves. */
+  async runAll(sitemap: string, { visits = true } = {}) {
+    const run = new PrefetchRun(partsOf([], [sitemap]));
+    for (let part = run.next(); part !== undefined; part = run.next()) {
+      await this.run(bodyOf(part));
+      for (const line of this.lines.splice(0)) run.add(line.kind === "ended" && !visits ? { ...line, left: [] } : line);
+    }
+    return run.result;
   }
 
   async #warm(query: WarmQuery): Promise<Warmed> {
@@ -65,7 +78,7 @@ class World {
 const numbered = (count: number): string[] => Array.from({ length: count }, (_, index) => `https://a.example/${index}`);
 const text =
   (content: string): Answering =>
-  () => ({ content: new TextEncoder().encode(content) });
+  () => ({ content: new Blob([content]).stream() });
 const urlset = (...urls: readonly string[]): string =>
   `<urlset>${urls.map((url) => `<url><loc>${url}</loc></url>`).join("")}</urlset>`;
 
@@ -155,7 +168,7 @@ describe("a sitemap", () => {
     world.answering = (query) =>
       query.keep === undefined ? {} : text(urlset("https://a.example/1", "https://a.example/9"))(query);
     const ended = await world.run({ urls: numbered(2), sitemap, from: "JP" });
-    expect(world.asked[0]).toEqual({ url: sitemap, keep: PREFETCH_LIMITS.sitemapBytes, from: "JP" });
+    expect(world.asked[0]).toEqual({ url: sitemap, keep: true, from: "JP" });
     expect(world.of("began")).toEqual([{ kind: "began", urls: 3, regions: 1, visits: 3 }]);
     expect(ended.warm).toBe(3);
   });
@@ -255,27 +268,50 @@ describe("a sitemap", () => {
   });
 
   test.each([
-    ["sitemaps", 1, 0, PREFETCH_LIMITS.sitemaps - 1],
-    ["URLs", LIMITS.prefetchUrls / 2, 0, 2],
-    ["time", 1, PREFETCH_LIMITS.prefetchMillis / 3, 3],
-  ])("beyond the limit of %s is not read, but reported", async (_limit, urlsEach, millisEach, read) => {
+    ["sitemaps", PREFETCH_LIMITS.sitemaps + 4, 1, 0],
+    ["URLs", 3, LIMITS.prefetchUrls / 2 + 1, 0],
+    ["URLs in one sitemap", 1, 2 * LIMITS.prefetchUrls + 1, 0],
+    ["time", 3, 2, PREFETCH_LIMITS.prefetchMillis],
+  ])("beyond a request's limit of %s is warmed whole, each page once", async (_limit, count, urlsEach, millisEach) => {
     const world = new World();
-    const parts = numbered(PREFETCH_LIMITS.sitemaps + 4);
+    const parts = numbered(count);
+    const pagesIn = (part: string): string[] => Array.from({ length: urlsEach }, (_, page) => `${part}/${page}`);
     world.answering = (query) => {
       if (query.keep === undefined) return {};
-      if (query.url === sitemap) return text(index(...parts))(query);
       world.time += millisEach;
-      return text(urlset(...Array.from({ length: urlsEach }, (_, page) => `${query.url}/${page}`)))(query);
+      return text(query.url === sitemap ? index(...parts) : urlset(...pagesIn(query.url)))(query);
     };
-    await world.run({ sitemap });
-    expect(world.of("sitemap")).toHaveLength(1 + read);
-    expect(world.of("no-sitemap")).toMatchObject([{ detail: expect.stringContaining(`last ${parts.length - read} `) }]);
+    expect((await world.run({ sitemap })).unread).toBeDefined();
+    world.lines.length = world.asked.length = 0;
+    const urls = count * urlsEach;
+    expect(await world.runAll(sitemap)).toMatchObject({ urls, warm: urls, omitted: 0, failures: [] });
+    expect(pagesOf(world)).toEqual(parts.flatMap(pagesIn));
   });
+
+  test("of a site that invents ever new ones ends, and the rest is counted", async () => {
+    const world = new World();
+    const pages = numbered(LIMITS.prefetchUrls).join("\n");
+    world.answering = (query) =>
+      query.keep === undefined ? {} : text(query.url === sitemap ? index(...numbered(100)) : pages)(query);
+    expect(await world.runAll(sitemap, { visits: false })).toMatchObject({ urls: LIST_LIMITS.listItems, omitted: 80 });
+  });
+
+  test("within too many indexes is reported", async () => {
+    const world = new World();
+    world.answering = (query) => text(index(`${query.url}x`))(query);
+    await world.run({ sitemap });
+    expect(world.of("no-sitemap")).toMatchObject([{ detail: "it is an index within 4 others" }]);
+  });
+
+  async function* truncated() {
+    yield new TextEncoder().encode("https://a.example/7\nhttps://a.example/8\nhttps://a.exa");
+    throw new Error("the body ended early");
+  }
 
   test.each<[string, ReturnType<Answering>]>([
     ["is not there", { status: 404 }],
-    ["is too large", {}],
-    ["is no sitemap", { content: new TextEncoder().encode("<html></html>") }],
+    ["breaks off", { content: truncated() }],
+    ["is no sitemap", { content: new Blob(["<html></html>"]).stream() }],
     ["cannot be had", { kind: "failed", detail: "lost" }],
   ])("that %s is reported, and the rest is warmed", async (_what, answer) => {
     const world = new World();

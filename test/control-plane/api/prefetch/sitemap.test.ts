@@ -2,12 +2,30 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { readSitemap } from "../../../../control-plane/api/prefetch/sitemap.ts";
+import { PREFETCH_LIMITS } from "../../../../control-plane/api/prefetch/limits.ts";
+import { InvalidSitemap, SitemapReader } from "../../../../control-plane/api/prefetch/sitemap.ts";
 
 const urlset = (inside: string): string =>
   `<?xml version="1.0" encoding="UTF-8"?>\n<urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9">${inside}</urlset>`;
 const url = (location: string): string => `<url><loc>${location}</loc><lastmod>2026-01-01</lastmod></url>`;
-const read = (text: string, most = 10) => readSitemap(text, most);
+
+function readPieces(pieces: Iterable<string>, most: number, skip: number) {
+  const reader = new SitemapReader(skip, most);
+  try {
+    for (const piece of pieces) reader.add(piece);
+    return reader.end();
+  } catch (fault) {
+    if (fault instanceof InvalidSitemap) return { kind: "invalid" };
+    throw fault;
+  }
+}
+
+/** Also checks that the text reads the same if it arrives character by character. */
+function read(text: string, most = 10, skip = 0) {
+  const whole = readPieces([text], most, skip);
+  expect(readPieces(text, most, skip)).toEqual(whole);
+  return whole;
+}
 
 describe("a sitemap", () => {
   test.each<[string, string, readonly string[]]>([
@@ -28,7 +46,11 @@ describe("a sitemap", () => {
       `\uFEFF<!-- a > b --><!-- -->${urlset(`<!--<url>-->${url("https://a.example/")}`)}`,
       ["https://a.example/"],
     ],
-    ["with a repetition", urlset(url("https://a.example/") + url("https://a.example/")), ["https://a.example/"]],
+    [
+      "with an entity of HTML outside its locations",
+      urlset("<url><loc>https://a.example/</loc><news:title>a&nbsp;b</news:title></url>"),
+      ["https://a.example/"],
+    ],
     [
       "with attributes that hold a >",
       urlset(`<url a="x>y" b='"'><loc>https://a.example/</loc></url>`),
@@ -62,13 +84,17 @@ describe("a sitemap", () => {
     expect(read(text)).toEqual({ kind: "urls", locations, omitted: 0 });
   });
 
-  test("beyond the limit counts the rest", () => {
-    const text = urlset(["a", "b", "c", "d", "a"].map((path) => url(`https://a.example/${path}`)).join(""));
-    expect(read(text, 2)).toEqual({
-      kind: "urls",
-      locations: ["https://a.example/a", "https://a.example/b"],
-      omitted: 2,
-    });
+  const FIVE = [..."abcde"].map((path) => `https://a.example/${path}`);
+
+  test.each([urlset(FIVE.map(url).join("")), FIVE.join("\n")])("gives a part, and counts the rest", (text) => {
+    expect(read(text, 2, 1)).toEqual({ kind: "urls", locations: FIVE.slice(1, 3), omitted: 2 });
+    expect(read(text, 2, 9)).toEqual({ kind: "urls", locations: [], omitted: 0 });
+  });
+
+  test.each(["<urlset><!--", "<urlset><url><loc>", "https://a.example/"])("is refused if %s never ends", (start) => {
+    const reader = new SitemapReader(0, 10);
+    reader.add(start);
+    expect(() => reader.add("a".repeat(PREFETCH_LIMITS.sitemapTokenCharacters + 1))).toThrow("too long");
   });
 
   test("of sitemaps is an index", () => {
@@ -122,7 +148,7 @@ test("whatever the text, reading it ends with an answer", () => {
   );
   fc.assert(
     fc.property(fc.array(piece, { maxLength: 60 }), (pieces) => {
-      expect(["urls", "index", "invalid"]).toContain(readSitemap(pieces.join(""), 5).kind);
+      expect(["urls", "index", "invalid"]).toContain(read(pieces.join(""), 5).kind);
     }),
     { numRuns: 2000 },
   );
@@ -133,7 +159,7 @@ test("every URL escaped for XML is read back unchanged", () => {
   fc.assert(
     fc.property(fc.array(fc.webUrl({ withQueryParameters: true }), { maxLength: 8 }), (urls) => {
       const text = urlset(urls.map((one) => url(escaped(one))).join(""));
-      expect(read(text)).toEqual({ kind: "urls", locations: [...new Set(urls)], omitted: 0 });
+      expect(read(text)).toEqual({ kind: "urls", locations: urls, omitted: 0 });
     }),
   );
 });

@@ -104,6 +104,16 @@ describe("the request", () => {
     expect(JSON.parse(run.out)).toMatchObject({ urls: 2, regions: 1, warm: 3, failed: 0, failures: [] });
   });
 
+  it("is repeated for the rest of a sitemap, which then is not left out", async () => {
+    const unread = [{ sitemap: "https://h/2.xml", skip: 2, locations: 2 }];
+    const run = await prefetch(
+      (_asked, count) => told(began, count === 1 ? { ...ended, omitted: 2, unread } : ended),
+      ...["--sitemap", "https://h/s.xml", "--wait", "--json"],
+    );
+    expect(api.asked[1]?.body).toEqual({ urls: [], sitemap: "https://h/2.xml", skip: 2 });
+    expect([run.exit, JSON.parse(run.out)]).toMatchObject([0, { urls: 4, warm: 4, omitted: 0 }]);
+  });
+
   it("is not awaited once the work has begun, unless --wait is given", async () => {
     // A response that continues until the command disconnects.
     const server = createServer((_request, response) => response.write(told(began, visited).body));
@@ -153,7 +163,7 @@ describe("the result", () => {
         { ...began, urls: 0, visits: 0 },
       ],
     ],
-    ["7 left out", 3, [{ ...began, omitted: 7 }]],
+    ["7 more are requested only with --wait", 3, [{ ...began, omitted: 7 }]],
     ["100 more are requested only with --wait", 3, [{ ...began, urls: 600, visits: 500 }]],
   ])("without --wait has what is known at the start: %s", async (said, exit, lines) => {
     const run = await prefetch(() => told(...lines), "--sitemap", "https://h/s");

@@ -1,0 +1,92 @@
+// Turns the body of a sitemap into text, piece by piece: the protocol allows 50 MiB, which an isolate cannot hold. The
+// first two bytes identify gzip (RFC 1952) and UTF-16 (XML 1.0 appendix F). Anything else must be UTF-8.
+
+import { createGunzip } from "node:zlib";
+import type { Chunks } from "../../../config/runtime/warming.ts";
+import { PREFETCH_LIMITS } from "./limits.ts";
+import { InvalidSitemap } from "./sitemap.ts";
+
+const GZIP_MARK = 0x1f8b;
+const ENCODINGS: Readonly<Record<number, string>> = { 65534: "utf-16le", 65279: "utf-16be" };
+const NOT_TEXT = "it is not text in UTF-8 or UTF-16, with or without gzip";
+
+/** Throws `InvalidSitemap` if the body fails, has no text, or has too much. */
+export async function* textOf(body: Chunks, layer = 0): AsyncGenerator<string> {
+  const pieces = piecesOf(body);
+  try {
+    let first = new Uint8Array();
+    while (first.length < 2) {
+      const { done, value } = await pieces.next();
+      if (done) break;
+      first = Uint8Array.of(...first, ...value);
+    }
+    const whole = startingWith(first, pieces);
+    const mark = ((first[0] ?? 0) << 8) | (first[1] ?? 0);
+    if (mark !== GZIP_MARK) yield* decoded(whole, ENCODINGS[mark] ?? "utf-8");
+    else if (layer < PREFETCH_LIMITS.sitemapCodings) yield* textOf(gunzipped(whole), layer + 1);
+    else throw new InvalidSitemap(NOT_TEXT);
+  } finally {
+    await pieces.return(undefined);
+  }
+}
+
+async function* piecesOf(body: Chunks): AsyncGenerator<Uint8Array, undefined> {
+  const { sitemapBytes, sitemapPieceBytes } = PREFETCH_LIMITS;
+  let length = 0;
+  for await (const chunk of body) {
+    length += chunk.length;
+    if (length > sitemapBytes) throw new InvalidSitemap(`it has more than ${sitemapBytes} bytes`);
+    for (let at = 0; at < chunk.length; at += sitemapPieceBytes) yield chunk.subarray(at, at + sitemapPieceBytes);
+  }
+}
+
+async function* startingWith(first: Uint8Array, rest: Chunks): Chunks {
+  yield first;
+  yield* rest;
+}
+
+async function* decoded(pieces: Chunks, encoding: string): AsyncGenerator<string> {
+  const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: false });
+  const decode = (piece?: Uint8Array): string => {
+    try {
+      return decoder.decode(piece, { stream: piece !== undefined });
+    } catch {
+      throw new InvalidSitemap(NOT_TEXT);
+    }
+  };
+  for await (const piece of pieces) yield decode(piece);
+  yield decode();
+}
+
+/** The runtime's DecompressionStream would not wait for its reader. */
+async function* gunzipped(pieces: Chunks): Chunks {
+  const gunzip = createGunzip();
+  const output: Uint8Array[] = [];
+  let isDamaged = false;
+  let wake = (): void => undefined;
+  gunzip.on("data", (chunk) => output.push(chunk));
+  const ended = new Promise<void>((resolve) => {
+    gunzip.on("end", resolve);
+    gunzip.on("error", () => {
+      isDamaged = true;
+      wake();
+      resolve();
+    });
+  });
+  try {
+    for await (const piece of pieces) {
+      await new Promise<void>((resolve) => {
+        wake = resolve;
+        gunzip.write(piece, resolve);
+      });
+      if (isDamaged) break;
+      yield* output.splice(0);
+    }
+    if (!isDamaged) gunzip.end();
+    await ended;
+    if (isDamaged) throw new InvalidSitemap(NOT_TEXT);
+    yield* output;
+  } finally {
+    gunzip.destroy();
+  }
+}
