@@ -176,7 +176,7 @@ function show(report: PrefetchReport, options: PrefetchOptions, terminal: Termin
     const most = LIMITS.prefetchUnheardMillis / 1000;
     if (urls > 0)
       terminal.err(`It continues in the background for at most ${most} s. Use --wait to wait for the result.`);
-    if (deferred > 0) terminal.err(`${deferred} more are requested only with --wait.`);
+    if (deferred > 0) terminal.err(`At least ${deferred} more are requested only with --wait.`);
     for (const sitemap of unread) terminal.err(`${sitemap} is read only with --wait.`);
   }
   // Each region reports the same reason for a URL.
