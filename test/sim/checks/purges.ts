@@ -130,6 +130,12 @@ export class PurgeChecks {
     }
   }
 
+  /** Whether `vector` covers a purge that has not reached every hub, as when it was lost with the only log that had it. */
+  coversStray(vector: Vector): boolean {
+    const regions = Math.max(...[...this.#holders.values()].map(({ size }) => size));
+    return [...this.within(vector)].some(({ event }) => this.#holders.get(formatDot(event.dot))?.size !== regions);
+  }
+
   *all(): IterableIterator<KnownPurge> {
     for (const purges of this.#byHub.values()) for (const purge of purges) if (purge !== undefined) yield purge;
   }

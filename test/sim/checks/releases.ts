@@ -185,6 +185,8 @@ export class ReleaseChecks {
     const { vector, heard } = instance.knowledge.purges;
     const since = at - this.#purges.changedAt;
     if (since < PURGE_LIMITS.otherCacheMillis + CLOCKS_APART + 2 * MOST_DRIFT * at || !coversAll(vector, heard)) return;
+    // Shards pass such a purge on whenever they meet, and its minute begins then.
+    if (this.#purges.coversStray(vector)) return;
     this.#findings.report(
       "distrust-for-ever",
       `${instance.life.name} stores nothing, ${since} ms after the last purge`,
