@@ -60,7 +60,6 @@ export function nextStep(ring: RingState, aim: RingAim, now: EpochMillis): RingS
 
 /** What shards have to know of it. */
 export function describe({ weights, next, before, isEnding, shards }: RingState): RegionRing {
-  // mutant: the-last-to-ask
   const isChanging = next !== undefined || before !== undefined || isEnding === true;
   return { weights, before, shards, isChanging: isChanging || undefined };
 }

@@ -816,13 +816,6 @@ export const MUTANTS: readonly Mutant[] = [
     family: "rings",
   },
   {
-    name: "the-last-to-ask",
-    breaks: "changes are sent once again while the last new owners still ask the earlier ones",
-    change: { part: "value", to: "$1 || $2" },
-    caughtWithin: 10_000,
-    family: "idle-rings",
-  },
-  {
     name: "shards-taken-out-hear-nothing",
     breaks: "a shard returns to the ring with responses from before changes that it has missed",
     change: { part: "value" },

@@ -1,7 +1,7 @@
 // Notifies the shards of a region of a change by an unsafe method. While responses may move between shards, it does so
 // twice (control-plane/hub/region-ring.ts explains why). A shard that has been idle may know an old ring, and would
-// miss new shards. So it asks its hub first. If the hub's last answer is older than a lease after that, this is a
-// failure, and the change is sent as a purge.
+// miss new shards. So it asks its hub first. If the hub's last answer is older than a lease after that, or came too
+// late to notify all shards that it names, this is a failure, and the change is sent as a purge.
 
 import { LIMITS } from "../../../config/limits.ts";
 import type { After } from "../../../config/runtime/timers.ts";
@@ -29,7 +29,11 @@ export async function forgetInRegion(
   { ring, knowledge, after, notify }: RegionShards,
   change: Change,
 ): Promise<"done" | "failed"> {
-  const notifyAll = (): Promise<Notified> => notify([...new Array(ring.shards).keys()], change);
+  let notified = 0;
+  const notifyAll = (): Promise<Notified> => {
+    notified = ring.shards;
+    return notify([...new Array(notified).keys()], change);
+  };
   // The hub's answer has the ring. Whether it has heard other hubs does not matter here.
   await knowledge.consult({}, ANY_LEASE);
   const rounds = [await notifyAll()];
@@ -39,7 +43,7 @@ export async function forgetInRegion(
   const isDone = rounds.every(({ outcome }) => outcome === "done") && knowledge.newsAge <= LIMITS.leaseMillis;
   const wait = waitForEdges(rounds.flatMap(({ edges }) => edges));
   if (wait > 0) await new Promise<void>((resolve) => after(wait, resolve));
-  return isDone ? "done" : "failed";
+  return isDone && notified >= ring.shards ? "done" : "failed";
 }
 
 /** How long a change must wait until no edge answers from before it. */

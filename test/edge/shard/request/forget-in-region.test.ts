@@ -14,6 +14,7 @@ async function notified(
   ring: { shards: number; isChanging: boolean },
   newsAge = 0,
   outcome: "done" | "failed" = "done",
+  meanwhile = (): unknown => undefined,
 ) {
   const rounds: (readonly number[])[] = [];
   const result = await forgetInRegion(
@@ -23,6 +24,7 @@ async function notified(
       after: () => () => undefined,
       notify: async (shards): Promise<Notified> => {
         rounds.push(shards);
+        meanwhile();
         return { outcome, edges: [NO_EDGES] };
       },
     },
@@ -48,4 +50,12 @@ test("a shard that does not answer, or a hub that may know of more shards, makes
   expect((await notified(settled, 0, "failed")).result).toBe("failed");
   expect((await notified(settled, LIMITS.leaseMillis)).result).toBe("done");
   expect((await notified(settled, LIMITS.leaseMillis + 1)).result).toBe("failed");
+});
+
+test("it is a failure if the hub's late answer names shards that were not notified", async () => {
+  const ring = { shards: 2, isChanging: false };
+  const { result, rounds } = await notified(ring, 0, "done", () => {
+    ring.shards = 4;
+  });
+  expect([result, rounds]).toEqual(["failed", [[0, 1]]]);
 });
