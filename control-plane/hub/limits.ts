@@ -96,7 +96,7 @@ export const HUB_LIMITS = {
   acknowledgements: 16,
   /**
    * How far ahead a hub writes down until when leases may exist. A busy hub writes one row in this time. A hub that
-   * restarts in another isolate later than that after its last lease need not wait for any.
+   * restarts in another isolate later than that after its last lease or purge need not wait for any.
    */
   leasesNotedMillis: 10_000,
   /**

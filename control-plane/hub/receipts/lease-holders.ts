@@ -3,7 +3,8 @@
 // margin, and that shard is sent new purges. A purge is applied in the region once every holder has acknowledged it or
 // its lease has expired. An acknowledgement counts only for the isolate that it names: a shard may have moved to
 // another one, while the old isolate still releases responses under its lease. It counts once the responses are over
-// that the isolate sent to edges before it knew the purge.
+// that the isolate sent to edges before it knew the purge. A shard without a lease may release what it has just fetched,
+// so one that does not acknowledge is waited for as if it had synced when the purge was logged.
 
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../purge/purge-set.ts";
@@ -74,6 +75,10 @@ export class LeaseHolders {
   /** When all leases from before this hub started have expired. */
   earlierLeasesUntil: EpochMillis;
   #drainsVersion = 0;
+  /** When the latest purge was logged. */
+  #purgedAt = epochMillis(0);
+  /** The hub's events at each of the recent purges, and when it stops waiting for idle shards to acknowledge them. */
+  #deadlines: Acknowledgement[] = [];
 
   constructor(context: LeaseHoldersContext) {
     this.#context = context;
@@ -117,6 +122,10 @@ export class LeaseHolders {
   /** Sends newly logged purges to every holder and every idle shard. */
   notify(dots: readonly Dot[]): void {
     this.entryCounts.begin(dots, this.#context.now());
+    this.#purgedAt = this.#context.now();
+    this.#deadlines.push({ vector: this.#context.purges().vector, at: addMillis(this.#purgedAt, LEASES_EXPIRE_AFTER) });
+    // After a restart, too, shards without a lease must be waited for.
+    this.#noteLeases(this.#purgedAt);
     this.#holdIdle(dots);
     for (const holder of this.#live().values()) void this.#send(holder);
   }
@@ -136,7 +145,7 @@ export class LeaseHolders {
       syncedAt + LEASES_EXPIRE_AFTER,
       ...coming.map(({ at }) => at),
     ]);
-    return epochMillis(Math.min(Number.POSITIVE_INFINITY, ...ends));
+    return epochMillis(Math.min(this.#deadlines[0]?.at ?? Number.POSITIVE_INFINITY, ...ends));
   }
 
   /**
@@ -159,6 +168,7 @@ export class LeaseHolders {
   /** The log was abandoned, and the holders with it. */
   clear(): void {
     this.#holders.clear();
+    this.#deadlines = [];
     this.earlierLeasesUntil = this.#endOfEarlierLeases();
   }
 
@@ -170,17 +180,18 @@ export class LeaseHolders {
 
   /** Waits for the shards that have not synced lately as well. */
   #holdIdle(dots: readonly Dot[]): void {
-    const syncedAt = this.#context.now();
     const inUse = this.list();
     const known = { ...this.#context.purges().vector };
     for (const { hub, counter } of dots) known[hub] = Math.min(known[hub] ?? 0, counter - 1);
-    const idle = this.#allShards().filter((shard) => !inUse.includes(shard));
-    for (const shard of idle) {
-      const before = this.#holders.get(idleShard(shard));
-      const common = { shard, isIdle: true, syncedAt, drains: this.#drainsVersion };
-      if (before !== undefined) before.syncedAt = syncedAt;
-      else this.#holders.set(idleShard(shard), { ...common, known, applied: known, coming: [] });
+    for (const shard of this.#allShards().filter((shard) => !inUse.includes(shard))) {
+      this.#holdAsIdle({ shard, known, applied: known, coming: [], drains: this.#drainsVersion });
     }
+  }
+
+  #holdAsIdle(holder: Omit<Holder, "isIdle" | "syncedAt">): void {
+    const before = this.#holders.get(idleShard(holder.shard));
+    if (before !== undefined) before.syncedAt = this.#purgedAt;
+    else this.#holders.set(idleShard(holder.shard), { ...holder, isIdle: true, syncedAt: this.#purgedAt });
   }
 
   /**
@@ -223,10 +234,17 @@ export class LeaseHolders {
   #live(): ReadonlyMap<string, Holder> {
     const oldest = this.#context.now() - LEASES_EXPIRE_AFTER;
     for (const [isolate, holder] of this.#holders) {
-      if (holder.syncedAt <= oldest) this.#holders.delete(isolate);
       while (holder.coming[0] !== undefined && holder.coming[0].at <= this.#context.now()) {
         holder.applied = join(holder.applied, (holder.coming.shift() as Acknowledgement).vector);
       }
+      if (holder.syncedAt > oldest) continue;
+      this.#holders.delete(isolate);
+      if (this.#purgedAt > oldest && !coversAll(holder.applied, this.#context.purges().vector))
+        this.#holdAsIdle(holder);
+    }
+    while (this.#deadlines[0] !== undefined && this.#deadlines[0].at <= this.#context.now()) {
+      const { vector } = this.#deadlines.shift() as Acknowledgement;
+      for (const holder of this.#holders.values()) if (holder.isIdle) holder.applied = join(holder.applied, vector);
     }
     return this.#holders;
   }

@@ -72,6 +72,35 @@ describe("a shard", () => {
     expect((completeAt as number) - acceptedAt).toBeGreaterThan(LEASES_EXPIRE_AFTER - 100);
   });
 
+  test("whose lease is about to expire delays `complete` as long as an idle one", async () => {
+    const network = await met(THREE);
+    await network.sync("apac", 1);
+    shard(network, "apac", 1).answering = false;
+    await network.run(LEASES_EXPIRE_AFTER - 300);
+    const { acceptedAt, completeAt } = receiptOf(await network.purge("weur", { wait: "complete" }));
+    expect((completeAt as number) - acceptedAt).toBeGreaterThan(LEASES_EXPIRE_AFTER);
+  });
+
+  test.each([
+    { what: "idle", region: "apac", hasLease: false },
+    { what: "idle", region: "weur", hasLease: false },
+    { what: "in use", region: "apac", hasLease: true },
+    { what: "in use", region: "weur", hasLease: true },
+  ] as const)(
+    "of $region that was $what and does not answer delays a purge no longer if others follow",
+    async (each) => {
+      const network = await met(THREE);
+      if (each.hasLease) await network.sync(each.region, 1);
+      shard(network, each.region, 1).answering = false;
+      for (let second = 1; second <= 8; second++) network.at(second * 1000, () => void network.askToPurge("enam"));
+      const dot = dotOf(receiptOf(await network.purge("weur")));
+      await network.run(LEASES_EXPIRE_AFTER + 500);
+      const asked = network.hub(each.region).receipt(dot, { wait: "accepted", timeoutSeconds: 0 });
+      const { regions } = receiptOf(await network.finish(asked));
+      expect(regions.find(({ region }) => region === each.region)?.appliedAt).toBeDefined();
+    },
+  );
+
   test("that has moved does not acknowledge for its old isolate, whose lease may still be valid", async () => {
     const network = await met(THREE);
     await network.sync("apac", 0);

@@ -34,6 +34,18 @@ describe("after a restart of its hub, a purge", () => {
     expect((await weurOf(network, dot))?.appliedAt).toBeDefined();
   });
 
+  test("from just before it waits for an idle shard that does not answer", async () => {
+    const network = await met(THREE);
+    shard(network, "weur", 0).answering = false;
+    const dot = dotOf(receiptOf(await network.purge("enam")));
+    await network.run(100);
+    network.kill("weur");
+    network.start("weur");
+    expect(await weurOf(network, dot)).toMatchObject({ state: "accepted" });
+    await network.run(LEASES_EXPIRE_AFTER);
+    expect((await weurOf(network, dot))?.appliedAt).toBeDefined();
+  });
+
   test("from after it waits for a silent shard until every earlier lease has expired", async () => {
     const network = await withSilentShard();
     network.kill("weur");
