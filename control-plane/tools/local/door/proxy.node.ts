@@ -14,7 +14,7 @@ import { endToEnd } from "./end-to-end-fields.ts";
 import { openPool } from "./pool.node.ts";
 import type { QueuePlace, RegionQueue } from "./region-queue.ts";
 import { type AnswerSource, begin, lengthLast, wayBack } from "./return-path.node.ts";
-import { watch } from "./sign-of-life.node.ts";
+import { noteAnswer, watch } from "./sign-of-life.node.ts";
 
 /** A possible target of a request. */
 export interface ProxyTarget extends AnswerSource {
@@ -82,6 +82,7 @@ export async function hand(request: IncomingMessage, response: ServerResponse, p
     }
     const attempt = await ask(request, target, passage, response);
     if (attempt.kind === "answered") {
+      noteAnswer(target);
       place?.answered();
       return { kind: "answered", target, status: attempt.status };
     }

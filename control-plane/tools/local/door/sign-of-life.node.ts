@@ -1,12 +1,24 @@
 // Detects a hung target: the kernel accepts connections for a process that hangs. A slow one answers the probe, and the
-// request keeps waiting for it.
+// request keeps waiting for it. A busy one may answer a crowd before it gets to the probe, and is then asked again.
 
 import { request as httpRequest } from "node:http";
+import { setImmediate } from "node:timers/promises";
 import { LIMITS } from "../../../../config/limits.ts";
 
 interface Endpoint {
   readonly host: string;
   readonly port: number;
+}
+
+const nameOf = ({ host, port }: Endpoint): string => `${host}:${port}`;
+
+/** How many requests each target has answered. */
+const answers = new Map<string, number>();
+
+/** Call it for each answer of a target. */
+export function noteAnswer(target: Endpoint): void {
+  const name = nameOf(target);
+  answers.set(name, (answers.get(name) ?? 0) + 1);
 }
 
 /**
@@ -24,18 +36,26 @@ export function watch(target: Endpoint, onSilent: () => void): () => void {
 const probes = new Map<string, Promise<boolean>>();
 
 function sharedProbe(target: Endpoint): Promise<boolean> {
-  const name = `${target.host}:${target.port}`;
-  const probe =
+  const name = nameOf(target);
+  const shared =
     probes.get(name) ?? answersProbe(target, LIMITS.aliveProbeTimeoutMillis).finally(() => probes.delete(name));
-  probes.set(name, probe);
-  return probe;
+  probes.set(name, shared);
+  return shared;
 }
 
-/**
- * Whether a target answers a probe in time. The probe uses a method that an edge's runtime refuses by itself, so it is
- * never counted as a client's request.
- */
-export function answersProbe({ host, port }: Endpoint, patienceMillis: number): Promise<boolean> {
+/** False if a target answers neither a probe nor any request for `patienceMillis`. */
+export async function answersProbe(target: Endpoint, patienceMillis: number): Promise<boolean> {
+  for (;;) {
+    const before = answers.get(nameOf(target));
+    if (await probe(target, patienceMillis)) return true;
+    // If this process was busy itself, its timers have come before the answers that it has not read yet.
+    await setImmediate();
+    if (answers.get(nameOf(target)) === before) return false;
+  }
+}
+
+/** It uses a method that an edge's runtime refuses by itself, so it is never counted as a client's request. */
+function probe({ host, port }: Endpoint, patienceMillis: number): Promise<boolean> {
   return new Promise((resolve) => {
     const signal = AbortSignal.timeout(patienceMillis);
     const question = httpRequest({ host, port, method: "M-SEARCH", path: "/", agent: false, signal });
