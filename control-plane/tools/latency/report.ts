@@ -39,7 +39,7 @@ export interface Series {
   /** Answers by serving region, if they named one. */
   readonly regions: Readonly<Record<string, number>>;
   readonly statuses: Readonly<Record<string, number>>;
-  /** The median of each tier's part in `Server-Timing`, in milliseconds. */
+  /** The median of each tier's part in `Server-Timing`, in milliseconds. `shard` is 0 if edges answered alone. */
   readonly serverTimingP50: Readonly<Record<string, Millis>>;
 }
 

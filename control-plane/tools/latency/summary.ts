@@ -139,7 +139,10 @@ function seriesOf({ times, lastByte, ...tally }: LatencyTally): Series {
     ...(tally.hitsFrom && { hitsFrom: { ...tally.hitsFrom } }),
     regions: Object.fromEntries(ranked(tally.regions)),
     statuses: Object.fromEntries(ranked(tally.statuses)),
-    serverTimingP50: Object.fromEntries([...tally.timings].map(([tier, values]) => [tier, medianOf(values)])),
+    serverTimingP50: {
+      ...(tally.timings.has("edge") && { shard: millis(0) }),
+      ...Object.fromEntries([...tally.timings].map(([tier, values]) => [tier, medianOf(values)])),
+    },
   };
 }
 

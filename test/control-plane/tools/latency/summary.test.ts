@@ -85,6 +85,16 @@ describe("a place's report", () => {
     ]);
     expect(collect(parts)[0]?.series.cold?.serverTimingP50.origin).toBeCloseTo(2, 2);
   });
+
+  it("gives the shard no time if the edge answered alone, and no part of the origin's own responses", () => {
+    const [place] = collect([
+      ["warm", answered(5, { timings: { edge: 1 } })],
+      ["first", answered(9, { timings: { edge: 1, shard: 3 } })],
+      ["direct", answered(90, { timings: {} })],
+    ]);
+    const kinds = ["warm", "first", "direct"] as const;
+    expect(kinds.map((kind) => place?.series[kind]?.serverTimingP50.shard)).toEqual([0, 3, undefined]);
+  });
 });
 
 describe("notes", () => {
