@@ -2,9 +2,9 @@
 // fill gets what it asks for, even from a shield in a region that uses another version. The shard has one core for each
 // version; they share everything that is stored. Residency is stricter. Under a version that no region uses any more, a
 // shard stores nothing, and it answers only if the present version lets its region see the response. When the rules
-// change that keep responses out of the region, the shard deletes what it has stored. It stores a response only if
-// every version in use caches the URL: a change by an unsafe method is not reported by an edge whose version bypasses
-// the cache. For that, the version before counts as in use until no edge can use it any more.
+// change that keep responses out of the region, the shard deletes what it has stored. It stores or shares a
+// response only if every version in use caches the URL: a change by an unsafe method is not reported by an edge whose
+// version bypasses the cache. For that, the version before counts as in use until no edge can use it any more.
 
 import { shortHash } from "../../config/runtime/hash.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
@@ -25,6 +25,14 @@ import type { VersionAsked, VersionTold } from "../tier/wire.ts";
 import { ANY_LEASE, type Knowledge } from "./purges/purge-knowledge.ts";
 import { exclusionsOf, mayHold } from "./residency.ts";
 
+/** What the versions in use permit for a URL. */
+export interface VersionRules {
+  /** Whether its response may be stored under this version. */
+  readonly mayStore: (url: string) => boolean;
+  /** Whether every edge reports a change of it by an unsafe method. */
+  readonly isReported: (url: string) => boolean;
+}
+
 interface ShardVersionsContext<Parts> {
   readonly compiled: Config;
   readonly region: RegionId;
@@ -35,8 +43,7 @@ interface ShardVersionsContext<Parts> {
   now(): EpochMillis;
   /** Gets a version from the region's hub. Undefined if that fails, or if this release cannot use it. Never rejects. */
   fetch(id: VersionId): Promise<WholeVersion | undefined>;
-  /** `mayStore`: whether a response for this URL may be stored under this version. */
-  make(config: Config, mayStore: (url: string) => boolean): Parts;
+  make(config: Config, rules: VersionRules): Parts;
   /** Deletes everything that the shard has stored. */
   clear(): void;
 }
@@ -145,11 +152,10 @@ export class ShardVersions<Parts> {
     return true;
   }
 
-  #mayStore(id: VersionId, url: string): boolean {
-    if (!this.#inUse.has(id)) return false;
+  #isReported(id: VersionId, url: string): boolean {
     const { until, configs } = this.#late;
     const isLate = this.#context.now() < until;
-    if (this.#inUse.size === 1 && !isLate) return true;
+    if (this.#inUse.size === 1 && this.#inUse.has(id) && !isLate) return true;
     const inUse = [...this.#inUse].map((one) => this.#context.known.get(one)?.config);
     // mutant: stored-before-every-edge-reports-changes
     const all = [...inUse, ...(isLate ? configs : [])];
@@ -184,7 +190,9 @@ export class ShardVersions<Parts> {
     const known = this.#made.get(id);
     if (known !== undefined) return known;
     for (const old of this.#made.keys()) if (old !== COMPILED && !this.#inUse.has(old)) this.#made.delete(old);
-    const made = { config, parts: this.#context.make(config, (url) => this.#mayStore(id, url)) };
+    const isReported = (url: string): boolean => this.#isReported(id, url);
+    const mayStore = (url: string): boolean => this.#inUse.has(id) && isReported(url);
+    const made = { config, parts: this.#context.make(config, { mayStore, isReported }) };
     this.#made.set(id, made);
     return made;
   }

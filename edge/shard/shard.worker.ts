@@ -63,7 +63,7 @@ import { forgetInRegion, type Notified, type RegionShards } from "./request/forg
 import { underOwnRoute } from "./request/own-route.ts";
 import { notifyShards, submitPurge } from "./request/send-change.worker.ts";
 import { ShardCore } from "./shard.ts";
-import { ShardVersions } from "./shard-versions.ts";
+import { ShardVersions, type VersionRules } from "./shard-versions.ts";
 import { deleteShelf, ShelfShell } from "./shelf/shelf.worker.ts";
 import { countPurged, dryRun } from "./store/count-purged.ts";
 import { ShardStore } from "./store/shard-store.ts";
@@ -382,8 +382,8 @@ interface VersionHandler {
   readonly upstream: UpstreamShell;
 }
 
-/** The parts for a version. `mayStore`: whether a response for this URL may be stored under it. */
-function partsFor(common: CommonParts, config: Config, mayStore: (url: string) => boolean): VersionHandler {
+/** The parts for a version. */
+function partsFor(common: CommonParts, config: Config, rules: VersionRules): VersionHandler {
   const { env, region, ring, after, ask, notify, store, knowledge, permits, hold } = common;
   const upstream = new UpstreamShell(env, region, { ...common, config, tally: shardTally(region) });
   const core = new ShardCore({
@@ -392,7 +392,7 @@ function partsFor(common: CommonParts, config: Config, mayStore: (url: string) =
     permits,
     hold,
     config,
-    mayStore,
+    ...rules,
     predictor,
     upstream: (request) => upstream.ask(request),
     now,

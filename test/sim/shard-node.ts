@@ -31,7 +31,7 @@ import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
 import { forgetInRegion, type Notified } from "../../edge/shard/request/forget-in-region.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
-import { ShardVersions } from "../../edge/shard/shard-versions.ts";
+import { ShardVersions, type VersionRules } from "../../edge/shard/shard-versions.ts";
 import { Frequencies } from "../../edge/shard/shelf/frequencies.ts";
 import { Shelf } from "../../edge/shard/shelf/shelf.ts";
 import { Predictor } from "../../edge/shard/store/predictor.ts";
@@ -283,7 +283,7 @@ export class Instance {
   }
 
   /** What handles requests under one version, like `partsFor` in `edge/shard/shard.worker.ts`. */
-  #handler(index: number, config: Config, mayStore: (url: string) => boolean): Handler {
+  #handler(index: number, config: Config, rules: VersionRules): Handler {
     const site = this.#site;
     const around = this.#around;
     const { region, now } = site;
@@ -320,7 +320,7 @@ export class Instance {
       store,
       permits,
       hold: this.memory.hold,
-      mayStore,
+      ...rules,
       others: { ring, ask: (shard, request) => this.#askOther(shard, request) },
       config,
       knowledge: this.knowledge,

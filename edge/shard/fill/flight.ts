@@ -57,7 +57,7 @@ export interface Flight {
   waiting: number;
   /** No request waited for it, so it was cancelled: no request joins any more. */
   abandoned: boolean;
-  /** An unsafe method changed the resource meanwhile: no request joins any more and nothing is stored. */
+  /** An unsafe method changed the resource meanwhile, or may do so unreported: no request joins and nothing is stored. */
   invalidated: boolean;
   /** From when no request could join it any more, because it had ended. */
   endedAt?: EpochMillis;

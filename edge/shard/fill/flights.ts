@@ -128,6 +128,7 @@ export class Flights {
    * progress. No request waits for it.
    */
   refresh(shardRequest: ShardRequest, stored?: Entry, learned: readonly string[] = []): void {
+    if (this.#mayChangeUnreported(shardRequest)) return;
     const joined = this.joinOrBegin(shardRequest, { confirm: stored, sharing: "shared", learned });
     // A new flight keeps counting one waiting request, so that it is never abandoned.
     if (joined?.isLeader === false) joined.flight.waiting -= 1;
@@ -171,7 +172,7 @@ export class Flights {
       head: head.promise,
       waiting: 0,
       abandoned: false,
-      invalidated: false,
+      invalidated: this.#mayChangeUnreported(shardRequest),
       shared: false,
       isWhole: false,
       abandon: () => undefined,
@@ -195,13 +196,18 @@ export class Flights {
     }
   }
 
+  /** Whether an edge may still bypass the cache for this URL, by another version of the configuration. */
+  #mayChangeUnreported({ request }: ShardRequest): boolean {
+    return this.#ports.isReported?.(request.context.url) === false;
+  }
+
   #begin(
     shardRequest: ShardRequest,
     { key, names }: { readonly key: string | undefined; readonly names: readonly string[] },
     how: HowToFill & SentFor & Pick<Fill, "confirm">,
   ): Flight {
     const state: Pick<Flight, "invalidated" | "abandoned" | "spool"> = {
-      invalidated: false,
+      invalidated: this.#mayChangeUnreported(shardRequest),
       abandoned: false,
       spool: undefined,
     };

@@ -67,6 +67,8 @@ export interface FillPorts {
   readonly wholeUpTo: number;
   /** Whether the version of the configuration is still in use, under which this shard handles its requests. */
   readonly mayStore?: (url: string) => boolean;
+  /** Whether every edge reports a change of this URL by an unsafe method. */
+  readonly isReported?: (url: string) => boolean;
   /** Called when the body has ended, successfully or not: no request joins this flight any more. */
   readonly finished: (flight: Fill["flight"]) => void;
   /** Called when a response has shown which fields its URL varies by, and the fill is repeated with them. */

@@ -14,7 +14,7 @@ import { KnownVersions } from "../../../edge/regions/known-versions.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
 import { IsolateKnowledge } from "../../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../../edge/shard/purges/purge-knowledge.ts";
-import { ShardVersions } from "../../../edge/shard/shard-versions.ts";
+import { ShardVersions, type VersionRules } from "../../../edge/shard/shard-versions.ts";
 import type { TierRequest } from "../../../edge/tier/tier.ts";
 
 type Routes = NonNullable<ConfigInput["routes"]>;
@@ -31,7 +31,7 @@ class ShardOfVersions {
   readonly asked: string[] = [];
   readonly known: KnownVersions;
   readonly purges: PurgeSet;
-  readonly versions: ShardVersions<{ readonly routes: string; readonly mayStore: (url: string) => boolean }>;
+  readonly versions: ShardVersions<{ readonly routes: string } & VersionRules>;
   readonly stored = new Map<string, unknown>();
   #now = 0;
 
@@ -63,7 +63,7 @@ class ShardOfVersions {
       },
       known: this.known,
       knowledge,
-      make: ({ routes }, mayStore) => ({ routes: routes.map(({ name }) => name).join(), mayStore }),
+      make: ({ routes }, rules) => ({ routes: routes.map(({ name }) => name).join(), ...rules }),
       clear: () => {
         this.cleared += 1;
       },
@@ -77,6 +77,10 @@ class ShardOfVersions {
 
   async mayStore(version: VersionId, url = "https://h.example/a"): Promise<boolean | undefined> {
     return (await this.#for(version, url))?.parts.mayStore(url);
+  }
+
+  async isReported(version: VersionId, url: string): Promise<boolean | undefined> {
+    return (await this.#for(version, url))?.parts.isReported(url);
   }
 
   pass(duration: number): void {
@@ -134,6 +138,16 @@ test("a shard stores what a new version is the first to cache only once no edge 
   expect(await shard.mayStore("v2", url)).toBe(false);
   shard.pass(SHARD_LIMITS.versionLateMillis);
   expect(await shard.mayStore("v2", url)).toBe(true);
+});
+
+test("under a version that is no longer in use, only changes of URLs that the present one caches count as reported", async () => {
+  const live = { name: "live", match: { paths: ["/live/*"] }, origin: "shop", mode: "bypass" as const };
+  const shard = new ShardOfVersions({ v1: [PAGES], v2: [live, PAGES] });
+  shard.change({ weur: "v2", enam: "v2" });
+  await shard.handle("v2");
+  shard.pass(SHARD_LIMITS.versionLateMillis);
+  expect(await shard.isReported("v1", "https://h.example/live/1")).toBe(false);
+  expect(await shard.isReported("v1", "https://h.example/a")).toBe(true);
 });
 
 describe("what a shard has stored", () => {
