@@ -17,7 +17,7 @@ import {
   type VersionId,
   versionIn,
 } from "../../config/version/version.ts";
-import { SHARD_LIMITS } from "../limits.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 import { type KnownVersions, versionsInUse, type WholeVersion } from "../regions/known-versions.ts";
 import { mayBeStored } from "../request/cache-key.ts";
 import type { TierRequest } from "../tier/tier.ts";
@@ -137,7 +137,7 @@ export class ShardVersions<Parts> {
     const own = exclusionsToStore(present, region);
     const stored = ((await storage.get(TAKEN_OVER)) as TakenOver | undefined) ?? COMPILED_ONLY;
     const isNew = JSON.stringify(active) !== JSON.stringify(stored.active);
-    const { since, before } = isNew ? { since: now(), before: [...versionsInUse(stored.active, compiled)] } : stored;
+    const { since, before } = isNew ? { since: now(), before: this.#stillUsed(stored, inUse.size) } : stored;
     const exclusions = [...new Set(configs.map((config) => config && exclusionsToStore(config, region)))].sort();
     this.#inUse = inUse;
     this.#late = {
@@ -150,6 +150,16 @@ export class ShardVersions<Parts> {
     if (JSON.stringify(taken) !== JSON.stringify(stored)) await storage.put(TAKEN_OVER, taken);
     this.#adopted = active;
     return true;
+  }
+
+  /**
+   * The versions that edges may go on using for a while, if `inUse` others replace the stored ones now. Only the latest
+   * count, because reading more would push those in use out of the isolate's memory.
+   */
+  #stillUsed({ active, since, before }: TakenOver, inUse: number): VersionId[] {
+    const { compiled, now } = this.#context;
+    const late = now() < since + SHARD_LIMITS.versionLateMillis ? before : [];
+    return [...new Set([...versionsInUse(active, compiled), ...late])].slice(0, EDGE_LIMITS.versionsKnown - inUse);
   }
 
   #isReported(id: VersionId, url: string): boolean {

@@ -385,7 +385,7 @@ interface VersionHandler {
 /** The parts for a version. */
 function partsFor(common: CommonParts, config: Config, rules: VersionRules): VersionHandler {
   const { env, region, ring, after, ask, notify, store, knowledge, permits, hold } = common;
-  const upstream = new UpstreamShell(env, region, { ...common, config, tally: shardTally(region) });
+  const upstream = new UpstreamShell(env, region, { ...common, ...rules, config, tally: shardTally(region) });
   const core = new ShardCore({
     store,
     knowledge,

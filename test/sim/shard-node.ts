@@ -290,6 +290,11 @@ export class Instance {
     const { entries, permits } = this.#isolate;
     const store = new ShardStore(this.life.name, entries, this.knowledge, this.shelf);
     const after = site.after(this.life);
+    const isReported = (url: string): boolean => {
+      if (rules.isReported(url)) return true;
+      around.fetches.changed(this, objectAt(new URL(url).pathname));
+      return false;
+    };
     // No response is text, so nothing is encoded. The negotiation is still part of the chain, as in production.
     const negotiation = new Negotiation({
       store,
@@ -301,6 +306,7 @@ export class Instance {
       now,
       after,
       hold: this.memory.hold,
+      isReported,
     });
     const asker = new ShieldAsker({
       get config() {
@@ -320,7 +326,8 @@ export class Instance {
       store,
       permits,
       hold: this.memory.hold,
-      ...rules,
+      mayStore: rules.mayStore,
+      isReported,
       others: { ring, ask: (shard, request) => this.#askOther(shard, request) },
       config,
       knowledge: this.knowledge,

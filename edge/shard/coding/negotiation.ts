@@ -48,6 +48,8 @@ export interface NegotiationPorts extends SiblingPorts {
   readonly origin: (request: UpstreamRequest, route: Route) => Promise<UpstreamResult>;
   readonly after: After;
   readonly hold: Hold;
+  /** See `FillPorts`. */
+  readonly isReported: (url: string) => boolean;
 }
 
 /** An origin's response that will be stored, with its body not yet encoded. */
@@ -87,14 +89,15 @@ export class Negotiation {
 
   /** The origin's response in the coding that the request prefers. */
   async ask(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
-    const { origin, knowledge } = this.#ports;
+    const { origin, knowledge, isReported } = this.#ports;
     if (request.context.passes) return origin(forOrigin(request, route), route);
     if (route.compress === "off" || route.mode !== "cache") return origin(request, route);
     // A part cannot be encoded, and only the origin knows which representation it belongs to.
     if (request.fields.has("range")) return origin(request, route);
     const wanted = this.#wanted(request, route);
     const hasPassed = loopOf(request.fields.get("cdn-loop")) > 0;
-    if (request.method !== "GET" || wanted.personal || hasPassed) return this.#alone(wanted);
+    const mayShare = request.method === "GET" && !wanted.personal && isReported(request.context.url);
+    if (!mayShare || hasPassed) return this.#alone(wanted);
     // Fields that the request does not have select nothing.
     const selecting = (request.selecting ?? []).filter((name) => request.fields.has(name));
     const id = flightKeyOf({ ...wanted, request: inForm(request, "") }, selecting);

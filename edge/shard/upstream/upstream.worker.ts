@@ -50,6 +50,8 @@ interface ShardParts {
   readonly after: After;
   readonly hold: Hold;
   readonly holdCoder: Hold;
+  /** See `FillPorts`. */
+  readonly isReported: (url: string) => boolean;
   /**
    * The clients of origins, by their settings. All versions of the configuration share them, and so the limits of what
    * an origin gets.
@@ -94,6 +96,7 @@ export class UpstreamShell {
       origin,
       now,
       after,
+      isReported: of.isReported,
     });
     this.#asker = new ShieldAsker(
       {

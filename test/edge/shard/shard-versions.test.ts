@@ -140,6 +140,20 @@ test("a shard stores what a new version is the first to cache only once no edge 
   expect(await shard.mayStore("v2", url)).toBe(true);
 });
 
+test("a second change does not shorten the wait for edges that use the version before the first", async () => {
+  const live = { name: "live", match: { paths: ["/live/*"] }, origin: "shop", mode: "bypass" as const };
+  const shard = new ShardOfVersions({ v1: [live, PAGES], v2: [PAGES], v3: [PAGES] });
+  const url = "https://h.example/live/1";
+  for (const version of ["v1", "v2", "v3"]) {
+    shard.active = { weur: version, enam: version };
+    await shard.handle(version);
+    shard.pass(3_000);
+  }
+  expect(await shard.mayStore("v3", url)).toBe(false);
+  shard.pass(SHARD_LIMITS.versionLateMillis);
+  expect(await shard.mayStore("v3", url)).toBe(true);
+});
+
 test("under a version that is no longer in use, only changes of URLs that the present one caches count as reported", async () => {
   const live = { name: "live", match: { paths: ["/live/*"] }, origin: "shop", mode: "bypass" as const };
   const shard = new ShardOfVersions({ v1: [PAGES], v2: [live, PAGES] });

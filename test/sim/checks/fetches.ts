@@ -106,8 +106,8 @@ export class FetchChecks {
   }
 
   /**
-   * `instance` has heard of a change by an unsafe method, so no request may join an earlier flight of the object. Such
-   * a flight may ask another node first, and fetch later.
+   * `instance` has heard of a change by an unsafe method, or may miss one, so no request may join an earlier flight of
+   * the object. Such a flight may ask another node first, and fetch later.
    */
   changed({ life }: ObservedShard, object: number): void {
     this.#changedAt.set(`${life.name} ${pathOf(object)}`, this.#scheduler.now);

@@ -33,6 +33,7 @@ class World extends ShardWorld {
       now: () => this.now,
       after: (delay, act) => this.after(delay, act),
       hold: flightMemory.hold,
+      isReported: () => this.areChangesReported,
       encode: (plain, coding) => this.#work(`${coding}`, wrapped(plain, coding)),
       decode: (encoded, coding) => this.#work(`un${coding}`, unwrapped(encoded, coding)),
     });
@@ -316,6 +317,14 @@ describe("responses that must not be shared", () => {
     void world.get("br, gzip");
     const old = await world.only();
     world.negotiation.closeAll();
+    void world.get("gzip");
+    expect((await world.only()).request).not.toBe(old.request);
+  });
+
+  test("a body is not joined while an unsafe method may go unreported", async () => {
+    const world = Object.assign(new World(), { areChangesReported: false });
+    void world.get("br, gzip");
+    const old = await world.only();
     void world.get("gzip");
     expect((await world.only()).request).not.toBe(old.request);
   });
