@@ -89,8 +89,9 @@ export class Ledger {
     else {
       this.#hub = identity;
       this.#load();
-      // A crash right after `begin` leaves the log without its join event.
+      // A crash right after `begin` or after received events leaves the log without the join event that follows them.
       if ((this.vector[identity] ?? 0) === 0) this.#join([]);
+      this.#joinAgainIfNeeded();
     }
   }
 

@@ -29,6 +29,19 @@ function isPurged(network: Network, region: RegionId, seen = {}): boolean {
 }
 
 describe("a hub that has lost its log", () => {
+  test("replaces that log even if it stops right after it has learned of it", () => {
+    const open = (log: MemoryLog, random: number) =>
+      new Ledger({ log, now: () => 0 as never, random: () => random }, "apac");
+    const [lost, log] = [new MemoryLog(), new MemoryLog()];
+    const earlier = open(lost, 0.1);
+    open(log, 0.2);
+    log.append([lost.find(earlier.joinDot) ?? expect.unreachable()]);
+    expect([...open(log, 0.3).replaced]).toEqual([earlier.hub]);
+    const { writes } = log;
+    open(log, 0.3);
+    expect(log.writes).toBe(writes);
+  });
+
   test("grants no lease and accepts no purge until enough others have answered", async () => {
     const network = await met(THREE);
     network.kill("enam");
