@@ -6,6 +6,7 @@
 // response only if every version in use caches the URL: a change by an unsafe method is not reported by an edge whose
 // version bypasses the cache. For that, the version before counts as in use until no edge can use it any more.
 
+import { LIMITS } from "../../config/limits.ts";
 import { shortHash } from "../../config/runtime/hash.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -17,6 +18,7 @@ import {
   type VersionId,
   versionIn,
 } from "../../config/version/version.ts";
+import type { Vector } from "../../control-plane/purge/vector.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 import { type KnownVersions, versionsInUse, type WholeVersion } from "../regions/known-versions.ts";
 import { mayBeStored } from "../request/cache-key.ts";
@@ -101,8 +103,7 @@ export class ShardVersions<Parts> {
   /** The version for a request; undefined if this shard must not answer it, or lacks the version. */
   async for({ context }: TierRequest): Promise<VersionParts<Parts> | undefined> {
     const { knowledge, region } = this.#context;
-    // Versions are pushed to every hub, so nothing here waits until it has heard the others.
-    if (knowledge.leaseLeft === 0) await knowledge.consult(context.vector, ANY_LEASE);
+    if (knowledge.leaseLeft === 0) await this.#consult(context.vector);
     if (this.#adopted !== knowledge.versions && !(await this.takeOver())) return undefined;
     const id = context.handledUnder?.version ?? COMPILED;
     const known = this.#made.get(id);
@@ -111,6 +112,18 @@ export class ShardVersions<Parts> {
     if (!this.#inUse.has(id) && (present === undefined || !mayHold(present, region, context.url))) return undefined;
     const config = await this.#config(id);
     return config && this.#partsOf(id, config);
+  }
+
+  /** Versions are pushed to every hub, so nothing here waits until it has heard the others. */
+  async #consult(vector: Vector): Promise<void> {
+    const { knowledge } = this.#context;
+    await knowledge.consult(vector, ANY_LEASE);
+    // Otherwise a shard that restarts while its hub is down would take its edges back to the compiled version.
+    await knowledge.recallVersions(async () => (await this.#stored())?.active);
+  }
+
+  async #stored(): Promise<TakenOver | undefined> {
+    return (await this.#context.storage.get(TAKEN_OVER)) as TakenOver | undefined;
   }
 
   /** The configuration that an edge uses; undefined if it cannot be had now. */
@@ -135,7 +148,7 @@ export class ShardVersions<Parts> {
     if (present === undefined) return false;
     const configs = await Promise.all([...inUse].map((id) => this.#config(id)));
     const own = exclusionsToStore(present, region);
-    const stored = ((await storage.get(TAKEN_OVER)) as TakenOver | undefined) ?? COMPILED_ONLY;
+    const stored = (await this.#stored()) ?? COMPILED_ONLY;
     const isNew = JSON.stringify(active) !== JSON.stringify(stored.active);
     const { since, before } = isNew ? { since: now(), before: this.#stillUsed(stored, inUse.size) } : stored;
     const exclusions = [...new Set(configs.map((config) => config && exclusionsToStore(config, region)))].sort();
@@ -172,14 +185,18 @@ export class ShardVersions<Parts> {
     return all.every((config) => config !== undefined && mayBeStored(config.routes)(url));
   }
 
-  /** Tells an edge which version it should use, with its content if the edge has another one. */
-  async tell({ handledUnder }: VersionAsked): Promise<VersionTold> {
-    const { knowledge } = this.#context;
-    await knowledge.consult({}, ANY_LEASE);
-    const version = versionIn(knowledge.versions, handledUnder.region);
+  /**
+   * Tells an edge which version it should use, with its content if the edge has another one. Undefined if the hub is needed
+   * for that and does not answer, so that the edge asks another region.
+   */
+  async tell({ handledUnder }: VersionAsked): Promise<VersionTold | undefined> {
+    await this.#consult({});
+    const version = versionIn(this.#context.knowledge.versions, handledUnder.region);
     if (version === handledUnder.version) return { v: 1, version };
-    const content = (await this.#version(version))?.content;
-    return { v: 1, version, content };
+    const whole = await this.#version(version);
+    return whole === undefined && this.#context.knowledge.newsAge > LIMITS.leaseMillis
+      ? undefined
+      : { v: 1, version, content: whole?.content };
   }
 
   async #version(id: VersionId): Promise<WholeVersion | undefined> {

@@ -155,8 +155,10 @@ export class Shard extends NodeObject {
         return Response.json(await this.#takeChange(await request.json()));
       case "/lease":
         return Response.json(await this.#leaseEdge(await request.json()));
-      case "/version":
-        return Response.json(await this.#versions.tell(await request.json()));
+      case "/version": {
+        const told = await this.#versions.tell(await request.json());
+        return told === undefined ? new Response(null, { status: 503 }) : Response.json(told);
+      }
       case "/turns":
         return Response.json(await this.#turns.give(await request.json<TurnAsked>()));
       case "/held":

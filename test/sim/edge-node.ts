@@ -276,7 +276,7 @@ export class EdgeNode {
     const url = urlOf(object);
     const change = changeOf("PUT", url, { status: 200, fields: new Fields() }, config.routes);
     if (change === undefined) {
-      this.#around.changes.confirmed(region, object, version);
+      if (isolate.version.isTold) this.#around.changes.confirmed(region, object, version);
       return;
     }
     const target = this.#around.shard(region, shard).change(change);

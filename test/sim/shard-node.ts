@@ -174,8 +174,8 @@ export class ShardNode {
     });
   }
 
-  tellVersion(asked: VersionAsked): Target<VersionTold> {
-    return this.#target(async ({ versions }) => copy(await versions.tell(asked)));
+  tellVersion(asked: VersionAsked): Target<VersionTold | undefined> {
+    return this.#target(({ versions }) => versions.tell(asked).then((told) => told && copy(told)));
   }
 
   /** An edge reports a change. */

@@ -67,6 +67,8 @@ export class EdgeVersion {
   readonly #life: Life;
   #config: Config | undefined;
   #confirmedAt = Number.NEGATIVE_INFINITY;
+  /** False while the edge keeps its version only because no shard could tell it one. */
+  isTold = true;
 
   constructor(site: Site, life: Life) {
     this.#site = site;
@@ -74,7 +76,7 @@ export class EdgeVersion {
   }
 
   /** The configuration for a request that arrives now. `ask`: a shard of the region. */
-  async now(compiled: Config, ask: (asked: VersionAsked) => Target<VersionTold>): Promise<Config> {
+  async now(compiled: Config, ask: (asked: VersionAsked) => Target<VersionTold | undefined>): Promise<Config> {
     const { region, now } = this.#site;
     const handledUnder = this.#config?.handledUnder ?? { region, version: COMPILED };
     const sentAt = now();
@@ -83,8 +85,10 @@ export class EdgeVersion {
       const within = SHARD_LIMITS.syncTimeoutMillis;
       const reached = await this.#site.reach(this.#life, "version", target, within, () => undefined);
       this.#confirmedAt = sentAt;
-      if (reached.kind === "response" && reached.value.version !== handledUnder.version) {
-        const { version, content } = reached.value;
+      const told = reached.kind === "response" ? reached.value : undefined;
+      this.isTold = told !== undefined;
+      if (told !== undefined && told.version !== handledUnder.version) {
+        const { version, content } = told;
         const known = version === COMPILED ? compiled : content && readVersion(compiled, version, content).config;
         if (known !== undefined) this.#config = { ...known, handledUnder: { region, version } };
       }

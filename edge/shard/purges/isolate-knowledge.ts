@@ -29,6 +29,8 @@ export class IsolateKnowledge {
   /** Among which shards the region's keys are divided, by the hub's last answer. The same object until that changes. */
   ring: RegionRing | undefined;
   #versions: ActiveVersions = {};
+  /** False until the hub has named the versions, or a shard has recalled them. */
+  knowsVersions = false;
   /** The latest changes of each log of the hub, and the log that it has by its last answer. */
   readonly #changes = new Map<HubId, RegionChanges>();
   #hub: HubId | undefined;
@@ -148,6 +150,7 @@ export class IsolateKnowledge {
   }
 
   useVersions(versions: ActiveVersions): void {
+    this.knowsVersions = true;
     if (JSON.stringify(versions) !== JSON.stringify(this.#versions)) this.#versions = versions;
   }
 

@@ -93,6 +93,12 @@ export class Knowledge {
     return this.#shared.versions;
   }
 
+  /** Until the hub answers for the first time, the versions that a shard has stored count. */
+  async recallVersions(stored: () => Promise<ActiveVersions | undefined>): Promise<void> {
+    const versions = this.#shared.knowsVersions ? undefined : await stored();
+    if (versions !== undefined && !this.#shared.knowsVersions) this.#shared.useVersions(versions);
+  }
+
   /** The changes by unsafe methods that edges must know; undefined if the hub has not said. */
   get changes(): RegionChanges | undefined {
     return this.#shared.changes;

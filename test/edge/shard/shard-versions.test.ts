@@ -32,15 +32,19 @@ class ShardOfVersions {
   readonly known: KnownVersions;
   readonly purges: PurgeSet;
   readonly versions: ShardVersions<{ readonly routes: string } & VersionRules>;
-  readonly stored = new Map<string, unknown>();
+  readonly stored: Map<string, unknown>;
+  isHubDown = false;
   #now = 0;
 
-  constructor(versions: Readonly<Record<VersionId, Routes>>) {
+  /** `before`: the same shard until it lost its memory. */
+  constructor(versions: Readonly<Record<VersionId, Routes>>, before?: ShardOfVersions) {
+    this.stored = before?.stored ?? new Map();
     const compiled = validate(COMPILED_INPUT);
     if (compiled.kind === "invalid") throw new Error(JSON.stringify(compiled.errors));
     this.known = new KnownVersions(compiled.config, () => this.purges.respell());
     this.purges = new PurgeSet(this.known.canonicalUrls);
     const sync = async () => {
+      if (this.isHubDown) throw new Error("unreachable");
       const news = { v: 1, vector: {}, records: [], drained: [] } as const;
       return { ...news, versions: this.active, leaseMillis: millis(2_000) };
     };
@@ -56,7 +60,7 @@ class ShardOfVersions {
       fetch: async (id) => {
         this.asked.push(id);
         const routes = versions[id];
-        if (routes === undefined) return undefined;
+        if (routes === undefined || this.isHubDown) return undefined;
         const content = { settings: settingsText({ origins, routes }), kept: {}, neverCached: [] };
         const read = configOfVersion(compiled.config, id, content);
         return read.kind === "valid" ? { config: read.config, content } : undefined;
@@ -162,6 +166,38 @@ test("under a version that is no longer in use, only changes of URLs that the pr
   shard.pass(SHARD_LIMITS.versionLateMillis);
   expect(await shard.isReported("v1", "https://h.example/live/1")).toBe(false);
   expect(await shard.isReported("v1", "https://h.example/a")).toBe(true);
+});
+
+describe("a shard that restarts while its hub is down", () => {
+  async function restarted(active: ActiveVersions) {
+    const versions = { v1: [EU, PAGES] };
+    const before = new ShardOfVersions(versions);
+    before.change(active);
+    await before.handle(COMPILED);
+    const shard = Object.assign(new ShardOfVersions(versions, before), { isHubDown: true });
+    const tell = (version: VersionId) => shard.versions.tell({ v: 1, handledUnder: { region: "enam", version } });
+    return { shard, tell };
+  }
+
+  test("takes no edge back to the compiled version, and leaves a new edge to other regions", async () => {
+    const { shard, tell } = await restarted({ weur: "v1", enam: "v1" });
+    expect(await tell("v1")).toEqual({ v: 1, version: "v1" });
+    expect(await tell(COMPILED)).toBeUndefined();
+    expect(await shard.handle(COMPILED, "https://h.example/eu/a")).toBeUndefined();
+  });
+
+  test("goes on if the region used the compiled version", async () => {
+    const { shard, tell } = await restarted({});
+    expect([await tell(COMPILED), await shard.handle(COMPILED)]).toEqual([{ v: 1, version: COMPILED }, "pages"]);
+  });
+
+  test("follows the hub once that answers", async () => {
+    const { shard, tell } = await restarted({ weur: "v1", enam: "v1" });
+    await tell("v1");
+    shard.isHubDown = false;
+    shard.change({});
+    expect(await tell("v1")).toEqual({ v: 1, version: COMPILED });
+  });
 });
 
 describe("what a shard has stored", () => {
