@@ -121,6 +121,7 @@ function allFields(input: ForwardInput): Fields {
     else fields.set(name, value);
   }
   appendClient(fields, client);
+  if (client.address !== undefined && !addsRealIp(route)) fields.append(REAL_IP, client.address);
   if (extent === undefined && route.mode === "cache" && obeysSurrogateControl(route)) {
     fields.append("surrogate-capability", SURROGATE_CAPABILITY);
   }
@@ -133,6 +134,16 @@ function allFields(input: ForwardInput): Fields {
   fields.append("traceparent", traceparent(trace, requestId, tracedPercent));
   return fields;
 }
+
+/**
+ * Cloudflare takes the `CF-Connecting-IP` of a Worker's request from this field (its documents, "HTTP headers"). Servers
+ * behind Cloudflare read the visitor's address there.
+ */
+const REAL_IP = "x-real-ip";
+
+/** The field holds one address, so a route that adds its own value gets no second one. */
+const addsRealIp = ({ actions }: Route): boolean =>
+  Object.keys(actions?.request?.add ?? {}).some((name) => name.toLowerCase() === REAL_IP);
 
 /** Only on routes that obey `Surrogate-Control` is the origin told that it may use it. */
 const obeysSurrogateControl = ({ targets }: Route): boolean =>

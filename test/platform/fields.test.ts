@@ -3,6 +3,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { gunzipSync, gzipSync, zstdDecompressSync } from "node:zlib";
 import { beforeAll, describe, expect, test } from "vitest";
+import { WORKER_ADDRESS } from "./fixture/fields.ts";
 import { addressOf } from "./fixture/places.ts";
 import { CACHEABLE, useSite } from "./fixture/site.node.ts";
 
@@ -146,4 +147,25 @@ test("the origin learns the client's address and country from the platform, what
   await site.platform.fetch("/direct/who", { from: "apac", headers });
   expect(requests).toMatchObject([{ "x-forwarded-for": addressOf("apac"), "meridian-country": "JP" }]);
   expect(JSON.stringify(requests)).not.toContain("192.0.2.1");
+});
+
+describe("CF-Connecting-IP at the origin", () => {
+  const headers = { accept: "text/html", cookie: "session=1", "x-real-ip": "192.0.2.1" };
+
+  test.each([
+    ["a scout", "GET", "/visitor/account"],
+    ["a POST", "POST", "/visitor/login"],
+    ["a bypassed request", "GET", "/direct/visitor"],
+    ["a request that passes a shard", "GET", "/bound/visitor"],
+  ])("is the visitor's address for %s", async (_name, method, path) => {
+    const requests = site.serve(path, (_, response) => response.writeHead(200, { "cache-control": "private" }).end());
+    await site.platform.fetch(path, { from: "apac", method, headers });
+    expect(requests.map((fields) => fields["cf-connecting-ip"])).toEqual([addressOf("apac")]);
+  });
+
+  test("names no visitor for a shared fill", async () => {
+    const requests = site.serve("/visitor.css", (_, response) => response.writeHead(200, CACHEABLE).end());
+    await site.platform.fetch("/visitor.css", { from: "apac", headers: { accept: "text/css" } });
+    expect(requests.map((fields) => fields["cf-connecting-ip"])).toEqual([WORKER_ADDRESS]);
+  });
 });

@@ -366,6 +366,8 @@ describe("where everything is forwarded", () => {
       ["x-forwarded-host", "evil.example"],
       ["forwarded", "for=6.6.6.6;host=evil.example"],
       ["host", "evil.example"],
+      ["x-real-ip", "6.6.6.6"],
+      ["x_real_ip", "6.6.6.6"],
     ];
     const seen = forward(forged, bypass, {
       client: { address: "2001:db8::1", scheme: "http", host: "shop.example:8787" },
@@ -373,12 +375,31 @@ describe("where everything is forwarded", () => {
     expect(named(seen)).toMatchObject({
       host: "origin.example",
       "x-forwarded-for": "2001:db8::1",
+      "x-real-ip": "2001:db8::1",
       "x-forwarded-proto": "http",
       "x-forwarded-host": "shop.example:8787",
       forwarded: 'for="[2001:db8::1]";host="shop.example:8787";proto=http',
     });
     expect(JSON.stringify(seen)).not.toMatch(/6\.6\.6\.6|evil|ftp/);
     expect(new Set(seen.map(([name]) => name)).size).toBe(seen.length);
+  });
+
+  test.each([
+    ["a shared fill", route(), {}, []],
+    ["a request without the cache", route(), { extent: "everything" }, ["203.0.113.9"]],
+    ["a route that forwards all", route({ forward: "all" }), {}, ["203.0.113.9"]],
+    ["a bypassed route", bypass, {}, ["203.0.113.9"]],
+    ["an unknown address", bypass, { client: { scheme: "http", host: "h" } }, []],
+  ] as const)("X-Real-IP is sent exactly if X-Forwarded-For is: %s", (_name, rule, changes, addresses) => {
+    const seen = forward([["x-real-ip", "6.6.6.6"]], rule, changes);
+    for (const wanted of ["x-real-ip", "x-forwarded-for"]) {
+      expect(seen.filter(([name]) => name === wanted).map(([, value]) => value)).toEqual(addresses);
+    }
+  });
+
+  test.each(["set", "add"])("a route may %s an X-Real-IP of its own, which is then the only one", (rule) => {
+    const own = route({ mode: "bypass", actions: { request: { [rule]: { "X-Real-IP": "192.0.2.7" } } } });
+    expect(forward([], own).filter(([name]) => name === "x-real-ip")).toEqual([["x-real-ip", "192.0.2.7"]]);
   });
 
   test("clients cannot send the route's own fields, in any spelling that gateways treat as equal", () => {
