@@ -214,11 +214,13 @@ export const EDGE_LIMITS = {
   storeTransitBytes: 8 * MiB,
   /** What a call takes of that besides its record, which limits the calls to about 500. */
   storeCallBytes: 16 * KiB,
+  /** Calls of the Cache API for one response. The platform allows a request 1,000, and its self-check needs a few. */
+  storeCalls: 980,
   /**
-   * Segments that one response looks for in the store. Each may cost two more subrequests and some processor time, which
-   * must not end a longer download.
+   * Segments that one response looks for in the store. Each may cost two of those calls, and the head and the list of
+   * segments need the rest.
    */
-  storeSegments: 1_024,
+  storeSegments: 480,
   /** Large bodies that an edge holds for its clients, within the flights' share. Further ones stream from their shards. */
   bodyLoansBytes: 12 * MiB,
   /** A client that reads nothing for this long loses its part of that, as it would lose a web server's connection. */

@@ -1,5 +1,5 @@
 // The store of a data centre on the platform's Cache API. A record is an opaque 200 in a named cache, which neither
-// `fetch` nor a client's request reads, under a secret address on the site's own host (record-seal.worker.ts). So the
+// `fetch` nor a client's request reads, under a secret address on the request's host (record-seal.worker.ts). So the
 // platform acts on none of a response's fields. Whatever the cache does, a call ends by its deadline and never rejects.
 // A call cannot be aborted, and occupies one of its request's six connections until the cache answers. So a request
 // waits for one read's header and one write at a time, and a call that hangs is its last of that kind.
@@ -97,6 +97,7 @@ class CacheApiStore implements DataCentreStore {
   readonly #isolate: StoreIsolate;
   #reads: Lane | undefined;
   #writes: Lane | undefined;
+  #calls = 0;
 
   constructor(env: Environment, deployment: string, place: StorePlace, shared: StoreIsolate) {
     this.#env = env;
@@ -107,7 +108,8 @@ class CacheApiStore implements DataCentreStore {
 
   async get(name: string): Promise<StoreRecord | undefined> {
     const { health, now } = this.#isolate;
-    const result = health.admits(now()) ? await this.#read(name).catch(() => "failed" as const) : "skipped";
+    const isWanted = this.#takeCall() && health.admits(now());
+    const result = isWanted ? await this.#read(name).catch(() => "failed" as const) : "skipped";
     const outcome = typeof result === "string" ? result : "found";
     if (outcome === "found" || outcome === "absent") health.succeeded();
     this.#ended(outcome);
@@ -117,7 +119,7 @@ class CacheApiStore implements DataCentreStore {
   async put(name: string, record: StoreRecord, keptFor: Millis): Promise<boolean> {
     const { health, writing, now } = this.#isolate;
     const [size, seconds] = [sealedSize(record), Math.floor(keptFor / 1000)];
-    const isWanted = !health.isFailing && seconds > 0 && size <= EDGE_LIMITS.storeRecordBytes;
+    const isWanted = !health.isFailing && seconds > 0 && size <= EDGE_LIMITS.storeRecordBytes && this.#takeCall();
     // It is held as plain text and as cipher text.
     const held = isWanted ? writing.reserve(2 * size + EDGE_LIMITS.storeCallBytes, now()) : undefined;
     if (held === undefined) {
@@ -137,9 +139,15 @@ class CacheApiStore implements DataCentreStore {
   }
 
   async delete(name: string): Promise<void> {
-    if (this.#isolate.health.isFailing) return;
+    if (this.#isolate.health.isFailing || !this.#takeCall()) return;
     // The platform limits the rate of deletions. A refusal says nothing about reads and writes.
     await this.#write(async (cache) => cache.delete(this.#urlOf(await this.#sealOf(name))));
+  }
+
+  /** Whether the request has a call left. Further ones would throw, and their failures would pause the whole isolate. */
+  #takeCall(): boolean {
+    this.#calls += 1;
+    return this.#calls <= EDGE_LIMITS.storeCalls;
   }
 
   #sealOf(name: string): Promise<Seal> {

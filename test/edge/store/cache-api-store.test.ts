@@ -192,3 +192,22 @@ describe("the local run's store", () => {
     expect(kept.size).toBe(2);
   });
 });
+
+describe("the platform's 1,000 calls for a request", () => {
+  it("are not exceeded, and other requests keep the store", async () => {
+    const { request, state, kept, outcomes } = dataCentre();
+    const download = request();
+    for (let segment = 0; segment < 510; segment++) {
+      await download.get(`${segment}`);
+      await download.put(`${segment}`, RECORD, HOUR);
+    }
+    await download.delete("0");
+    expect([state.matches + state.puts, kept.size]).toEqual([EDGE_LIMITS.storeCalls, EDGE_LIMITS.storeCalls / 2]);
+    expect(new Set(outcomes)).toEqual(new Set(["absent", "written", "skipped"]));
+    expect(await request().get("0")).toEqual(RECORD);
+  });
+
+  it("suffice to read and write each segment of a response, its head and its list", () => {
+    expect(2 * EDGE_LIMITS.storeSegments + 10).toBeLessThanOrEqual(EDGE_LIMITS.storeCalls);
+  });
+});
