@@ -37,6 +37,8 @@ export interface Admitted {
   readonly config: Config;
   readonly url: string;
   readonly host: string;
+  /** The host that the client asked for, if that is an alias of `host`. It may belong to another zone. */
+  readonly alias?: string | undefined;
   readonly route: Route;
   readonly client: TrustedClient;
   readonly place: Place;
@@ -171,7 +173,8 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
   }
   const demanded = dot === undefined ? EMPTY_VECTOR : { [dot.hub]: dot.counter };
   const { passage, privateBy } = passageOf(arrival, url, route);
-  return { kind: "admitted", config, url, host, route, client, place, demanded, passage, privateBy };
+  const alias = url === normal.url ? undefined : partsOfUrl(normal.url).host;
+  return { kind: "admitted", config, url, host, alias, route, client, place, demanded, passage, privateBy };
 }
 
 /** The size in HTTP/1.1. Non-ASCII characters take up to three times as many bytes. */

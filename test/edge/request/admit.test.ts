@@ -180,3 +180,21 @@ test("a path is used as written if the configuration says so", () => {
 test.each(["site.test..", "a..b", "a,b", "*.site.test"])("the host %s is refused", (host) => {
   expect(arrive("GET", {}, "/a", { host })).toBe("400 bad-url");
 });
+
+test.each([
+  ["site.test", undefined],
+  ["WWW.Other.test", "www.other.test"],
+])("a request to %s has the site's host, and the alias %s", (host, alias) => {
+  const admitted = admit({
+    method: "GET",
+    url: `http://${host}/a`,
+    fields: new Fields(),
+    cf: undefined,
+    assertedAddress: undefined,
+    local: false,
+    region: "weur",
+    countryOf: () => undefined,
+    config: { ...checked.config, aliases: { "www.other.test": "site.test" } },
+  });
+  expect(admitted).toMatchObject({ host: "site.test", alias });
+});
