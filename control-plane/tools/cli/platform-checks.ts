@@ -39,9 +39,11 @@ export function checkPlatform(settings: PlatformSettings, config: Config): Findi
   if (settings.placement !== undefined) {
     refuse("wrangler.toml: placement", "moves the edge away from its clients, and every hit with it: remove it");
   }
-  if (settings.cache?.enabled === true) {
+  // Clients reach the default entrypoint. Its own setting overrides the Worker's.
+  const ownCache = settings.exports?.default?.cache?.enabled;
+  if (ownCache ?? settings.cache?.enabled) {
     refuse(
-      "wrangler.toml: cache.enabled",
+      `wrangler.toml: ${ownCache ? "exports.default." : ""}cache.enabled`,
       "lets the platform answer for Meridian, with responses that no purge reaches: remove it",
     );
   }

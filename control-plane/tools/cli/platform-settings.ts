@@ -8,6 +8,8 @@ import type { Config } from "../../../config/schema/schema.ts";
 
 type Bindings = readonly { readonly binding: string }[] | undefined;
 
+type WorkersCache = { readonly enabled?: boolean | undefined } | undefined;
+
 type WrittenRoute =
   | string
   | { readonly pattern: string; readonly custom_domain?: boolean | undefined; readonly zone_name?: string | undefined };
@@ -22,7 +24,9 @@ export interface PlatformSettings {
   readonly vars?: Readonly<Record<string, unknown>> | undefined;
   readonly workers_dev?: boolean | undefined;
   readonly placement?: unknown;
-  readonly cache?: { readonly enabled?: boolean | undefined } | undefined;
+  /** Workers Cache, for every entrypoint that has no setting of its own in `exports`. */
+  readonly cache?: WorkersCache;
+  readonly exports?: Readonly<Record<string, { readonly type?: string; readonly cache?: WorkersCache }>> | undefined;
   readonly compatibility_date?: string | undefined;
   readonly compatibility_flags?: readonly string[] | undefined;
   readonly secrets?: { readonly required?: readonly string[] | undefined } | undefined;

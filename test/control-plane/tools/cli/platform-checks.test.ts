@@ -1,7 +1,11 @@
 // Settings of wrangler.toml that would break Meridian's guarantees are refused, each with advice.
 
-import { describe, expect, test } from "vitest";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, describe, expect, test } from "vitest";
 import { validate } from "../../../../config/schema/validate.ts";
+import { readSettings } from "../../../../control-plane/tools/cli/deploy/read-settings.node.ts";
 import { checkPlatform } from "../../../../control-plane/tools/cli/platform-checks.ts";
 import type { PlatformSettings } from "../../../../control-plane/tools/cli/platform-settings.ts";
 
@@ -80,4 +84,37 @@ test("a secret that the configuration names need not be listed again", () => {
 test("the project's own settings, other routes, and an origin with its own host name are accepted", () => {
   const routes = ["shop.example.com/*", { pattern: "www.example.com", custom_domain: true }];
   expect(pathsOf({ cache: { enabled: false }, compatibility_flags: ["nodejs_compat"], routes })).toEqual([]);
+});
+
+describe("Workers Cache is refused where it is in front of the default entrypoint", () => {
+  const folder = mkdtempSync(join(tmpdir(), "meridian-workers-cache-"));
+  afterAll(() => rmSync(folder, { recursive: true }));
+  const entry = (name: string, enabled: boolean): string =>
+    `exports.${name} = { type = "worker", cache = { enabled = ${enabled} } }`;
+  const [ALL, OWN] = ["wrangler.toml: cache.enabled", "wrangler.toml: exports.default.cache.enabled"];
+
+  function refused(name: string, text: string, environment?: string): string[] {
+    writeFileSync(join(folder, name), text);
+    return pathsOf(readSettings(environment, join(folder, name))).filter((path) => path.includes("cache"));
+  }
+
+  test.each([
+    [entry("default", true), "", [OWN], [OWN]],
+    [`cache.enabled = false\n${entry("default", true)}`, "", [OWN], [OWN]],
+    ["", entry("default", true), [], [OWN]],
+    [entry("default", true), entry("default", false), [OWN], []],
+    ["cache.enabled = true", "", [ALL], [ALL]],
+    ['cache.enabled = true\nexports.default.type = "worker"', "", [ALL], [ALL]],
+    [`cache.enabled = true\n${entry("default", false)}`, "", [], []],
+    [`cache.enabled = true\n${entry("default", false)}`, entry("Images", true), [], [ALL]],
+    [entry("Images", true), "", [], []],
+  ])("with %j, and %j for staging", (top, staging, inMain, inStaging) => {
+    const text = `name = "cdn"\n${top}\n[env.staging]\n${staging}\n`;
+    expect([refused("wrangler.toml", text), refused("wrangler.toml", text, "staging")]).toEqual([inMain, inStaging]);
+  });
+
+  test("in JSON, too", () => {
+    const settings = { name: "cdn", exports: { default: { type: "worker", cache: { enabled: true } } } };
+    expect(refused("wrangler.jsonc", JSON.stringify(settings))).toEqual([OWN]);
+  });
 });
