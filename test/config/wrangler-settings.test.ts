@@ -13,6 +13,10 @@ describe.each(["", "staging"])("the environment %j", (env) => {
     expect(observability?.logs).toMatchObject({ enabled: true, head_sampling_rate: 1, invocation_logs: false });
   });
 
+  test("has no traces of the platform, whatever its compatibility date", () => {
+    expect(settings.observability?.traces).toEqual({ enabled: false });
+  });
+
   test("gives objects time to finish a response, and brings a new configuration to all of them within a minute", () => {
     const { code_update_strategy: strategy } = settings.durable_objects;
     expect(strategy).toEqual({ mode: "deferred", max_delay: expect.any(Number) });

@@ -8,7 +8,7 @@ import { readText, readTextLeniently } from "../../../config/runtime/read-text.n
 import { IS_CLONE, PROJECT, upwardFrom, withDocumentPaths } from "./locations.node.ts";
 
 /** The compatibility settings of wrangler.toml, so that nothing behaves differently locally. */
-export const COMPATIBILITY = { date: "2026-10-01", flags: ["nodejs_compat", "enable_request_signal"] } as const;
+export const COMPATIBILITY = { date: "2026-10-01", flags: ["enable_request_signal"] } as const;
 
 /** In the order in which wrangler looks for them, from the working folder upward. */
 const NAMES = ["wrangler.json", "wrangler.jsonc", "wrangler.toml"];
@@ -84,7 +84,7 @@ compatibility_date = "${COMPATIBILITY.date}"
 compatibility_flags = ["${COMPATIBILITY.flags.join('", "')}"]
 preview_urls = false
 limits = { cpu_ms = 30_000, subrequests = 100_000 }
-observability = { enabled = true, head_sampling_rate = 1, logs = { enabled = true, head_sampling_rate = 1, invocation_logs = false } }
+observability = { enabled = true, head_sampling_rate = 1, logs = { enabled = true, head_sampling_rate = 1, invocation_logs = false }, traces = { enabled = false } }
 migrations = [{ tag = "v1", new_sqlite_classes = ["Shard", "Hub", "Meter"] }]
 ${BINDINGS}
 
