@@ -4,7 +4,15 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { regionsOf, weightsOf } from "../../../../config/runtime/world/places.ts";
 import { isRegionId, type RegionId } from "../../../../config/runtime/world/regions.ts";
-import { type Bill, billOf, type Item, platformCacheBill, type TierUsage, tierUsageOf } from "../cost/bill.ts";
+import {
+  alwaysAwakeBill,
+  type Bill,
+  billOf,
+  type Item,
+  platformCacheBill,
+  type TierUsage,
+  tierUsageOf,
+} from "../cost/bill.ts";
 import { MEASURED, MEASURED_ON } from "../cost/measured.generated.ts";
 import { PLAN_DOLLARS, PRICES_READ_ON, UNITS } from "../cost/prices.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -54,6 +62,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       };
       const bill = billOf(traffic, MEASURED);
       const platformCache = platformCacheBill(traffic);
+      const alwaysAwake = alwaysAwakeBill(traffic, MEASURED);
       const tiers = tierUsageOf(traffic, MEASURED);
       const dates = { pricesReadOn: PRICES_READ_ON, measuredOn: MEASURED_ON };
       const answer = {
@@ -62,15 +71,20 @@ export function register(program: Command, terminal: Terminal = processTerminal(
         plan: PLAN_DOLLARS,
         ...bill,
         platformCacheTotal: platformCache.total,
+        alwaysAwakeTotal: alwaysAwake.total,
         ...tiers,
         ...dates,
       };
-      terminal.out(options.json ? JSON.stringify(answer) : costText(bill, platformCache, tiers, terminal));
+      terminal.out(
+        options.json ? JSON.stringify(answer) : costText({ bill, platformCache, alwaysAwake }, tiers, terminal),
+      );
       terminal.exit(EXIT.done);
     });
 }
 
-function costText(bill: Bill, platformCache: Bill, tiers: TierUsage, terminal: Terminal): string {
+type Bills = Readonly<Record<"bill" | "platformCache" | "alwaysAwake", Bill>>;
+
+function costText({ bill, platformCache, alwaysAwake }: Bills, tiers: TierUsage, terminal: Terminal): string {
   const rows = bill.items.map((item, index) => [
     item.name,
     formatAmount(item),
@@ -94,6 +108,7 @@ function costText(bill: Bill, platformCache: Bill, tiers: TierUsage, terminal: T
     `Dollars a month beyond what the plan includes, at the list prices of ${PRICES_READ_ON}.`,
     "Traffic is free, and so are the data centres' stores (the Cache API).",
     "Durable Objects are billed in whole units (M, G), so their duration costs in steps.",
+    `Slow clients and downloads keep objects awake longer. If none ever sleeps, the total is ${formatDollars(alwaysAwake.total)}.`,
     "Stored bytes are an upper limit: the full disks of all shards (`shelfMiB`).",
     "The last column is a Worker behind Cloudflare's cache, at the same hit ratio. A zone's ordinary cache needs no Worker.",
     `What requests cause was emulated on ${MEASURED_ON} (npm run cost, in Meridian's repository), not taken from a bill.`,

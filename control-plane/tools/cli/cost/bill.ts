@@ -75,9 +75,15 @@ export function tierUsageOf(traffic: Traffic, measured: readonly Measured[]): Ti
 }
 
 /** The bill for a month of `traffic`, by what was `measured`. */
-export function billOf(traffic: Traffic, measured: readonly Measured[]): Bill {
+export const billOf = (traffic: Traffic, measured: readonly Measured[]): Bill =>
+  billBy(traffic, ratiosOf(traffic, measured));
+
+/** The same if no Durable Object ever sleeps. Slow clients and downloads keep objects awake, and were not measured. */
+export const alwaysAwakeBill = (traffic: Traffic, measured: readonly Measured[]): Bill =>
+  billBy(traffic, { ...ratiosOf(traffic, measured), activeSeconds: Number.MAX_VALUE });
+
+function billBy(traffic: Traffic, ratios: Ratios): Bill {
   const { requests, regions, shards, shelfMiB } = traffic;
-  const ratios = ratiosOf(traffic, measured);
   const thousands = requests / 1000;
   const { shard, lease, shield, hub, meter, alarm } = ratios;
   // Each region has its shards, a hub and a meter, and none is billed for more than all the time.

@@ -129,6 +129,14 @@ test("the command prints each item and the total beside the previous design's", 
   expect(out).toMatch(/^Total +\d+\.\d\d +\d+\.\d\d$/m);
 });
 
+test("the command prints the total if no object ever sleeps", async () => {
+  const options = ["cost", "--requests", "100M", "--regions", "wnam,weur,apac", "--shards", "4"];
+  const { total, items, alwaysAwakeTotal } = JSON.parse((await runCommand(register, [...options, "--json"])).out);
+  // 18 objects take 6.06 million GB-s in a month, of which 0.4 million are included: six units of 12.50 dollars.
+  expect(alwaysAwakeTotal).toBeCloseTo(total - items[3].dollars + 75);
+  expect((await runCommand(register, options)).out).toContain(`sleeps, the total is ${alwaysAwakeTotal.toFixed(2)}.`);
+});
+
 test("--json has the same figures for scripts", async () => {
   const { out } = await runCommand(register, ["cost", "--requests", "100k", "--regions", "weur", "--json"]);
   expect(JSON.parse(out)).toMatchObject({ requests: 100_000, regions: ["weur"], shards: 4, total: 5 });
