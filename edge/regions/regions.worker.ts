@@ -97,7 +97,7 @@ function storeFor(env: Environment, admitted: Admitted): DataCentreStore | undef
     const [best] = askerOf(env).regionsFor(admitted);
     if (best !== undefined) edgeTally(best.region).count("meridian_edge_store_calls_total", { result });
   };
-  return dataCentreStore(env, { host: admitted.host, dataCentre: env.MERIDIAN_DATA_CENTRE, count });
+  return dataCentreStore(env, { host: admitted.alias ?? admitted.host, dataCentre: env.MERIDIAN_DATA_CENTRE, count });
 }
 
 /** Sends a request, and learns from the answer's facts. */
