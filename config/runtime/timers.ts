@@ -1,8 +1,12 @@
 // Timers of a Durable Object. An object lives for days and starts ten timers for each fetch, most of which are
 // cancelled. Of each timer that is cleared workerd keeps about 250 bytes until the object ends, and it fires at most
 // one timer per millisecond. So all delays of an object share ticks: while any delay is pending, a native timer runs
-// for `TICK_MILLIS`, and it is never cleared. A delay can therefore be late by one tick. An object without pending
-// delays has no timer after one tick, because a native timer would keep it billed.
+// for at most `TICK_MILLIS`, and it is never cleared. A delay can therefore be late by one tick. An object without
+// pending delays has no timer after one tick, because a native timer would keep it billed.
+//
+// A deployed clock never passes the due time of a pending native timer, and shows that time in the timer's callback
+// (workerd, `IoContext::now`). So a late tick holds the clock back. Invariant: while the clock may be held, no delay
+// ends, no native timer starts, and `caughtUp` waits (docs/consistency.md, "Clocks that fall behind").
 
 import { type EpochMillis, type Millis, millis } from "./units.ts";
 
@@ -10,25 +14,35 @@ import { type EpochMillis, type Millis, millis } from "./units.ts";
 export type After = (delay: Millis, act: () => void) => () => void;
 
 /**
- * The time between two ticks. Shorter delays get a native timer of their own, which is over soon enough not to be
- * cleared. After each request to another node the object stays billed until the next tick: `npm run cost` shows how
- * much that is.
+ * The time between two ticks. Shorter delays are not rounded to a tick. After each request to another node the object
+ * stays billed until the next tick: `npm run cost` shows how much that is.
  */
 export const TICK_MILLIS = millis(20);
 
 export interface TimerPorts {
+  /** The platform's clock, which native timers hold back. */
   now(): EpochMillis;
   /** Starts a native timer. */
   start(delay: Millis, fire: () => void): void;
+  /** Calls `act` soon, in an event of its own that is no timer. A microtask would still be part of the timer's event. */
+  nextEvent(act: () => void): void;
 }
 
-/** Pending delays of one object. `act` runs in the object's own I/O context, so objects must not share an instance. */
+/**
+ * Pending delays of one object, which must have no other timers. `act` runs in the object's own I/O context, so objects
+ * must not share an instance.
+ */
 export class Timers {
   readonly #ports: TimerPorts;
   readonly #tick: Millis;
-  /** What is due at each tick, by the tick's number since 1970. */
+  /** What is due at each instant. */
   readonly #due = new Map<number, Set<() => void>>();
-  #isTicking = false;
+  /** When the native timers are due. Each is earlier than those before it, so there is at most one for each millisecond of a tick. */
+  readonly #native = new Set<number>();
+  #nextNativeAt = Number.POSITIVE_INFINITY;
+  #catchingUp: PromiseWithResolvers<void> | undefined;
+  #lastReading = Number.NEGATIVE_INFINITY;
+  #setBackBy = 0;
 
   constructor(ports: TimerPorts, tick: Millis = TICK_MILLIS) {
     this.#tick = tick;
@@ -36,50 +50,68 @@ export class Timers {
   }
 
   readonly after: After = (delay, act) => {
-    const { now, start } = this.#ports;
-    if (delay <= this.#tick) {
-      let isCancelled = false;
-      start(millis(Math.max(0, delay)), () => {
-        if (!isCancelled) act();
-      });
-      return () => {
-        isCancelled = true;
-      };
-    }
-    const tick = Math.ceil((now() + delay) / this.#tick);
-    const acts = this.#due.get(tick) ?? new Set();
-    const run = (): void => act();
-    this.#due.set(tick, acts.add(run));
-    this.#tickOn();
-    return () => {
-      acts.delete(run);
-      if (acts.size === 0 && this.#due.get(tick) === acts) this.#due.delete(tick);
+    const now = this.#now();
+    const exactly = now + Math.ceil(Math.max(0, delay));
+    const at = delay <= this.#tick ? exactly : Math.ceil(exactly / this.#tick) * this.#tick;
+    const acts = this.#due.get(at) ?? new Set();
+    const remove = (): boolean => {
+      const isPending = acts.delete(run);
+      if (isPending && acts.size === 0) this.#due.delete(at);
+      return isPending;
     };
+    const run = (): void => {
+      if (remove()) act();
+    };
+    this.#due.set(at, acts.add(run));
+    this.#wakeBy(at, now);
+    return () => void remove();
   };
 
-  #tickOn(): void {
-    if (this.#isTicking || this.#due.size === 0) return;
-    this.#isTicking = true;
-    this.#ports.start(this.#tick, () => {
-      this.#isTicking = false;
-      try {
-        this.#runDue();
-      } finally {
-        // If one `act` throws, the others run with the next tick.
-        this.#tickOn();
-      }
-    });
+  /**
+   * Resolves once the clock has reached the time of this call. Undefined if it has already, which is the usual case.
+   * The object awaits it before it takes a message of another node, so that it never dates a message before its arrival.
+   */
+  caughtUp(): Promise<void> | undefined {
+    // mutant: messages-under-a-held-clock
+    if (this.#native.size > 0 && this.#now() >= this.#nextNativeAt) this.#catchingUp ??= Promise.withResolvers();
+    return this.#catchingUp?.promise;
   }
 
-  #runDue(): void {
-    const now = this.#ports.now() / this.#tick;
-    for (const [tick, acts] of this.#due) {
-      if (tick > now) continue;
-      for (const act of acts) {
-        acts.delete(act);
-        act();
-      }
-      this.#due.delete(tick);
+  /** The clock without its steps back, which would delay everything that is pending. */
+  #now(): number {
+    const reading = this.#ports.now();
+    this.#setBackBy += Math.max(0, this.#lastReading - reading);
+    this.#lastReading = reading;
+    return reading + this.#setBackBy;
+  }
+
+  /** Ensures that a native timer fires by `at`, and within a tick. */
+  #wakeBy(at: number, now: number): void {
+    const delay = millis(Math.min(Math.ceil(Math.max(0, at - now)), this.#tick));
+    const dueAt = now + delay;
+    if (this.#nextNativeAt <= dueAt) return;
+    this.#nextNativeAt = dueAt;
+    this.#native.add(dueAt);
+    // mutant: work-in-the-timer, with this.#ports.start(delay, () => this.#fired(dueAt));
+    this.#ports.start(delay, () => this.#ports.nextEvent(() => this.#fired(dueAt)));
+  }
+
+  #fired(dueAt: number): void {
+    this.#native.delete(dueAt);
+    this.#nextNativeAt = Math.min(...this.#native);
+    const now = this.#now();
+    // Another native timer holds the clock, and is about to fire.
+    if (now >= this.#nextNativeAt) return;
+    this.#catchingUp?.resolve();
+    this.#catchingUp = undefined;
+    const due = [...this.#due].filter(([at]) => at <= now).sort(([a], [b]) => a - b);
+    try {
+      for (const run of due.flatMap(([, acts]) => [...acts])) run();
+    } finally {
+      // If one `act` throws, the others run with the next native timer.
+      let next = Number.POSITIVE_INFINITY;
+      for (const at of this.#due.keys()) next = Math.min(next, at);
+      if (this.#due.size > 0) this.#wakeBy(next, this.#now());
     }
   }
 }

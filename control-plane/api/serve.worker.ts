@@ -9,6 +9,7 @@ import { Tally } from "../../config/runtime/metrics/tally.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { nodeFacts } from "../../config/runtime/node/node-facts.worker.ts";
 import { configOf, nodesOf, ownRegion, writtenConfigOf } from "../../config/runtime/node/nodes.worker.ts";
+import { after, sleep } from "../../config/runtime/node/timers.worker.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
 import { dataCentre } from "../../config/runtime/world/data-centres.ts";
 import { nearestRegion } from "../../config/runtime/world/expected-trip.ts";
@@ -67,14 +68,14 @@ function build(request: Request, env: Environment, edge: EdgePorts): ControlApp 
     hub: (of) => nodes.hub(of),
     meter: (of) => nodes.meter(of),
     shard: (of, index) => nodes.shard(of, index),
-    facts: () => nodeFacts(env),
+    facts: () => nodeFacts(env, after),
     // Left out are the API's tokens: without them no request gets this far.
     missingSecrets: secretsNeeded(config).filter((name) => name !== "API_TOKENS" && !Object.hasOwn(env, name)),
     ...edge,
     log: (message, details) => log("error", message, details),
     now: () => epochMillis(Date.now()),
-    pause: (time) => new Promise((resolve) => setTimeout(resolve, time)),
-    deadline: (after) => AbortSignal.timeout(after),
+    pause: sleep,
+    deadline: (delay) => AbortSignal.timeout(delay),
   });
 }
 

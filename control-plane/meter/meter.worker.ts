@@ -13,7 +13,7 @@ import type { Environment } from "../../config/runtime/node/environment.worker.t
 import { answerFacts, isolateName } from "../../config/runtime/node/node-facts.worker.ts";
 import { NodeObject } from "../../config/runtime/node/node-object.worker.ts";
 import { configOf, nodesOf, parseObjectName } from "../../config/runtime/node/nodes.worker.ts";
-import { objectTimers, within } from "../../config/runtime/node/timers.worker.ts";
+import { within } from "../../config/runtime/node/timers.worker.ts";
 import { METER_DATABASE } from "../../config/runtime/stored/databases.ts";
 import { migrateDatabase } from "../../config/runtime/stored/migrate-database.ts";
 import { RecentResponses } from "../../config/runtime/traced-response.ts";
@@ -37,9 +37,8 @@ export class Meter extends NodeObject {
   #isAlarmSet = false;
   /** Shards that may have more counts, each with the last push that was counted. */
   readonly #counting = new Map<number, PushId>();
-  readonly #after = objectTimers();
   readonly #tail = new TailBuffer(crypto.randomUUID());
-  readonly #export = new MetricExport(this.env, this.#after);
+  readonly #export = new MetricExport(this.env, this.after);
   /** There are counts that have not been exported. */
   #isUnsent = false;
 
@@ -62,7 +61,7 @@ export class Meter extends NodeObject {
     if (request.method === "POST" && pathname === "/trace") {
       return Response.json(this.#responses.find(await request.json()));
     }
-    return (await answerFacts(pathname, this.env)) ?? new Response(null, { status: 404 });
+    return (await answerFacts(pathname, this.env, this.after)) ?? new Response(null, { status: 404 });
   }
 
   protected override async work(): Promise<void> {
@@ -109,7 +108,7 @@ export class Meter extends NodeObject {
     const { region } = parseObjectName(this.ctx.id.name);
     const init = { method: "POST", body: JSON.stringify(watch) };
     const tell = (shard: number): Promise<unknown> =>
-      within(this.#after, METER_LIMITS.watchTimeoutMillis, (signal) =>
+      within(this.after, METER_LIMITS.watchTimeoutMillis, (signal) =>
         nodesOf(this.env)
           .shard(region, shard)
           .fetch("https://shard/watch", { ...init, signal }),
@@ -149,7 +148,7 @@ export class Meter extends NodeObject {
     const { source, sequence } = last;
     const body = JSON.stringify({ source, sequence });
     try {
-      const answer = await within(this.#after, METER_LIMITS.collectTimeoutMillis, async (signal) => {
+      const answer = await within(this.after, METER_LIMITS.collectTimeoutMillis, async (signal) => {
         const response = await node.fetch("https://shard/counts", { method: "POST", body, signal });
         return decodePush(await response.text());
       });

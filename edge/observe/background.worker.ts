@@ -1,6 +1,7 @@
 // Work that a request causes, and that continues after its response: what it needs, and a timer to gather it.
 
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { sleep } from "../../config/runtime/node/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { EXPORT_LIMITS } from "./limits.ts";
 
@@ -31,7 +32,7 @@ export class BatchTimer {
     if (now < this.#endsAt + EXPORT_LIMITS.sharedTimerLateMillis) return;
     this.#endsAt = now + this.#delay;
     waitUntil(
-      new Promise((resolve) => setTimeout(resolve, this.#delay)).then(() => {
+      sleep(this.#delay).then(() => {
         this.#endsAt = Number.NEGATIVE_INFINITY;
         return act();
       }),

@@ -6,7 +6,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { boundAs, type Environment } from "../../config/runtime/node/environment.worker.ts";
-import { after, within } from "../../config/runtime/node/timers.worker.ts";
+import { after, sleep, within } from "../../config/runtime/node/timers.worker.ts";
 import { Backoff } from "../../config/runtime/telemetry/backoff.ts";
 import { OTLP } from "../../config/runtime/telemetry/otlp.ts";
 import { type Delivery, gzip, post } from "../../config/runtime/telemetry/post.worker.ts";
@@ -54,7 +54,7 @@ export class Exporter<Settings> {
     this.#timer.start(now, waitUntil, send);
     if (!this.#buffer.isFull || now < Math.max(this.#busyUntil, this.#backoff.until)) return;
     this.#busyUntil = now + LIMITS.exportSendMillis;
-    waitUntil(new Promise((resolve) => setTimeout(resolve, 0)).then(send));
+    waitUntil(sleep(0).then(send));
   }
 
   /**

@@ -8,7 +8,7 @@ import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { isolateName } from "../../config/runtime/node/node-facts.worker.ts";
 import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
-import { after } from "../../config/runtime/node/timers.worker.ts";
+import { after, sleep } from "../../config/runtime/node/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
@@ -58,7 +58,7 @@ export function showRequest(record: RequestRecord, { region, env, waitUntil }: B
   if (watched.plannedAt !== undefined && now < watched.plannedAt + EDGE_LIMITS.tailReportMillis) return;
   const delay = Math.max(EDGE_LIMITS.tailGatheredMillis, watched.sentAt + watched.pace.pause - now);
   watched.plannedAt = now + delay;
-  waitUntil(new Promise((resolve) => setTimeout(resolve, delay)).then(() => report(region, watched, env)));
+  waitUntil(sleep(delay).then(() => report(region, watched, env)));
 }
 
 async function report(region: RegionId, watched: Watched, env: Environment): Promise<void> {

@@ -12,6 +12,7 @@ import { collectMillis, quietMillis } from "../../config/runtime/metrics/pace.wo
 import { type MeterAcknowledgement, type MeterPush, type PushId, Tally } from "../../config/runtime/metrics/tally.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
+import { sleep } from "../../config/runtime/node/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
@@ -92,7 +93,7 @@ export function pushWhenQuiet(since: EpochMillis, { region, env, waitUntil }: Ba
   if (since - counts.waitsSince < delay / 5) return;
   counts.waitsSince = since;
   waitUntil(
-    new Promise((resolve) => setTimeout(resolve, delay)).then(() => {
+    sleep(delay).then(() => {
       if (counts.waitsSince !== since && counts.sentAt > since) return;
       counts.sentAt = Date.now();
       counts.requests.flush();

@@ -18,7 +18,7 @@ import {
   type ProbeFault,
   type UrlProbe,
 } from "../../config/runtime/node/probe-facts.ts";
-import { after, now, objectTimers } from "../../config/runtime/node/timers.worker.ts";
+import { after, now, timersOfObject } from "../../config/runtime/node/timers.worker.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -125,7 +125,7 @@ class Meeting {
 /** One object of a run. Only `probe` and the run's other objects know its name. */
 export class ProbeObject {
   readonly #env: Environment;
-  readonly #after = objectTimers();
+  readonly #after = timersOfObject().after;
   readonly #call: ProbeCall;
   readonly #halves = new Meeting(2, this.#after);
   readonly #held = new Meeting(LIMITS.probeBurst, this.#after);

@@ -10,7 +10,7 @@ import { CLIENT_FIELD, parseClientAssertion, signedText } from "../../config/run
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { ownRegion } from "../../config/runtime/node/nodes.worker.ts";
 import { Nonces, verifyMac } from "../../config/runtime/node/peer-signature.worker.ts";
-import { now } from "../../config/runtime/node/timers.worker.ts";
+import { now, withRequestClock } from "../../config/runtime/node/timers.worker.ts";
 import { between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { HOP_BY_HOP } from "../../config/schema/reserved-fields.ts";
@@ -93,7 +93,10 @@ const VERSION_UNSETTLED = refused(
  * Answers a client. Never throws: errors become problem documents. `countryOf` returns the country of an address in the
  * local run. In production, the platform knows it.
  */
-export async function serve(
+export const serve: typeof answerClient = (request, env, waitUntil, countryOf) =>
+  withRequestClock(() => answerClient(request, env, waitUntil, countryOf));
+
+async function answerClient(
   request: Request,
   env: Environment,
   waitUntil: (work: Promise<unknown>) => void,

@@ -5,6 +5,7 @@
 import { LIMITS } from "../../limits.ts";
 import { log } from "../log.worker.ts";
 import type { Node } from "../node/ports.worker.ts";
+import { sleep } from "../node/timers.worker.ts";
 import type { MeterAcknowledgement, Recipient, Tally } from "./tally.ts";
 
 /**
@@ -31,7 +32,7 @@ export function pushPaced(tally: Tally, meter: () => Node, waitUntil: (work: Pro
   } else if (before?.isSetUp === false) {
     before.isSetUp = true;
     waitUntil(
-      new Promise((resolve) => setTimeout(resolve, rest)).then(() => {
+      sleep(rest).then(() => {
         paced.set(tally, { pushedAt: Date.now(), isSetUp: false });
         return pushTally(tally, meter());
       }),

@@ -2,11 +2,12 @@
 // caller. That takes tens of milliseconds of processor time and one request to the platform, so it happens only for
 // `GET /v1/diagnosis`.
 
+import type { After } from "../timers.ts";
 import { epochMillis, type Millis, millis } from "../units.ts";
 import type { Environment } from "./environment.worker.ts";
 import type { NodeFacts, NodeTime } from "./node-facts.ts";
 import { configOf, ownRegion } from "./nodes.worker.ts";
-import { after } from "./timers.worker.ts";
+import { after as ownAfter, within } from "./timers.worker.ts";
 
 let isolate: string | undefined;
 
@@ -14,18 +15,21 @@ let isolate: string | undefined;
 export const isolateName = (): string => (isolate ??= crypto.randomUUID());
 
 /** The answer to a request for a node's facts or its time; undefined for any other path. */
-export async function answerFacts(path: string, env: Environment): Promise<Response | undefined> {
+export async function answerFacts(path: string, env: Environment, after = ownAfter): Promise<Response | undefined> {
   if (path === "/time") return Response.json({ now: epochMillis(Date.now()) } satisfies NodeTime);
-  return path === "/facts" ? Response.json(await nodeFacts(env)) : undefined;
+  return path === "/facts" ? Response.json(await nodeFacts(env, after)) : undefined;
 }
 
-/** The facts of this isolate. */
-export async function nodeFacts(env: Environment): Promise<NodeFacts> {
-  const computation = await compute();
+/** The facts of this isolate. `after`: the caller's timers. */
+export async function nodeFacts(env: Environment, after: After): Promise<NodeFacts> {
+  const computation = await compute(after);
   const { controlHost } = configOf(env);
   // Only `wrangler dev` has a control API without a control host.
   const isDeployed = ownRegion(env) === undefined && controlHost !== undefined;
-  const [cacheApi, colo] = await Promise.all([probeCache(controlHost), isDeployed ? findColo() : undefined]);
+  const [cacheApi, colo] = await Promise.all([
+    probeCache(controlHost, after),
+    isDeployed ? findColo(after) : undefined,
+  ]);
   const version = env.VERSION?.id;
   return {
     isolate: isolateName(),
@@ -39,13 +43,15 @@ export async function nodeFacts(env: Environment): Promise<NodeFacts> {
 /** Rounds of the computation: 10 to 30 ms on an idle processor. */
 const ROUNDS = 10_000_000;
 
-async function compute(): Promise<{ readonly clock: NodeFacts["clock"]; readonly computationMillis: Millis }> {
+async function compute(
+  after: After,
+): Promise<{ readonly clock: NodeFacts["clock"]; readonly computationMillis: Millis }> {
   const before = Date.now();
   let hash = before | 1;
   for (let round = 0; round < ROUNDS; round++) hash = Math.imul(hash ^ (hash >>> 15), 0x45d9f3b);
   const ended = Date.now();
   // The result is used, so that the loop is not optimized away; the timer lets a clock that stood still catch up.
-  await scheduler.wait(hash === 0 ? 1 : 0);
+  await new Promise<void>((resolve) => after(millis(hash === 0 ? 1 : 0), resolve));
   const clock = ended > before ? "advances" : "stands";
   return { clock, computationMillis: millis((clock === "advances" ? ended : Date.now()) - before) };
 }
@@ -53,7 +59,7 @@ async function compute(): Promise<{ readonly clock: NodeFacts["clock"]; readonly
 const CACHE_TIMEOUT_MILLIS = millis(2_000);
 
 /** Calls of the Cache API cannot be aborted, and one that hangs must not delay the other facts. */
-function probeCache(host: string | undefined): Promise<NodeFacts["cacheApi"]> {
+function probeCache(host: string | undefined, after: After): Promise<NodeFacts["cacheApi"]> {
   return new Promise((resolve) => {
     const stopTimer = after(CACHE_TIMEOUT_MILLIS, () => resolve("fails"));
     void tryCache(host).then(resolve).finally(stopTimer);
@@ -80,10 +86,12 @@ const TRACE = "https://www.cloudflare.com/cdn-cgi/trace";
 const TRACE_TIMEOUT_MILLIS = 2_000;
 
 /** The data centre from which a request of this isolate leaves: the platform answers with its code. */
-async function findColo(): Promise<string | undefined> {
+async function findColo(after: After): Promise<string | undefined> {
   try {
-    const answer = await fetch(TRACE, { cache: "no-store", signal: AbortSignal.timeout(TRACE_TIMEOUT_MILLIS) });
-    return /^colo=([A-Z]{3})$/m.exec(await answer.text())?.[1];
+    return await within(after, TRACE_TIMEOUT_MILLIS, async (signal) => {
+      const answer = await fetch(TRACE, { cache: "no-store", signal });
+      return /^colo=([A-Z]{3})$/m.exec(await answer.text())?.[1];
+    });
   } catch {
     // Without a network, as in `wrangler dev`, the place is unknown.
     return undefined;

@@ -67,7 +67,7 @@ export function parseObjectName(name: string | undefined): { readonly region: Re
 const CALLS = Symbol("the calls of an object");
 
 /** An object's own environment: the same bindings, and `calls` for every call to a node that is found with it. */
-export const withCalls = (env: Environment, calls: CallDepth): Environment =>
+export const withCalls = (env: Environment, calls: Pick<CallDepth, "send">): Environment =>
   Object.create(env, { [CALLS]: { value: calls } });
 
 const PROBE = "probe:";
@@ -100,7 +100,7 @@ function callerOf(
 function ownObject(env: Environment, kind: Kind, region: RegionId, index?: number): Node {
   const call = callerOf(env, kind, region, (generation) => objectName(kind, region, index, generation));
   // An edge has no bound: its depth is constant.
-  const calls: CallDepth | undefined = Reflect.get(env, CALLS);
+  const calls: Pick<CallDepth, "send"> | undefined = Reflect.get(env, CALLS);
   const send = (url: string, init?: RequestInit): Promise<Response> =>
     calls?.send((depth) => call(withDepth(url, depth), init), isStream(init) ? "stream" : "repeatable") ??
     call(url, init);

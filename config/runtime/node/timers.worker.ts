@@ -1,24 +1,47 @@
-// The platform's timers behind the port `After`: plain ones for a stateless Worker, whose requests end within minutes
-// and take their timers along, and shared ones for a Durable Object (config/runtime/timers.ts).
+// The platform's clock and timers. Each pending timer can hold back the clock of its request or object, so all timers
+// start here: a request at an edge has a `RequestClock` (config/runtime/request-clock.ts), and a Durable Object has
+// `Timers` (config/runtime/timers.ts). Requests share the isolate's leases and crowds, which cannot be given one
+// request's clock. So `now` and `after` find it by the asynchronous context.
 
+import { AsyncLocalStorage } from "node:async_hooks";
+import { RequestClock, type RequestClockPorts } from "../request-clock.ts";
 import { type After, Timers } from "../timers.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../units.ts";
 
-/** The time of this process, which may be wrong: the local run can set it so (edge/local/local-clock.worker.ts). */
-export const now = (): EpochMillis => epochMillis(Date.now());
-
-/** Timers of one request of a stateless Worker. */
-export const after: After = (delay, act) => {
-  const timer = setTimeout(act, delay);
-  return () => clearTimeout(timer);
+const NATIVE: RequestClockPorts = {
+  now: () => epochMillis(Date.now()),
+  start(delay, fire) {
+    const timer = setTimeout(fire, delay);
+    return () => clearTimeout(timer);
+  },
+  // The runtime reads a body outside JavaScript, and sets the clock when it returns. `meridian doctor` checks that.
+  nextEvent: (act) => void new Response("-").text().then(act),
 };
 
-/**
- * Timers of one Durable Object instance. Create them in its constructor, and use no others in it. A Worker's request
- * may have its own, if it needs a timer for each piece of a body.
- */
-export const objectTimers = (tick?: Millis): After =>
-  new Timers({ now, start: (delay, fire) => void setTimeout(fire, delay) }, tick).after;
+const requestClocks = new AsyncLocalStorage<RequestClock>();
+
+const ownClock = (): RequestClock => requestClocks.getStore() ?? new RequestClock(NATIVE);
+
+/** Runs a request of a stateless Worker, and all that it causes, with a clock that its timers do not hold back. */
+export const withRequestClock = <Result>(serve: () => Result): Result => requestClocks.run(ownClock(), serve);
+
+/** The time of this process, which may be wrong: the local run can set it so (edge/local/local-clock.worker.ts). */
+export const now = (): EpochMillis => requestClocks.getStore()?.now() ?? NATIVE.now();
+
+/** Timers of one request of a stateless Worker. */
+export const after: After = (delay, act) => ownClock().after(delay, act);
+
+/** Resolves after `delay` milliseconds, in a request of a stateless Worker. */
+export const sleep = (delay: number): Promise<void> => new Promise((resolve) => void after(millis(delay), resolve));
+
+/** Timers that share ticks, for a request of a stateless Worker that needs one for each piece of a body. */
+export function objectTimers(tick?: Millis): After {
+  const clock = ownClock();
+  return new Timers({ now: () => clock.now(), start: clock.after, nextEvent: (act) => act() }, tick).after;
+}
+
+/** The timers of one Durable Object instance. Create them once, in its constructor, and use no others in it. */
+export const timersOfObject = (): Timers => new Timers(NATIVE);
 
 /**
  * Runs `act` with a signal that aborts after `delay` milliseconds, and ends the timer together with `act`. The timer of

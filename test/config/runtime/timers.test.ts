@@ -3,45 +3,18 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { TICK_MILLIS, Timers } from "../../../config/runtime/timers.ts";
-import { type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
-
-/** Native timers, controlled by the test: each fires at its time, in order. */
-class NativeTimers {
-  now: EpochMillis = epochMillis(1_000_007);
-  started = 0;
-  readonly pending: { readonly at: EpochMillis; readonly fire: () => void }[] = [];
-
-  readonly ports = {
-    now: () => this.now,
-    start: (delay: Millis, fire: () => void) => {
-      this.started += 1;
-      this.pending.push({ at: epochMillis(this.now + delay), fire });
-    },
-  };
-
-  pass(duration: number): void {
-    const end = epochMillis(this.now + duration);
-    for (;;) {
-      this.pending.sort((a, b) => a.at - b.at);
-      const next = this.pending[0];
-      if (next === undefined || next.at > end) break;
-      this.pending.shift();
-      this.now = next.at;
-      next.fire();
-    }
-    this.now = end;
-  }
-}
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
+import { HeldClock } from "../../fixtures/held-clock.ts";
 
 describe("delays of a Durable Object", () => {
   test("end after their time, and at most one tick late", () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 70_000 }), { maxLength: 30 }), (delays) => {
-        const native = new NativeTimers();
+        const native = new HeldClock();
         const timers = new Timers(native.ports);
-        const start = native.now;
+        const start = native.time;
         const late: number[] = [];
-        for (const delay of delays) timers.after(millis(delay), () => late.push(native.now - start - delay));
+        for (const delay of delays) timers.after(millis(delay), () => late.push(native.time - start - delay));
         native.pass(80_000);
         expect(late).toHaveLength(delays.length);
         for (const by of late) expect(by).toSatisfy((millis: number) => millis >= 0 && millis <= 2 * TICK_MILLIS);
@@ -50,7 +23,7 @@ describe("delays of a Durable Object", () => {
   });
 
   test("do nothing once they are cancelled, whether short or long", () => {
-    const native = new NativeTimers();
+    const native = new HeldClock();
     const timers = new Timers(native.ports);
     const acted: string[] = [];
     const cancels = [10, 100, 101, 30_000].map((delay) =>
@@ -63,14 +36,14 @@ describe("delays of a Durable Object", () => {
   });
 
   test("need one native timer for each tick, however many are started and cancelled", () => {
-    const native = new NativeTimers();
+    const native = new HeldClock();
     const timers = new Timers(native.ports);
     for (let request = 0; request < 10_000; request += 1) timers.after(millis(30_000), () => undefined)();
     expect(native.started).toBe(1);
   });
 
   test("leave no native timer pending for longer than a tick once none of them is", () => {
-    const native = new NativeTimers();
+    const native = new HeldClock();
     const timers = new Timers(native.ports);
     const cancel = timers.after(millis(60_000), () => undefined);
     native.pass(250);
@@ -80,7 +53,7 @@ describe("delays of a Durable Object", () => {
   });
 
   test("run with the next tick if another one throws", () => {
-    const native = new NativeTimers();
+    const native = new HeldClock();
     const timers = new Timers(native.ports);
     const acted: string[] = [];
     timers.after(millis(200), () => {
@@ -90,5 +63,109 @@ describe("delays of a Durable Object", () => {
     expect(() => native.pass(1_000)).toThrow("a fault of its own");
     native.pass(1_000);
     expect(acted).toEqual(["second"]);
+  });
+
+  test("end on time although the clock is set back", () => {
+    const native = new HeldClock();
+    let ahead = 0;
+    const timers = new Timers({ ...native.ports, now: () => epochMillis(native.ports.now() + ahead) });
+    const acted: number[] = [];
+    for (const delay of [5, 10, 200]) timers.after(millis(delay), () => acted.push(delay));
+    ahead = -3_600_000;
+    native.pass(200 + 2 * TICK_MILLIS);
+    expect(acted).toEqual([5, 10, 200]);
+  });
+});
+
+describe("a busy object, whose timers hold its clock back", () => {
+  /** In each turn of the event loop time passes, delays begin, and a message may arrive. */
+  const turns = fc.array(
+    fc.record({
+      takes: fc.oneof(fc.integer({ min: 0, max: 25 }), fc.integer({ min: 0, max: 3_000 })),
+      delays: fc.array(fc.oneof(fc.integer({ min: 0, max: 25 }), fc.integer({ min: 0, max: 5_000 })), { maxLength: 3 }),
+      hasMessage: fc.boolean(),
+    }),
+    { maxLength: 40 },
+  );
+
+  test("takes every message, none before its clock shows the arrival, and clears no timer", async () => {
+    await fc.assert(
+      fc.asyncProperty(turns, async (all) => {
+        const native = new HeldClock();
+        const timers = new Timers(native.ports);
+        const early: number[] = [];
+        const receive = async (arrivedAt: number): Promise<void> => {
+          await timers.caughtUp();
+          early.push(Math.max(0, arrivedAt - native.ports.now()));
+        };
+        const received: Promise<void>[] = [];
+        for (const { takes, delays, hasMessage } of all) {
+          native.time += takes;
+          for (const delay of delays) timers.after(millis(delay), () => undefined);
+          if (hasMessage) received.push(receive(native.time));
+          await Promise.resolve();
+          native.turn();
+          await Promise.resolve();
+        }
+        native.pass(TICK_MILLIS);
+        await Promise.all(received);
+        expect(early).toEqual(received.map(() => 0));
+        expect(native.cleared).toBe(0);
+      }),
+    );
+  });
+
+  test("ends each delay with the true time on its clock", () => {
+    fc.assert(
+      fc.property(turns, (all) => {
+        const native = new HeldClock();
+        const timers = new Timers(native.ports);
+        const behind: number[] = [];
+        for (const { takes, delays } of all) {
+          native.time += takes;
+          for (const delay of delays) timers.after(millis(delay), () => behind.push(native.time - native.ports.now()));
+          native.turn();
+        }
+        native.pass(6_000);
+        expect(behind).toEqual(all.flatMap(({ delays }) => delays.map(() => 0)));
+      }),
+    );
+  });
+
+  test("does not fall further behind with each slow turn", () => {
+    const native = new HeldClock();
+    new Timers(native.ports).after(millis(60_000), () => undefined);
+    for (let turn = 0; turn < 50; turn += 1) {
+      native.time += 100;
+      expect(native.time - native.ports.now()).toBe(100 - TICK_MILLIS);
+      native.turn();
+    }
+  });
+
+  test("takes a message within a turn for each overdue timer, however many delays begin meanwhile", async () => {
+    const native = new HeldClock();
+    const timers = new Timers(native.ports);
+    for (const delay of [1_000, 10, 5]) timers.after(millis(delay), () => undefined);
+    native.time += 100;
+    let isTaken = false;
+    void timers.caughtUp()?.then(() => (isTaken = true));
+    for (let turn = 0; turn < 3; turn += 1) {
+      timers.after(millis(1), () => undefined);
+      native.time += 100;
+      native.turn();
+    }
+    await Promise.resolve();
+    expect(isTaken).toBe(true);
+  });
+
+  test("takes a message at once until a timer is due", () => {
+    const native = new HeldClock();
+    const timers = new Timers(native.ports);
+    expect(timers.caughtUp()).toBeUndefined();
+    timers.after(millis(1_000), () => undefined);
+    native.time += TICK_MILLIS - 1;
+    expect(timers.caughtUp()).toBeUndefined();
+    native.time += 1;
+    expect(timers.caughtUp()).toBeDefined();
   });
 });

@@ -4,7 +4,7 @@
 
 import { DurableObject } from "cloudflare:workers";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
-import { objectTimers } from "../../../config/runtime/node/timers.worker.ts";
+import { timersOfObject } from "../../../config/runtime/node/timers.worker.ts";
 import { createOriginClient, type WorkerOriginClient } from "../../../origin/fetch.worker.ts";
 
 interface Env extends Environment {
@@ -22,7 +22,7 @@ export class Asker extends DurableObject<Env> {
   constructor(state: DurableObjectState, env: Env) {
     super(state, env);
     this.#client = createOriginClient(env, "shop", JSON.parse(env.ORIGIN), {
-      after: objectTimers(),
+      after: timersOfObject().after,
       count: (metric) => {
         this.#counts[metric] = (this.#counts[metric] ?? 0) + 1;
       },
