@@ -19,6 +19,7 @@ import {
   toMillis,
 } from "../../config/runtime/units.ts";
 import type { Directives } from "./cache-control.ts";
+import { isCredential } from "./credentials.ts";
 import type { Fields } from "./fields.ts";
 import { isHeuristicallyCacheable, type Lifetime, lifetimeOf } from "./freshness.ts";
 import { hasTooManyTags } from "./tags.ts";
@@ -78,6 +79,9 @@ const UNDERSTOOD: ReadonlySet<number> = new Set([
  */
 export const isOriginError = (status: number): boolean => status >= 500 || status === 429;
 
+/** Whether an error says that the origin is unavailable, rather than that it refused or failed at one request. */
+export const isOutage = (status: number): boolean => status >= 502 && status <= 504;
+
 /** Whether to store a response, and on which terms; otherwise why not, and whether waiting requests may share it. */
 export function decideStore(request: StoreRequest, response: StoreResponse, policy: Policy): StoreDecision {
   const selected = selectDirectives(response.fields, policy.targets);
@@ -111,7 +115,7 @@ function refusal(
   if (isEventStream(fields.get("content-type"))) return "event-stream";
   // RFC 9111 section 3.5, applied to cookies as well: a response to one client's credentials belongs to that client.
   if (isPersonal(request) && !(policy.storePersonal === "explicit" && permitsOthers(selected))) {
-    return request.fields.has("authorization") ? "authorization" : "cookie";
+    return [...request.fields].some(([name]) => isCredential(name)) ? "authorization" : "cookie";
   }
   // mutant: cookie-stored
   if (fields.has("set-cookie") && !mayStoreCookie(selected, policy)) return "set-cookie";

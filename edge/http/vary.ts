@@ -3,6 +3,7 @@
 // the same to the origin, or one client would get a response made for another. Normalisation changes only what the RFC
 // allows a cache to change: case, whitespace, and order where it has no meaning.
 
+import { memoized } from "../../config/runtime/memoized.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { acceptedForm } from "./accept-encoding.ts";
@@ -11,18 +12,24 @@ import { isToken, membersOf } from "./list.ts";
 
 export type Vary =
   /** Lower-case, sorted and without duplicates; empty for a response that answers every request. */
-  | { readonly kind: "fields"; readonly names: string[] }
+  | { readonly kind: "fields"; readonly names: readonly string[] }
   /** `Vary: *` or an invalid value: the response answers no other request. */
   | { readonly kind: "any" };
 
 /** Parses `Vary`. `*` anywhere in it means anything; so does an invalid name, which may hide a real one. */
 export function varyOf(fields: Fields): Vary {
   const value = fields.get("vary");
-  if (value === undefined) return { kind: "fields", names: [] };
+  return value === undefined ? NO_VARY : parseVary(value);
+}
+
+const NO_VARY: Vary = { kind: "fields", names: [] };
+
+/** Every hit asks for it, and a site has few values. */
+const parseVary = memoized((value): Vary => {
   const names = membersOf(value).map((name) => name.toLowerCase());
   if (names.some((name) => name === "*" || !isToken(name))) return { kind: "any" };
   return { kind: "fields", names: [...new Set(names)].sort() };
-}
+});
 
 /**
  * The normal form of a selecting request field, which all equivalent values share; undefined if it counts as absent,

@@ -215,7 +215,9 @@ function namespaceOf(route: Route): string {
     const asks = [route.actions?.rewrite, route.actions?.request].filter((rules) => rules !== undefined);
     const { name, key, forward, variantHeaders, changedIn, address } = route;
     const changed = changedIn === undefined && address === undefined ? [] : [{ changedIn, address }];
-    namespace = shortHash(JSON.stringify([2, name, key, forward, variantHeaders, ...asks, ...changed]));
+    // Up to release 0.4.0, routes that forward everything could store one client's response for another.
+    const rules = forward === "all" ? 3 : 2;
+    namespace = shortHash(JSON.stringify([rules, name, key, forward, variantHeaders, ...asks, ...changed]));
     namespaces.set(route, namespace);
   }
   return namespace;

@@ -2,6 +2,7 @@
 // that one determines the other. The key of a page also has its locale cookies (cookies.ts).
 
 import type { Route } from "../../config/schema/schema.ts";
+import { hasOwnCredential, isOwnCredential } from "../http/credentials.ts";
 import type { Fields } from "../http/fields.ts";
 import { normaliseSelecting, ownNames } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
@@ -50,15 +51,15 @@ export function localeCookies(fields: Fields, route: Route, url: string): string
 }
 
 /**
- * Whether the response may be for this client alone: the request has Authorization (RFC 9111 section 3.5), or a cookie
- * outside the route's `key.cookies`, which is treated in the same way.
+ * Whether the response may be for this client alone: the request has Authorization (RFC 9111 section 3.5), or what is
+ * treated in the same way: another credential that the route would forward, or a cookie outside its `key.cookies`.
  */
 export const isPersonal = (fields: Fields, route: Route): boolean =>
-  fields.has("authorization") || cookiesOf(fields, route).some(({ name }) => !route.key.cookies.includes(name));
+  hasOwnCredential(fields, route) || cookiesOf(fields, route).some(({ name }) => !route.key.cookies.includes(name));
 
 /** A request's fields without its client's credentials: of the cookies, only those in the key of `url` remain. */
 export function withoutCredentials(sent: Fields, route: Route, url: string): Fields {
-  const fields = sent.only((name) => name !== "authorization" && name !== "cookie");
+  const fields = sent.only((name) => name !== "cookie" && !isOwnCredential(route, name));
   const cookies = [keyCookieField(sent, route) ?? [], localeCookies(sent, route, url)].flat();
   if (cookies.length > 0) fields.set("cookie", cookies.join("; "));
   return fields;

@@ -23,6 +23,7 @@ import { ttlOf } from "../http/terms.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { type PrivateReason, standsForWhole, type Travel } from "../sharing/decision.ts";
 import { SHARING_LIMITS } from "../sharing/limits.ts";
+import { mayAnswer } from "../sharing/recipient.ts";
 import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { TierResponse, UpstreamFailure } from "../tier/tier.ts";
@@ -30,13 +31,13 @@ import { withDemand } from "../upstream/demand.ts";
 import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./answer/copy-grant.ts";
 import type { Relayed, Releaser } from "./answer/releaser.ts";
 import { withShare } from "./answer/share-grant.ts";
-import { type FillResult, type Flight, isCurrent, withWholeBody } from "./fill/flight.ts";
+import { type ErrorMadeFor, type FillResult, type Flight, isCurrent, withWholeBody } from "./fill/flight.ts";
 import { type Flights, type JoinedFlight, joinFailure, type Sharing } from "./fill/flights.ts";
 import { fillForOthers } from "./fill/for-others.ts";
 import { applyHead } from "./fill/freshen-by-head.ts";
 import { lessonOfAnswer } from "./fill/learn.ts";
 import { answersFromPart, howToFill } from "./fill/part-wanted.ts";
-import { selection } from "./fill/selection.ts";
+import { senderOf } from "./fill/selection.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import { type Found, forwardReason, usesOf } from "./request/lookup-result.ts";
 import { impersonal, type ShardRequest, timeLeft } from "./request/shard-request.ts";
@@ -73,7 +74,7 @@ type Decision =
   /** `learned`: fields that select variants of this URL, as far as the response has shown. */
   | { readonly do: "retry"; readonly learned?: readonly string[] | undefined }
   /** The result was not for this request, which needs a fill of this kind unless a lookup finds a better way. */
-  | { readonly do: "retry-as"; readonly sharing: Sharing }
+  | { readonly do: "retry-as"; readonly sharing: Sharing; readonly failedFor?: string }
   /** The result is a shared response that does not suit this visitor. */
   | { readonly do: "travel"; readonly travel: Travel }
   | { readonly do: "fail"; readonly failure: UpstreamFailure };
@@ -106,6 +107,8 @@ export class CachedRequest {
   #attemptsLeft: number = SHARD_LIMITS.fillAttempts;
   /** Where the lookup before the lease found the response, which has been in memory since. */
   #foundIn: Hit["from"] | undefined;
+  /** The client whose own input may have caused the last error that this request did not take. */
+  #failedFor: string | undefined;
 
   /** After `signal` fires the response has no reader. */
   constructor(parts: CacheParts, shardRequest: ShardRequest, signal: CancelSignal | undefined) {
@@ -299,7 +302,10 @@ export class CachedRequest {
         const answer = releaser.relayed(shardRequest, decision.result, why);
         // mutant: own-responses-shared
         if (!isForAll || !decision.result.shared) return done(answer);
-        const { vary } = selection(this.#parts.ports, shardRequest, decision.result.answer);
+        const { vary = [], sender } = decision.result.madeFor ?? {};
+        // The followers at the edge are other clients, and the origin may have refused only this one.
+        // mutant: one-clients-error-shared-at-the-edge
+        if (sender !== undefined && (this.#failedFor ?? sender) === sender) return done(answer);
         return this.#shared(answer, undefined, [...new Set([...vary, ...this.#learned])].sort());
       }
       case "serve-stale":
@@ -316,6 +322,7 @@ export class CachedRequest {
       case "retry-as":
         discardUnused(outcome);
         this.#sharing = decision.sharing;
+        this.#failedFor = decision.failedFor ?? this.#failedFor;
         return LOOK;
       case "travel":
         this.#sharing = undefined;
@@ -366,18 +373,20 @@ export class CachedRequest {
   }
 
   /** Who gets a response that is not stored. */
-  #decideUnstored({ flight, isLeader }: JoinedFlight, result: Relayed): Decision {
+  #decideUnstored(joined: JoinedFlight, result: Relayed): Decision {
+    const { flight, isLeader } = joined;
     const shardRequest = this.#request;
     const { visitor } = shardRequest;
-    const { answer, shared, vary } = result;
+    const { answer, madeFor, vary } = result;
     const relay = { do: "relay", result } as const;
     const isError = isOriginError(answer.status);
-    if (flight.isWhole) return isLeader || shared ? relay : { do: "retry" };
+    if (flight.isWhole) return isLeader ? relay : { do: "retry" };
     // mutant: fill-as-own-response
     const isEnough = standsForWhole(answer, visitor);
-    if (shared) {
+    if (madeFor !== undefined) {
       const travel = this.#parts.judge.travel(shardRequest, undefined);
-      return travel.kind === "private" && !isEnough ? { do: "travel", travel } : relay;
+      if (travel.kind === "private" && !isEnough) return { do: "travel", travel };
+      return this.#insteadOfError(joined, result, madeFor) ?? relay;
     }
     // A HEAD or a part that all may have is only fetched separately.
     const isForAll = vary === undefined && lessonOfAnswer(shardRequest, answer).kind === "shareable";
@@ -387,6 +396,23 @@ export class CachedRequest {
     if (vary !== undefined) return { do: "retry", learned: vary };
     const staysFill = isForAll || isOfRange || visitor.isFill || (isError && isEnough);
     return { do: "retry-as", sharing: staysFill ? "alone" : "whole" };
+  }
+
+  /** What a request does that must not take a shared fill's error; undefined if the error is its own too. */
+  #insteadOfError({ isLeader }: JoinedFlight, { answer }: Relayed, madeFor: ErrorMadeFor): Decision | undefined {
+    const { request, visitor } = this.#request;
+    // mutant: errors-for-all-waiters
+    const verdict = mayAnswer(answer, visitor, { asked: request.fields, madeFor });
+    if (verdict === "other-variant") return { do: "retry", learned: madeFor.vary };
+    if (verdict !== "yes") return { do: "retry-as", sharing: "whole" };
+    const { sender } = madeFor;
+    if (sender === undefined || isLeader) return undefined;
+    // Rate limits go by the client's address, and say so in no `Vary`. So the waiting requests share one more fill. Its
+    // error is for all of them, unless the same client has caused it again.
+    const isRepeated = this.#failedFor !== undefined && (this.#failedFor !== sender || sender === senderOf(request));
+    // mutant: one-clients-error-for-all
+    if (!isRepeated) return { do: "retry-as", sharing: "shared", failedFor: sender };
+    return undefined;
   }
 
   /**

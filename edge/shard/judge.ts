@@ -10,10 +10,10 @@ import type { Vector } from "../../control-plane/purge/vector.ts";
 import { Fields } from "../http/fields.ts";
 import { decideReuse, type Reuse } from "../http/reuse.ts";
 import { tagsOf } from "../http/tags.ts";
-import { variantKey } from "../http/vary.ts";
-import { learnable, passedFor, selectingNames } from "../http/withheld.ts";
+import { learnable, passedFor, selectingNames } from "../request/withheld.ts";
 import { decideTravel, type Travel } from "../sharing/decision.ts";
 import { SHARING_LIMITS } from "../sharing/limits.ts";
+import { mayAnswer } from "../sharing/recipient.ts";
 import type { Entry } from "../store/entry.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { FillResult } from "./fill/flight.ts";
@@ -140,7 +140,9 @@ export class Judge {
     if (this.isOutdated(shardRequest, result)) return false;
     if (result.spool !== undefined && !result.spool.joinable) return false;
     if (!answersFromPart(shardRequest.request, result.entry)) return false;
-    return variantKey(result.vary, shardRequest.request.fields) === result.variant;
+    // Another variant needs another fill. After any other mismatch, `travel` says how the request goes on.
+    const pairing = { asked: shardRequest.request.fields, madeFor: result };
+    return mayAnswer(result.entry.response, shardRequest.visitor, pairing) !== "other-variant";
   }
 
   /**

@@ -13,7 +13,8 @@ import { varyOf } from "../http/vary.ts";
 import { withoutPlatformCookies } from "../request/cookies.ts";
 import { holdsFile } from "../request/static-files.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
-import { cookiesSetBy, guestCookiesOf } from "./guest-cookies.ts";
+import { cookiesSetBy } from "./guest-cookies.ts";
+import { lacksAny, mayAnswer } from "./recipient.ts";
 import { leavesSite } from "./redirects.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
@@ -62,8 +63,9 @@ export function decideTravel(
 ): Travel {
   const { wants, unkeyed, isCrossOrigin, isFill, isTrusted } = visitor;
   if (isOwnPage(visitor)) return alone("bypass-cookie");
-  if (stored !== undefined) {
-    const objection = objectionTo(stored.response, visitor, policy);
+  const objection = stored && objectionTo(stored.response, visitor, policy);
+  // A response that answers no second request counts as absent. Releases up to 0.4.0 have stored such responses.
+  if (stored !== undefined && objection !== "vary") {
     if (objection !== undefined) return alone(objection);
     const doubt = isFill ? undefined : doubtAbout(stored.response, visitor);
     if (doubt === undefined) return STORED;
@@ -103,13 +105,10 @@ export const standsForWhole = (response: Pick<StoredResponse, "status" | "fields
 /** Why a cacheable response is certainly not what the origin would send to this visitor. */
 function objectionTo(response: StoredResponse, visitor: VisitorFacts, policy: Policy): PrivateReason | undefined {
   const { unkeyed } = visitor;
-  // mutant: guest-without-a-cookie
-  if (lacksAny(visitor, guestCookiesOf(response.fields))) return "set-cookie";
+  const verdict = mayAnswer(response, visitor, "same-variant");
+  if (verdict !== "yes" && verdict !== "other-variant") return verdict;
   if (unkeyed === "nothing" || visitor.isTrusted) return undefined;
   if (visitor.parameters.length > 0 && leavesSite(response, visitor.url)) return "parameters";
-  // mutant: vary-cookie-ignored
-  if (visitor.hasOwnCookie && variesBy(response, "cookie")) return "cookie";
-  if (unkeyed === "credentials" && variesBy(response, "authorization")) return "authorization";
   if (isFileFor(visitor, response)) return undefined;
   if (unkeyed === "session" && !(visitor.wants === "embedded" && holdsFile(response))) return "bypass-cookie";
   if (unkeyed === "credentials" && !isPublic(response, policy)) return "authorization";
@@ -147,7 +146,8 @@ export function lessonOf(answer: StoreResponse, visitor: VisitorFacts, policy: P
     return lacksAny(visitor, unless) ? { kind: "private", reason, unless } : { kind: "private", reason };
   }
   const stored = { ...response, terms: decision.terms };
-  const reason = objectionTo(stored, { ...visitor, parameters: [] }, policy);
+  // Fields that `Vary` names are remembered apart, so that each request which they send to the origin is counted.
+  const reason = objectionTo(stored, { ...visitor, parameters: [], clientFields: [] }, policy);
   return reason === undefined ? { kind: "shareable" } : { kind: "private", reason };
 }
 
@@ -192,10 +192,6 @@ function resembles(shared: StoredResponse, own: ResponseOutline, { isCrossOrigin
     (length === undefined || own.length === undefined || length === own.length)
   );
 }
-
-/** Whether a visitor lacks one of these cookies. */
-export const lacksAny = ({ cookies }: VisitorFacts, names: readonly string[]): boolean =>
-  names.some((name) => !cookies.includes(name));
 
 const isLoggedIn = ({ unkeyed, isTrusted }: VisitorFacts): boolean =>
   !isTrusted && (unkeyed === "session" || unkeyed === "credentials");

@@ -1,16 +1,16 @@
 // The facts about a request that decide how it travels (decision.ts): what it asks for, and what a shared fill would
 // withhold from the origin. Every tier derives the same facts from the same request.
 
-import { memoized } from "../../config/runtime/memoized.ts";
 import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
-import { whyReserved } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import { hasOwnCredential, isOwnCredential, kindOfField } from "../http/credentials.ts";
 import type { Fields } from "../http/fields.ts";
-import { isSentByRoute } from "../http/withheld.ts";
 import { droppedParameters } from "../request/cache-key.ts";
+import { clientFieldsOf } from "../request/client-fields.ts";
 import { CONTENT_FIELDS } from "../request/content.ts";
 import { cookiesOf } from "../request/cookies.ts";
 import { purposeOf, type RequestPurpose } from "../request/static-files.ts";
+import { isSentByRoute } from "../request/withheld.ts";
 import type { RequestContext } from "../tier/wire.ts";
 
 /**
@@ -27,6 +27,10 @@ export interface VisitorFacts {
   readonly cookies: readonly string[];
   /** Whether one of them may mean something to the origin. */
   readonly hasOwnCookie: boolean;
+  /** The names of its fields that are removed from shared fills as credentials. */
+  readonly credentials: readonly string[];
+  /** The fields in which Meridian tells the origin about this visitor, beyond the key. They depend on the route alone. */
+  readonly clientFields: readonly string[];
   /** Its query parameters outside the key, as they are written. */
   readonly parameters: readonly string[];
   /** Another site's page sent it, and the origin decides about CORS. */
@@ -37,27 +41,13 @@ export interface VisitorFacts {
   readonly isFill: boolean;
 }
 
-/** Fields that browsers and their monitoring scripts send to every site. */
-const USUAL =
-  /^(?:sec-.*|accept(?:-language|-charset)?|user-agent|referer|origin|priority|purpose|dnt|save-data|upgrade-insecure-requests|x-playback-session-id|baggage|sentry-trace)$/;
-/** `Authorization`, `X-Api-Key`, `X-Auth-Token` and the like. Anonymous visitors have tokens against forgery, too. */
-const CREDENTIAL = /^(?!.*[cx]srf).*(?:auth|token|api-?key|access-key|secret|session|jwt)/;
-
-/** What a field says about its visitor if it is withheld. A `reserved` one would not reach the origin as it is anyway. */
-const kindOf = memoized((name): "usual" | "reserved" | "credential" | "unusual" => {
-  if (USUAL.test(name)) return "usual";
-  if (name !== "authorization" && whyReserved(name) !== undefined) return "reserved";
-  return CREDENTIAL.test(name) ? "credential" : "unusual";
-});
-
-/** Whether a field, named in lower case, seems to say who its client is. */
-export const isCredential = (name: string): boolean => CREDENTIAL.test(name);
-
 type VisitorContext = Pick<RequestContext, "url" | "content" | "fill">;
 
 /** The facts about a request on a cached route. */
 export function visitorOf(fields: Fields, context: VisitorContext, route: Route): VisitorFacts {
-  const { url, fill } = context;
+  const { url } = context;
+  // Up to release 0.4.0, shards left API keys in their fills.
+  const fill = context.fill && route.forward === "all" && hasOwnCredential(fields, route) ? undefined : context.fill;
   const origin = fields.get("origin");
   const isCrossOrigin = origin !== undefined && !url.startsWith(`${origin}/`) && !isSentByRoute(route, "origin");
   const wants = purposeOf(url, fields);
@@ -65,11 +55,12 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
   const hasOwnCookie = cookies.some(({ role }) => role !== "ignored");
   const parameters = fill === undefined ? droppedParameters(url, route) : [];
   const withheld = fill === undefined ? withheldNames(fields, context, route) : [];
+  const credentials = withheld.filter((name) => isOwnCredential(route, name));
 
   const unkeyed = (): Unkeyed => {
-    const unusual = withheld.filter((name) => kindOf(name) !== "usual");
+    const unusual = withheld.filter((name) => kindOfField(name) !== "usual");
     if (cookies.some(({ role }) => role === "session")) return "session";
-    if (unusual.some((name) => kindOf(name) === "credential")) return "credentials";
+    if (unusual.some((name) => kindOfField(name) === "credential")) return "credentials";
     if (hasOwnCookie) return "cookies";
     if (unusual.length > 0) return "fields";
     return withheld.length + cookies.length + parameters.length > 0 ? "usual" : "nothing";
@@ -80,14 +71,16 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
     unkeyed: unkeyed(),
     cookies: fill?.cookies ?? cookies.map(({ name }) => name),
     hasOwnCookie,
+    credentials,
+    clientFields: clientFieldsOf(route),
     parameters,
     isCrossOrigin,
     isTrusted:
       route.storePersonal === "explicit" &&
-      (hasOwnCookie || fields.has("authorization")) &&
+      (hasOwnCookie || hasOwnCredential(fields, route)) &&
       unkeyed() !== "session" &&
-      // A trusted visitor's fill has its cookies and Authorization, but would lose an API key.
-      !withheld.some((name) => name !== "authorization" && kindOf(name) === "credential"),
+      // A trusted visitor's fill has its cookies and Authorization, but without `forward: "all"` no API key.
+      !withheld.some((name) => !credentials.includes(name) && kindOfField(name) === "credential"),
     isFill: fill !== undefined,
   };
 }
@@ -97,6 +90,7 @@ export const asFill = (visitor: VisitorFacts): VisitorFacts => ({
   ...visitor,
   unkeyed: "nothing",
   hasOwnCookie: false,
+  credentials: [],
   parameters: [],
   isTrusted: false,
   isFill: true,
@@ -108,7 +102,7 @@ function withheldNames(fields: Fields, { content }: VisitorContext, route: Route
   for (const [name, value] of fields) {
     const saysNothing = (name === "accept" && value === "*/*") || (name === "user-agent" && value === MEASURING_AGENT);
     const isKeyed = isSentByRoute(route, name) || (content !== undefined && CONTENT_FIELDS.some((of) => of === name));
-    const isWithheld = !saysNothing && !isKeyed && kindOf(name) !== "reserved";
+    const isWithheld = !saysNothing && !isKeyed && kindOfField(name) !== "reserved";
     if (isWithheld || name === "authorization") names.push(name);
   }
   return names;

@@ -54,8 +54,8 @@ export const variantOf = (request: CopyRequest, names: readonly string[]): strin
   variantKey(names, selectingFields(request, names));
 
 /** A request's fields as its shard selects by them: without credentials, unless the route trusts them. */
-function selectingFields({ serving, visitor }: CopyRequest, names: readonly string[]): Fields {
+export function selectingFields({ serving, visitor }: CopyRequest, names: readonly string[]): Fields {
   const { admitted, fields } = serving;
-  const variesByClient = names.includes("cookie") || names.includes("authorization");
+  const variesByClient = names.some((name) => name === "cookie" || visitor.credentials.includes(name));
   return variesByClient && !visitor.isTrusted ? withoutCredentials(fields, admitted.route, admitted.url) : fields;
 }

@@ -4,11 +4,11 @@
 
 import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import { COMPILED } from "../../../config/version/version.ts";
+import { isCredential } from "../../http/credentials.ts";
 import { Fields } from "../../http/fields.ts";
 import { ttlOf } from "../../http/terms.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { keyCookieField } from "../../request/keyed-fields.ts";
-import { isCredential } from "../../sharing/visitor.ts";
 import type { DataCentreStore } from "../../store/data-centre-store.ts";
 import type { CopyGrant } from "../../tier/wire.ts";
 import { type Copy, type CopyRequest, copyOf, variantOf } from "./copy.ts";

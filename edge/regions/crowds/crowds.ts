@@ -25,9 +25,9 @@ import { type FlightMemory, flightMemory } from "../../body/flight-memory.ts";
 import { Cancellation } from "../../body/in-flight.ts";
 import { discard } from "../../body/source.ts";
 import { varyOf } from "../../http/vary.ts";
-import { learnable } from "../../http/withheld.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
+import { learnable } from "../../request/withheld.ts";
 import { reportOf } from "../../sharing/referral.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import { hasRoomFor, sentBody } from "../copies/copied-body.ts";
@@ -154,8 +154,8 @@ export class Crowds {
       else {
         const verdict = mayTake(news, request, this.#now());
         const { body } = news.answer;
-        if (verdict === "lacks-cookie" || (body.kind === "bytes" && !hasRoomFor(body.bytes, this.#now)))
-          return member.ask();
+        const needsOwn = verdict !== "yes" && verdict !== "other-variant" && verdict !== "expired";
+        if (needsOwn || (body.kind === "bytes" && !hasRoomFor(body.bytes, this.#now))) return member.ask();
         if (verdict === "yes") return this.#sent(collapsed(news, serving), news.region, ports);
         if (verdict === "other-variant") names = withNames(names, news.grant.vary);
       }

@@ -11,10 +11,10 @@ import { loopOf } from "../../http/forwardable.ts";
 import { candidateNames, variantKey } from "../../http/vary.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
-import { lacksAny } from "../../sharing/decision.ts";
+import { type Mismatch, mayAnswer } from "../../sharing/recipient.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import { lastOf, type ResponseFacts, type ShareGrant } from "../../tier/wire.ts";
-import { type CopyRequest, variantOf } from "../copies/copy.ts";
+import { type CopyRequest, selectingFields } from "../copies/copy.ts";
 
 /** A response that waiting requests may take. It is plain data, because a stream belongs to the request that has it. */
 export interface SharedAnswer {
@@ -40,7 +40,7 @@ export function questionOf(request: CopyRequest): string | undefined {
   if (upload !== undefined || changed !== undefined || fields.get("range")?.includes(",")) return undefined;
   if (loopOf(fields.get("cdn-loop")) > 0) return undefined;
   // Every other fact about a visitor must be equal. Cookies' names are checked by `mayTake`.
-  const { url: _url, cookies: _cookies, parameters, ...visitor } = request.visitor;
+  const { url: _url, cookies: _cookies, clientFields: _ofRoute, parameters, ...visitor } = request.visitor;
   const isLoggedIn = visitor.unkeyed === "session" || visitor.unkeyed === "credentials";
   if (visitor.isTrusted || visitor.wants === "events" || (isLoggedIn && visitor.wants === "page")) return undefined;
   const asked = (route.clientCacheControl === "ignore" ? CONDITIONS : WITH_DIRECTIVES).map((name) => fields.get(name));
@@ -67,14 +67,12 @@ export const releasableUntil = ({
   epochMillis(facts.validFor === undefined ? responseAt + SHARD_LIMITS.sentValidMillis : requestAt + facts.validFor);
 
 /** Whether a request with the same question may take the response now, or why not. */
-export function mayTake(
-  shared: SharedAnswer,
-  request: CopyRequest,
-  now: EpochMillis,
-): "yes" | "other-variant" | "lacks-cookie" | "expired" {
-  const { vary, cookies = [] } = shared.grant;
-  if (variantOf(request, vary) !== shared.variant) return "other-variant";
-  if (lacksAny(request.visitor, cookies)) return "lacks-cookie";
+export function mayTake(shared: SharedAnswer, request: CopyRequest, now: EpochMillis): "yes" | Mismatch | "expired" {
+  const { answer, grant, variant } = shared;
+  const { vary, cookies: guestCookies = [] } = grant;
+  const pairing = { asked: selectingFields(request, vary), madeFor: { vary, variant } };
+  const verdict = mayAnswer({ ...answer, guestCookies }, request.visitor, pairing);
+  if (verdict !== "yes") return verdict;
   return now > releasableUntil(shared) ? "expired" : "yes";
 }
 

@@ -34,7 +34,10 @@ import { bornAt, policyOf } from "../../http/terms.ts";
 import { variantKey, varyOf } from "../../http/vary.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
 import { isPersonal } from "../../request/keyed-fields.ts";
+import { selectingNames } from "../../request/withheld.ts";
 import { withoutGuestCookies } from "../../sharing/guest-cookies.ts";
+import { type MadeFor, mayAnswer, mayAnswerOthers } from "../../sharing/recipient.ts";
+import { visitorOf } from "../../sharing/visitor.ts";
 import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
 import { forOrigin } from "../../upstream/passed-request.ts";
 import { withheldOf } from "../fill/selection.ts";
@@ -64,6 +67,7 @@ interface Plain {
 /** A plain response whose body several requests read; without `spool`, it is a value. */
 interface Shared extends Plain {
   readonly spool?: Spool;
+  readonly madeFor: MadeFor;
 }
 
 /** An origin request that requests in other codings wait for. */
@@ -98,11 +102,8 @@ export class Negotiation {
     const hasPassed = loopOf(request.fields.get("cdn-loop")) > 0;
     const mayShare = request.method === "GET" && !wanted.personal && isReported(request.context.url);
     if (!mayShare || hasPassed) return this.#alone(wanted);
-    // Fields that the request does not have select nothing.
-    const selecting = (request.selecting ?? []).filter((name) => request.fields.has(name));
-    const id = flightKeyOf({ ...wanted, request: inForm(request, "") }, selecting);
     if (knowledge.isPending(route) && siblingOf(this.#ports, wanted) !== undefined) await knowledge.ensure({}, route);
-    return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, id);
+    return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, []);
   }
 
   /** After an unsafe method, no request joins an older fetch. An unaffected object costs one more request. */
@@ -115,7 +116,7 @@ export class Negotiation {
     const policy = policyOf(route, this.#ports.config.maxRetentionSeconds);
     const coding = chosenCoding(acceptedForm(fields.get("accept-encoding") ?? ""));
     const personal = request.isOwn === true || (context.fill === undefined && isPersonal(fields, route));
-    return { ...keyed, request, route, policy, coding, personal };
+    return { ...keyed, request, route, policy, coding, personal, visitor: visitorOf(fields, context, route) };
   }
 
   /** Asks the origin for this request alone. */
@@ -141,7 +142,7 @@ export class Negotiation {
       throw cause;
     });
     const isJoined = inFlight.followers > 0;
-    if (answer.kind !== "plain" || !isShareable(answer) || !(answer.encodable || isJoined)) {
+    if (answer.kind !== "plain" || !isForAllCodings(answer) || !(answer.encodable || isJoined)) {
       end();
       return answer.kind === "plain" ? this.#inCoding(wanted, answer) : answer;
     }
@@ -149,8 +150,9 @@ export class Negotiation {
     const endSoon = (): unknown => this.#ports.after(millis(0), end);
     inFlight.tags = tagsOf(answer.answer.fields);
     const { body } = answer;
+    const shared = { ...answer, madeFor: madeFor(wanted, answer.answer) };
     if (body.kind !== "stream") {
-      land(answer);
+      land(shared);
       if (isJoined) endSoon();
       else end();
       return this.#inCoding(wanted, answer);
@@ -160,16 +162,21 @@ export class Negotiation {
       endSoon();
       this.#ports.after(millis(0), () => spool.release());
     });
-    land({ ...answer, spool });
+    land({ ...shared, spool });
     void pump(this.#ports.after, body.open(), spool, body.length);
     return this.#inCoding(wanted, { ...answer, body: { kind: "stream", length: body.length, open: () => reader } });
   }
 
   /**
-   * Waits for the fetch of another request and encodes its body for this one, if the body is the same for all codings.
-   * Otherwise asks the origin.
+   * Waits for the fetch of another request and encodes its body for this one, if the body is the same for all codings
+   * and answers this request. Otherwise asks the origin. `learned`: fields that select variants, by an earlier fetch.
    */
-  async #share(wanted: CodingRequest, id: string): Promise<UpstreamResult> {
+  async #share(wanted: CodingRequest, learned: readonly string[]): Promise<UpstreamResult> {
+    const { request, key, visitor } = wanted;
+    const expected = [...(request.selecting ?? []), ...(this.#ports.store.varyOf(key) ?? []), ...learned];
+    // Fields that the request does not have select nothing.
+    const selecting = expected.filter((name) => request.fields.has(name));
+    const id = flightKeyOf({ ...wanted, request: inForm(request, "") }, selecting);
     const known = this.#inFlight.find(id);
     if (known === undefined) return this.#lead(wanted, id);
     known.followers += 1;
@@ -181,7 +188,13 @@ export class Negotiation {
     }
     if (this.#inFlight.find(id) !== known) {
       // It has ended, or a purge or change has made it unusable in the meantime.
-      return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, id);
+      return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, learned);
+    }
+    // mutant: codings-share-any-variant
+    const verdict = mayAnswer(shared.answer, visitor, { asked: request.fields, madeFor: shared.madeFor });
+    if (verdict !== "yes") {
+      const more = shared.madeFor.vary.filter((name) => !learned.includes(name));
+      return more.length > 0 ? this.#share(wanted, [...learned, ...more]) : this.#alone(wanted);
     }
     const { timings } = shared.answer;
     const answered = { outcome: "collapsed", by: "origin" } as const;
@@ -247,10 +260,22 @@ export class Negotiation {
 }
 
 /** The response for a request that has joined. It attaches to the body at once. */
-function joined({ spool, ...plain }: Shared): Plain {
+function joined({ spool, madeFor: _checked, ...plain }: Shared): Plain {
   if (spool === undefined) return plain;
   const reader = spool.read();
   return { ...plain, body: { kind: "stream", length: lengthOf(plain.body), open: () => reader } };
+}
+
+/** The variant of a plain response, which is the same for all codings. */
+function madeFor({ request, route }: CodingRequest, { fields }: UpstreamAnswer): MadeFor {
+  const named = varyOf(fields);
+  const vary = selectingNames(route, {
+    known: [],
+    named: named.kind === "fields" ? named.names : [],
+    sent: request.selecting ?? [],
+    isCoded: false,
+  }).filter((name) => name !== "accept-encoding");
+  return { vary, variant: variantKey(vary, request.fields) };
 }
 
 function isWithheld({ request, route, key, personal }: CodingRequest, answer: UpstreamAnswer): boolean {
@@ -259,14 +284,15 @@ function isWithheld({ request, route, key, personal }: CodingRequest, answer: Up
 }
 
 /** Whether the cache will store the response, so that it is encoded only once. */
-function isKept({ request, policy, personal }: CodingRequest, answer: UpstreamAnswer): boolean {
+function isKept({ request, policy, personal, visitor }: CodingRequest, answer: UpstreamAnswer): boolean {
+  if (!mayAnswerOthers(answer, visitor)) return false;
   const { status, fields, responseAt } = answer;
   const response = { status, fields, bornAt: bornAt(answer), receivedAt: responseAt };
   return decideStore({ method: "GET", fields: request.fields, personal }, response, policy).kind === "store";
 }
 
 /** Whether the origin sends the same for every Accept-Encoding. */
-function isShareable({ answer }: Plain): boolean {
+function isForAllCodings({ answer }: Plain): boolean {
   const vary = varyOf(answer.fields);
   // An encoded response is only for clients that accept the coding, even if the origin's `Vary` does not say so.
   if (answer.fields.has("content-encoding")) return false;

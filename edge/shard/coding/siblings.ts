@@ -15,6 +15,8 @@ import { decideReuse } from "../../http/reuse.ts";
 import type { Policy } from "../../http/terms.ts";
 import { evaluateConditions, notModifiedFields } from "../../http/validate.ts";
 import { variantKey } from "../../http/vary.ts";
+import { mayAnswer } from "../../sharing/recipient.ts";
+import type { VisitorFacts } from "../../sharing/visitor.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { CacheKey, UpstreamAnswer, UpstreamRequest } from "../../tier/tier.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
@@ -38,6 +40,7 @@ export interface CodingRequest extends CacheKey {
   /** The coding for text; undefined for none. */
   readonly coding: Coding | undefined;
   readonly personal: boolean;
+  readonly visitor: VisitorFacts;
 }
 
 /** The response made from a stored response of the same key in any coding; undefined if none is usable. */
@@ -122,17 +125,18 @@ export function siblingOf(
   }: Pick<SiblingPorts, "store" | "now"> & {
     readonly knowledge: Pick<Knowledge, "purges">;
   },
-  wanted: Pick<CodingRequest, "policy" | "key" | "coding"> & {
+  wanted: Pick<CodingRequest, "policy" | "key" | "coding" | "visitor"> & {
     readonly request: Pick<UpstreamRequest, "method" | "fields">;
   },
 ): Entry | undefined {
-  const { request, policy, key, coding } = wanted;
+  const { request, policy, key, coding, visitor } = wanted;
   const names = store.varyOf(key);
   if (names === undefined || !names.includes("accept-encoding")) return undefined;
   const usable: Entry[] = [];
   for (const form of ACCEPTED_FORMS) {
     const item = store.atHand(key, variantKey(names, inForm(request, form).fields));
     if (item?.kind !== "entry" || !plainFacts(item.response.fields)?.shared) continue;
+    if (mayAnswer(item.response, visitor, "same-variant") !== "yes") continue;
     const verdict = knowledge.purges.verdict(item.target, item.seen);
     const reuse = decideReuse(item.response, request, now(), { verdict, mayServeStale: false, policy });
     if (reuse.kind === "fresh") usable.push(item);

@@ -40,7 +40,9 @@ export async function runFill(ports: FillPorts, fill: Fill): Promise<FillResult>
     return runFill(ports, withWithheld(fill, withheld));
   }
   // The next tier may know more than this one, and answer a whole request with a shared response.
-  const own = answer.facts !== undefined && answer.facts.personal !== true ? undefined : fill.own;
+  // But up to release 0.4.0, a shield called a response shared that it had fetched with the client's API key.
+  const hasApiKey = fill.visitor.credentials.some((name) => name !== "authorization");
+  const own = answer.facts !== undefined && answer.facts.personal !== true && !hasApiKey ? undefined : fill.own;
   const sent = { ...fill, own, confirm };
   const received =
     isOwn || answer.facts !== undefined ? answer : withoutGuestCookies(answer, request.context, fill.policy);
@@ -67,7 +69,11 @@ function conclude(ports: FillPorts, fill: Fill, answer: UpstreamAnswer): FillRes
   // separately.
   if (answer.facts?.answered.by === "none")
     return relay(ports, fill, fetched, { reason: "shield-error", isShareable: true });
-  if (answer.status === 304 && confirm !== undefined) return mergeConfirmation(ports, fill, confirm, fetched);
+  if (answer.status === 304 && confirm !== undefined) {
+    if (ownBy === undefined) return mergeConfirmation(ports, fill, confirm, fetched);
+    // The origin has confirmed the response for this client alone.
+    return runFill(ports, { ...fill, confirm: undefined });
+  }
   if (ownBy !== undefined) return relay(ports, fill, fetched, { reason: ownBy, isShareable: false });
   // mutant: scout-stored
   if (fill.own !== undefined) return relay(ports, fill, fetched, { reason: whyOwn(fill, answer), isShareable: false });

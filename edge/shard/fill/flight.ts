@@ -7,8 +7,15 @@ import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Spool } from "../../body/spool.ts";
+import type { MadeFor } from "../../sharing/recipient.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
+
+/** The request that got an error which others may share. */
+export interface ErrorMadeFor extends MadeFor {
+  /** The client whose address and fields the origin has seen, on a route that forwards everything. */
+  readonly sender?: string | undefined;
+}
 
 /** The result of a fill, known as soon as its answer's head is. */
 export type FillResult =
@@ -44,6 +51,8 @@ export type FillResult =
       readonly withheld?: readonly string[] | undefined;
       /** What the URL's answers vary by, if that makes this one its client's own. */
       readonly vary?: readonly string[] | undefined;
+      /** Present if it is `shared`. */
+      readonly madeFor?: ErrorMadeFor;
     }
   | { readonly kind: "failed"; readonly failure: UpstreamFailure };
 

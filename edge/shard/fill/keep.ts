@@ -17,8 +17,8 @@ import { isOriginError } from "../../http/store.ts";
 import { tagsOf } from "../../http/tags.ts";
 import type { Policy, StoredResponse } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
-import { learnable } from "../../http/withheld.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
+import { learnable } from "../../request/withheld.ts";
 import { segmentSetOf } from "../../segments/segments.ts";
 import { type Entry, isHead } from "../../store/entry.ts";
 import { ORIGIN_FAILURES } from "../../tier/failures.ts";
@@ -32,7 +32,7 @@ import type { Predictor } from "../store/predictor.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import type { FillResult, Flight } from "./flight.ts";
 import type { PartWanted } from "./part-wanted.ts";
-import { type SentFor, selection } from "./selection.ts";
+import { errorMadeFor, type SentFor, selection } from "./selection.ts";
 
 /** One fill: for which request, and which stored response it may confirm. */
 export interface Fill extends SentFor, CacheKey, Pick<ShardRequest, "whole" | "visitor"> {
@@ -105,8 +105,16 @@ export async function relay(
   if (passes && withheld)
     return { kind: "relay", answer, seen, shared: false, reason: "vary-withheld", vary, withheld };
   if (fill.own !== undefined && !isShareable) return { kind: "relay", answer, seen, shared: false, reason, withheld };
-  if (!isShareable || answer.body.kind !== "stream")
-    return { kind: "relay", answer, seen, shared: isShareable, reason };
+  if (!isShareable) return { kind: "relay", answer, seen, shared: false, reason };
+  const shared = {
+    kind: "relay",
+    answer,
+    seen,
+    shared: true,
+    reason,
+    madeFor: errorMadeFor(fill, answer, vary),
+  } as const;
+  if (answer.body.kind !== "stream") return shared;
   const { length } = answer.body;
   if (length === undefined || length > SHARD_LIMITS.sharedErrorBytes)
     return { kind: "relay", answer, seen, shared: false, reason };
@@ -115,7 +123,7 @@ export async function relay(
   const bytes = spool.whole ? spool.bytes() : undefined;
   spool.release();
   if (bytes === undefined) return { kind: "failed", failure: ORIGIN_FAILURES.errorBroken };
-  return { kind: "relay", answer: { ...answer, body: { kind: "bytes", bytes } }, seen, shared: true, reason };
+  return { ...shared, answer: { ...answer, body: { kind: "bytes", bytes } } };
 }
 
 /**

@@ -1,27 +1,28 @@
-// Which request fields a fill sends to the origin, and which variant its response is: the rules of http/withheld.ts
+// Which request fields a fill sends to the origin, and which variant its response is: the rules of request/withheld.ts
 // applied to what is stored. A request with a field that its URL's responses vary by is answered from a response made
 // with that field, or by a fill of its own. Invariant: everything that a fill sends in addition to the key is a part of
 // the variant under which its response is stored, in every tier.
 
 import type { Route } from "../../../config/schema/schema.ts";
-import { isOriginError } from "../../http/store.ts";
+import { isOriginError, isOutage } from "../../http/store.ts";
 import { variantKey, varyOf } from "../../http/vary.ts";
+import { CONTENT_FIELDS } from "../../request/content.ts";
 import {
   isNeverSent,
+  isSentByRoute,
   learnable,
   passedFor,
   selectingNames,
-  variesByFacts,
   type Withheld,
   withheldFrom,
-} from "../../http/withheld.ts";
-import { CONTENT_FIELDS } from "../../request/content.ts";
+} from "../../request/withheld.ts";
+import { mayAnswerOthers } from "../../sharing/recipient.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseFacts } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
-import type { FillResult } from "./flight.ts";
+import type { ErrorMadeFor, FillResult } from "./flight.ts";
 import { type PartWanted, partToAsk } from "./part-wanted.ts";
 
 /** Which fields of a request are sent to the origin. */
@@ -105,12 +106,14 @@ export function withheldToReport(
 
 /** Why a response belongs to one client because of what it varies by; undefined if it does not. */
 export function ownByVary(
-  { own, route }: FillQuestion,
-  { fields }: UpstreamAnswer,
+  { own, route, visitor }: FillQuestion & Pick<ShardRequest, "visitor">,
+  answer: UpstreamAnswer,
 ): "vary-withheld" | "vary" | undefined {
   if (own === "vary") return "vary-withheld";
-  const vary = varyOf(fields);
-  return vary.kind === "fields" && variesByFacts(route, vary.names) ? "vary" : undefined;
+  // `decideStore` refuses `Vary: *`, unless it has a better reason.
+  if (varyOf(answer.fields).kind === "any" || mayAnswerOthers(answer, visitor)) return undefined;
+  if (route.forward === "all") return "vary";
+  return own === undefined ? "vary-withheld" : undefined;
 }
 
 /**
@@ -135,6 +138,25 @@ export function selection(
 }
 
 /**
+ * For whom an error was made, if `vary` selects its variant. An outage is the same for all requests that differ only in
+ * fields which the origin has not seen.
+ */
+export function errorMadeFor(
+  { route, request, selecting = [] }: FillQuestion,
+  { status, facts }: UpstreamAnswer,
+  vary: readonly string[],
+): ErrorMadeFor {
+  const isOfAll = isOutage(status) || facts?.answered.by === "none";
+  const sent = [...selecting, ...learnable(route, facts?.selectedBy ?? [])];
+  const names = isOfAll ? vary.filter((name) => isSentByRoute(route, name) || sent.includes(name)) : vary;
+  const sender = route.forward === "all" && !isOfAll ? senderOf(request) : undefined;
+  return { vary: names, variant: variantKey(names, request.fields), sender };
+}
+
+/** The client of a request, as an origin tells clients apart that have no credentials. */
+export const senderOf = ({ context }: TierRequest): string => context.client.address ?? "unknown";
+
+/**
  * The fields that a response was selected by, which a tier that stores it must know, and those withheld from its
  * origin.
  */
@@ -145,6 +167,7 @@ export function selectionFacts(
 ): Pick<ResponseFacts, "selectedBy" | "withheld"> {
   const withheld = result?.withheld;
   if (request.context.tier !== "shield") return { withheld };
-  const selectedBy = result?.vary ?? store.varyOf(key) ?? [];
+  const selectedBy =
+    (result?.kind === "relay" ? result.madeFor?.vary : undefined) ?? result?.vary ?? store.varyOf(key) ?? [];
   return { withheld, selectedBy: selectedBy.length === 0 ? undefined : selectedBy };
 }

@@ -11,6 +11,7 @@ import { decideStore } from "../../http/store.ts";
 import { bornAt, type Terms } from "../../http/terms.ts";
 import { cacheKey } from "../../request/cache-key.ts";
 import { matchRoute } from "../../route/match-route.ts";
+import { mayAnswerOthers } from "../../sharing/recipient.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 
@@ -23,6 +24,7 @@ export function termsOfPost(
   const { request, route, policy, personal } = shardRequest;
   if (request.method !== "POST" || route.storePost !== "explicit" || route.mode !== "cache") return undefined;
   if (answer.status !== 200 || !isOfItsUrl(shardRequest, answer, routes)) return undefined;
+  if (!mayAnswerOthers(answer, shardRequest.visitor)) return undefined;
   const response = {
     status: answer.status,
     fields: answer.fields,

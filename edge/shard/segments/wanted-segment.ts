@@ -10,6 +10,8 @@ import { selectDirectives } from "../../http/targeted.ts";
 import { targetsOf } from "../../http/terms.ts";
 import { withoutOwnFields } from "../../http/validate.ts";
 import { segmentKey } from "../../segments/segments.ts";
+import { mayAnswerOthers } from "../../sharing/recipient.ts";
+import type { VisitorFacts } from "../../sharing/visitor.ts";
 import type { CacheKey, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
 import type { SegmentAsked } from "../../tier/wire.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
@@ -34,6 +36,7 @@ export type ObjectRequest = Pick<ShardRequest, keyof CacheKey | "request" | "rou
 export interface WantedSegment extends CacheKey {
   readonly request: TierRequest;
   readonly route: Route;
+  readonly visitor: VisitorFacts;
   readonly segment: SegmentAsked;
   /** The segment's key. */
   readonly id: string;
@@ -44,13 +47,15 @@ export interface WantedSegment extends CacheKey {
 
 export function wantedOf(object: ObjectRequest, segment: SegmentAsked): WantedSegment {
   const { key, url, forwardPath, route } = object;
-  const { fields, context } = impersonal(object).request;
+  const { request, visitor } = impersonal(object);
+  const { fields, context } = request;
   return {
     key,
     url,
     forwardPath,
     request: { method: "GET", fields: withoutOwnFields(fields), context: { ...context, segment } },
     route,
+    visitor,
     segment,
     id: segmentKey(key, segment),
     setId: segmentKey(key, { ...segment, index: -1 }),
@@ -64,8 +69,11 @@ export function withIndex(wanted: WantedSegment, index: number): WantedSegment {
   return { ...wanted, segment, id: segmentKey(wanted.key, segment) };
 }
 
-/** Whether the bytes of a response may be stored. Those of a private one belong to no stored head. */
-export function mayBeStored({ route }: WantedSegment, { fields }: UpstreamAnswer): boolean {
-  const { directives } = selectDirectives(fields, targetsOf(route));
-  return !directives.noStore && !directives.private;
+/**
+ * Whether the bytes of a response may be stored. Those of a private one belong to no stored head. The variant is the
+ * head's: it is in the segment's key, and the request has the fields that select it.
+ */
+export function mayBeStored({ route, visitor }: WantedSegment, answer: UpstreamAnswer): boolean {
+  const { directives } = selectDirectives(answer.fields, targetsOf(route));
+  return !directives.noStore && !directives.private && mayAnswerOthers(answer, visitor);
 }

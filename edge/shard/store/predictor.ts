@@ -14,9 +14,10 @@ import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import { ownNames, variantKey } from "../../http/vary.ts";
-import { learnable } from "../../http/withheld.ts";
-import { lacksAny, type Prediction, type PrivateReason } from "../../sharing/decision.ts";
+import { learnable } from "../../request/withheld.ts";
+import type { Prediction, PrivateReason } from "../../sharing/decision.ts";
 import { SHARING_LIMITS } from "../../sharing/limits.ts";
+import { lacksAny } from "../../sharing/recipient.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 

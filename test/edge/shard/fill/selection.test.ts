@@ -274,7 +274,7 @@ describe("a request field that responses vary by and that shared fills do not se
     expect((await world.get("/a", { "user-agent": "wget" })).cache).toContain("meridian-shard;hit");
   });
 
-  test.each(["Range", "X-Forwarded-Proto", "Via", "Host", "Connection", "Meridian-Country", "If-None-Match"])(
+  test.each(["Range", "X-Forwarded-Proto", "Via", "Host", "Connection", "Meridian-Device", "If-None-Match"])(
     "is none of these, which Meridian or the protocol sets: %s",
     async (name) => {
       const world = new TwoTiers({}, () => ({ fields: { ...PUBLIC, vary: name }, body: "page" }));

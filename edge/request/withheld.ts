@@ -7,7 +7,7 @@
 //              variant.
 //   passed     any other field: the whole request goes to the origin, and the response to its client alone.
 //              `Cache-Status` has `detail=vary-withheld`, and a metric counts it by route and field: the route should
-//              list the field.
+//              list the field. Every request has the fields that Meridian sets for its client (client-fields.ts).
 //   constant   User-Agent, which differs between all clients: the origin gets ours, the response is stored for all, and
 //              it is reported in the same way. `key.device` or `variantHeaders` give an origin what it varies by.
 // **Decided: only Accept-Encoding is sent before a response has named a field.** Some origins vary by Accept without a
@@ -17,9 +17,11 @@
 
 import { whyReserved } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import { isOwnCredential } from "../http/credentials.ts";
+import type { Fields } from "../http/fields.ts";
+import { candidateNames, normaliseSelecting, ownNames } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import type { Fields } from "./fields.ts";
-import { candidateNames, normaliseSelecting, ownNames } from "./vary.ts";
+import { clientFieldsOf } from "./client-fields.ts";
 
 /** Fields that may select variants of any URL: web standards make origins vary by them. */
 const STANDARD: ReadonlySet<string> = new Set(["accept", "accept-encoding", "accept-language", "origin"]);
@@ -48,14 +50,14 @@ function isSetHere(route: Route, name: string): boolean {
   return set !== undefined && Object.keys(set).some((own) => own.toLowerCase() === name);
 }
 
-/** Whether a shared fill and a whole request give the origin the same value of a field that is no credential. */
+/** Whether a shared fill and a whole request give the origin the same value of a field other than Cookie. */
 export const isSentByRoute = (route: Route, name: string): boolean =>
-  route.forward === "all" || keptOf(route).includes(name) || isSetHere(route, name);
+  route.forward === "all" ? !isOwnCredential(route, name) : keptOf(route).includes(name) || isSetHere(route, name);
 
 /** The fields in `vary` that a fill may send and by which its response may be stored; lower-case. */
 export function learnable(route: Route, vary: readonly string[]): string[] {
   const candidates = new Set(candidateNames(route));
-  const names = vary.filter((name) => selects(route, name) && !isCredential(name) && !candidates.has(name));
+  const names = vary.filter((name) => selects(route, name) && !isCredential(route, name) && !candidates.has(name));
   const others = names.filter((name) => !STANDARD.has(name)).sort();
   const detected = new Set(route.detectVary ? others.slice(0, EDGE_LIMITS.detectedFields) : []);
   return names.filter((name) => STANDARD.has(name) || detected.has(name));
@@ -65,7 +67,7 @@ export function learnable(route: Route, vary: readonly string[]): string[] {
 export const isNeverSent = (route: Route, name: string): boolean =>
   !isSentByRoute(route, name) &&
   selects(route, name) &&
-  !isCredential(name) &&
+  !isCredential(route, name) &&
   !STANDARD.has(name) &&
   !route.detectVary;
 
@@ -75,7 +77,9 @@ export function passedFor(route: Route, vary: readonly string[], request: Fields
   const kept = new Set(keptOf(route));
   const learned = new Set(learnable(route, vary));
   const isSent = (name: string) => kept.has(name) || (learned.has(name) && !isTooLong(request, name));
-  return vary.filter((name) => selects(route, name) && !isCredential(name) && !isSent(name) && has(request, name));
+  const isPassed = (name: string) =>
+    selects(route, name) && !isCredential(route, name) && !isSent(name) && has(request, name);
+  return vary.filter((name) => clientFieldsOf(route).includes(name) || isPassed(name));
 }
 
 /**
@@ -95,14 +99,6 @@ export function withheldFrom(
   return { learned, passed, constant: isConstant ? ["user-agent"] : [] };
 }
 
-/** Facts about one client or request that Meridian itself sends to origins on routes that forward everything. */
-const FACTS: ReadonlySet<string> = new Set(["cdn-loop", "forwarded", "traceparent", "via", "x-forwarded-for"]);
-
-/** Whether a response varies by such a fact: then no other request is known to be equivalent. */
-export const variesByFacts = (route: Route, vary: readonly string[]): boolean =>
-  route.forward === "all" &&
-  vary.some((name) => FACTS.has(name) || (name === "meridian-country" && !route.key.country));
-
 const keptByRoute = new WeakMap<Route, readonly string[]>();
 
 /** Fields in the key and in the route's variants, which every fill sends. */
@@ -119,7 +115,7 @@ const knowsAgent = (route: Route): boolean =>
   route.key.device || isSetHere(route, "user-agent") || keptOf(route).includes("user-agent");
 
 /** A request with credentials is personal, or its credentials are in the key. */
-const isCredential = (name: string): boolean => name === "cookie" || name === "authorization";
+const isCredential = (route: Route, name: string): boolean => name === "cookie" || isOwnCredential(route, name);
 
 const isTooLong = (request: Fields, name: string): boolean =>
   (request.get(name)?.length ?? 0) > EDGE_LIMITS.selectingCharacters && has(request, name);
@@ -145,8 +141,7 @@ export function selectingNames(
     readonly isCoded: boolean;
   },
 ): string[] {
-  const own = route.forward === "all" ? [] : ownNames(route);
   const coding = isCoded ? ["accept-encoding"] : [];
-  const names = [...named, ...coding].filter((name) => selects(route, name));
-  return [...new Set([...known, ...names, ...sent, ...own])].sort();
+  const names = [...named, ...coding].filter((name) => selects(route, name) || clientFieldsOf(route).includes(name));
+  return [...new Set([...known, ...names, ...sent, ...ownNames(route)])].sort();
 }

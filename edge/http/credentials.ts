@@ -1,0 +1,56 @@
+// Which request fields say who their client is. No standard names the fields of API keys, so they are recognized by
+// their names. A wrong guess in one direction costs hits, and in the other it leaves the origin's `Vary` to keep
+// clients apart. Cookies have their own file (request/cookies.ts).
+
+import { memoized } from "../../config/runtime/memoized.ts";
+import { whyReserved } from "../../config/schema/reserved-fields.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import type { Fields } from "./fields.ts";
+import { ownNames } from "./vary.ts";
+
+/** Fields that browsers, media players and monitoring scripts send to every site. */
+const USUAL =
+  /^(?:sec-.*|accept(?:-language|-charset)?|user-agent|referer|origin|priority|purpose|dnt|save-data|upgrade-insecure-requests|x-playback-session-id|cmcd-.*|baggage|sentry-trace|x-posthog-.*)$/;
+/** `Authorization`, `X-Api-Key`, `X-Auth-Token` and the like. Anonymous visitors have tokens against forgery, too. */
+const CREDENTIAL =
+  /^(?!.*[cx]srf).*(?:auth|token|secret|session|jwt|passw|credential|(?:api|access|app|application|client|consumer|functions|license|master|subscription|user)[-_]?key)/;
+
+/** What a field says about its visitor. A `reserved` one does not reach the origin as it is. */
+export const kindOfField = memoized((name): "usual" | "reserved" | "credential" | "unusual" => {
+  if (USUAL.test(name)) return "usual";
+  if (name !== "authorization" && whyReserved(name) !== undefined) return "reserved";
+  return CREDENTIAL.test(name) ? "credential" : "unusual";
+});
+
+/** Whether a field, named in lower case, seems to say who its client is. */
+export const isCredential = (name: string): boolean => kindOfField(name) === "credential";
+
+/**
+ * Whether a field is removed from shared fills as a credential, and makes the response to a request that has it
+ * personal. Besides Authorization, these are the credentials that only `forward: "all"` would send. One that the route
+ * lists keeps its clients apart already, and one that the route sets is not the client's.
+ */
+export function isOwnCredential(route: Route, name: string): boolean {
+  // mutant: api-keys-in-fills
+  const isForwarded = route.forward === "all" && isCredential(name) && !namedBy(route).includes(name);
+  return isForwarded || name === "authorization";
+}
+
+/** Whether a request has such a field. */
+export function hasOwnCredential(fields: Fields, route: Route): boolean {
+  if (route.forward !== "all") return fields.has("authorization");
+  for (const [name] of fields) if (isOwnCredential(route, name)) return true;
+  return false;
+}
+
+const namedByRoute = new WeakMap<Route, readonly string[]>();
+
+function namedBy(route: Route): readonly string[] {
+  let names = namedByRoute.get(route);
+  if (names === undefined) {
+    const listed = [...route.key.headers, ...ownNames(route), ...Object.keys(route.actions?.request?.set ?? {})];
+    names = listed.map((name) => name.toLowerCase());
+    namedByRoute.set(route, names);
+  }
+  return names;
+}

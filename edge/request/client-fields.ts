@@ -1,0 +1,45 @@
+// The fields in which Meridian itself tells an origin about one client: its address, country, device class and trace.
+// No request brings their values along, so no variant can be selected by them, and a response that varies by one is
+// its client's own. There is no list. The requests of two clients that differ in everything but the cache key are
+// forwarded on trial, so a field that forwarded.ts or a route's `request.set` gains is known here at once.
+
+import type { Route } from "../../config/schema/schema.ts";
+import { Fields } from "../http/fields.ts";
+import { forwardedFields } from "./forwarded.ts";
+
+/** Two clients with nothing in common. The addresses are those for documentation (RFC 5737). */
+const ONE = { address: "192.0.2.1", country: "DE", isMobile: "?0", proxy: "one", requestId: "1".repeat(32) };
+const OTHER = { address: "192.0.2.2", country: "JP", isMobile: "?1", proxy: "other", requestId: "2".repeat(32) };
+
+const byRoute = new WeakMap<Route, readonly string[]>();
+
+/** The lower-case names of the fields that Meridian sets differently for clients that have the same cache key. */
+export function clientFieldsOf(route: Route): readonly string[] {
+  let names = byRoute.get(route);
+  if (names === undefined) {
+    const [one, other] = [setFor(route, ONE), setFor(route, OTHER)];
+    const all = new Set([...one, ...other].map(([name]) => name));
+    names = [...all].filter((name) => one.get(name) !== other.get(name));
+    byRoute.set(route, names);
+  }
+  return names;
+}
+
+/** The fields that Meridian adds to a client's whole request, or changes in it. */
+function setFor(route: Route, client: typeof ONE): Fields {
+  const { country } = route.key.country ? ONE : client;
+  const { isMobile } = route.key.device ? ONE : client;
+  // Only such a route's fills tell the origin which proxies a request has passed.
+  const { proxy } = route.forward === "all" ? client : ONE;
+  const request = Fields.from(Object.entries({ "sec-ch-ua-mobile": isMobile, via: `1.1 ${proxy}`, "cdn-loop": proxy }));
+  const sent = forwardedFields({
+    request,
+    route,
+    client: { address: client.address, country, scheme: "https", host: "site.invalid" },
+    requestId: client.requestId,
+    originHost: "origin.invalid",
+    loop: "meridian",
+    extent: "everything",
+  });
+  return sent.only((name) => sent.get(name) !== request.get(name));
+}
