@@ -12,7 +12,6 @@ import { answerFacts } from "../../config/runtime/node/node-facts.worker.ts";
 import { NodeObject } from "../../config/runtime/node/node-object.worker.ts";
 import { configOf, nodesOf, parseObjectName } from "../../config/runtime/node/nodes.worker.ts";
 import type { Node } from "../../config/runtime/node/ports.worker.ts";
-import { objectTimers } from "../../config/runtime/node/timers.worker.ts";
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import { readShape } from "../../config/runtime/read-shape.ts";
 import { STORAGE_FAILED_STATUS } from "../../config/runtime/storage-fault.ts";
@@ -60,11 +59,10 @@ export class Hub extends NodeObject {
 
   constructor(ctx: DurableObjectState, bindings: Environment) {
     super(ctx, bindings, LIMITS.callDepth.hub);
-    const { env } = this;
+    const { env, after } = this;
     const { region } = parseObjectName(ctx.id.name);
     const regions = regionsOf(configOf(env));
     const nodes = nodesOf(env);
-    const after = objectTimers();
     const ask = async <T>(schema: z.ZodType<T>, node: Node, asked: Omit<NodeMessage, "after">): Promise<T> =>
       schema.parse(await askNode(node, { ...asked, after }));
     const shard = (index: number): Node => nodes.shard(region, index);
@@ -170,7 +168,10 @@ export class Hub extends NodeObject {
           return answer(messages.purges, body, async (message) => receiptIn(await this.#core.purge(message)));
       }
     }
-    return (await answerFacts(url.pathname, this.env)) ?? new Response("no such path on a hub\n", { status: 404 });
+    return (
+      (await answerFacts(url.pathname, this.env, this.after)) ??
+      new Response("no such path on a hub\n", { status: 404 })
+    );
   }
 
   protected override work(): Promise<void> {

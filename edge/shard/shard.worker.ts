@@ -15,7 +15,7 @@ import type { Environment } from "../../config/runtime/node/environment.worker.t
 import { answerFacts, isolateName } from "../../config/runtime/node/node-facts.worker.ts";
 import { NodeObject } from "../../config/runtime/node/node-object.worker.ts";
 import { configOf, nodesOf, parseObjectName } from "../../config/runtime/node/nodes.worker.ts";
-import { now, objectTimers } from "../../config/runtime/node/timers.worker.ts";
+import { now } from "../../config/runtime/node/timers.worker.ts";
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { SHARD_DATABASE } from "../../config/runtime/stored/databases.ts";
 import { migrateDatabase } from "../../config/runtime/stored/migrate-database.ts";
@@ -81,10 +81,9 @@ export class Shard extends NodeObject {
   readonly #shelf: ShelfShell | undefined;
   readonly #turns: TurnsShell;
   readonly #versions: ShardVersions<VersionHandler>;
-  readonly #after = objectTimers();
   readonly #probe = new ConnectionProbe(
     () => nodesOf(this.env).shard(this.#region, this.#index).fetch(`${NODE_URL}/connections`),
-    this.#after,
+    this.after,
   );
 
   constructor(ctx: DurableObjectState, bindings: Environment) {
@@ -102,7 +101,7 @@ export class Shard extends NodeObject {
     dropIfMoved(this.#name, ctx.storage.kv, this.#shared);
     this.#shared.shards.set(index, this.#name);
     const { knowledge, permits, versions: known } = this.#shared;
-    const after = this.#after;
+    const after = this.after;
     this.#knowledge = new Knowledge(
       (...asked) => askHub({ env, region, shard: index, after, appliesIn: this.#knowledge.appliesIn }, ...asked),
       now,
@@ -188,7 +187,9 @@ export class Shard extends NodeObject {
       case "/alive":
         return new Response("alive\n");
       default:
-        return (await answerFacts(path, this.env)) ?? new Response("no such path on a shard\n", { status: 404 });
+        return (
+          (await answerFacts(path, this.env, this.after)) ?? new Response("no such path on a shard\n", { status: 404 })
+        );
     }
   }
 
@@ -271,12 +272,12 @@ export class Shard extends NodeObject {
     const most = context.askedAs === "owner" ? context.budgetMillis : SHARD_LIMITS.earlierOwnerMillis;
     const budgetMillis = millis(Math.min(context.budgetMillis, most));
     const asked = { ...request, context: { ...context, budgetMillis } };
-    const call = { tally: shardTally(this.#region), signal, after: this.#after };
+    const call = { tally: shardTally(this.#region), signal, after: this.after };
     return askShard(this.env, { region: this.#region, shard }, asked, call);
   }
 
   get #sender() {
-    return { env: this.env, region: this.#region, after: this.#after };
+    return { env: this.env, region: this.#region, after: this.after };
   }
 
   /** Deletes what has changed, under whichever version it was stored. */
