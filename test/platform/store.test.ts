@@ -185,6 +185,16 @@ describe("a data centre's store", () => {
   });
 });
 
+describe("for an alias, which may be in another zone", () => {
+  const site = useSite({ regions: { weur: { shards: 1 } }, aliases: { "www.example.org": "www.example.com" } });
+
+  test("the store's keys are on the alias", async () => {
+    await objectAt(site, "/page", SIZES.page).get({}, "https://www.example.org/page");
+    const hosts = (await site.platform.cacheCalls()).map(({ url }) => new URL(url).host);
+    expect(new Set(hosts)).toEqual(new Set(["www.example.org"]));
+  });
+});
+
 describe("with the deployed timeouts, a store that does not answer", () => {
   const site = useSite({ regions: { weur: { shards: 1 } } }, { entry: new URL("./store.worker.ts", import.meta.url) });
 
