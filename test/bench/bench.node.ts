@@ -6,6 +6,7 @@ import process from "node:process";
 const HELP = `Usage: npm run bench -- [part] [options]
 
   (none)      what hits, misses and encoded pages cost beside a bare Worker (--help tells its options)
+  start-up    the processor time that a new isolate needs for the deployed script, beside a bare Worker
   hits        what purges do to hits: hundreds a second, thousands of scopes in one
   idle        the first hit and miss after pauses of 12, 50 and 85 s, at emulated distances
   purges      lone purges from each of nine regions: applied and complete, in multiples of the distance
@@ -47,6 +48,7 @@ const PARTS: Readonly<Record<string, readonly [script: string, ...options: strin
   memory: ["./memory.node.ts"],
   overload: ["./overload.node.ts"],
   "slow-origin": ["./slow-origin.node.ts"],
+  "start-up": ["./start-up.node.ts"],
   traces: ["./traces.node.ts"],
   disk: ["./disk.node.ts"],
   tiers: ["./tiers.node.ts"],
