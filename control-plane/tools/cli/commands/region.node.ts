@@ -1,6 +1,6 @@
 // `meridian region drain|undrain` moves clients away from a region, deployed or local, and back, through the control
 // API. `region shards` changes how many shards it has (region-shards.node.ts). `region replace` says how to create a
-// deployed region's shards anew, because the platform never moves them.
+// deployed region's shards anew, because the platform rarely moves them.
 // `region list|stop|start|isolate|rejoin|cut|heal` fails and restores regions and links of the local run, to see what
 // clients notice, through the local launcher (its address is in `run.json`).
 
@@ -68,7 +68,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .option("--json", "print one JSON object and nothing else on standard output")
     .addHelpText(
       "after",
-      "\nThe platform chooses the place of a Durable Object when it is created, and never moves it. `npx meridian doctor` shows where\n" +
+      "\nThe platform chooses the place of a Durable Object when it is created, and rarely moves it. `npx meridian doctor` shows where\n" +
         "each region runs. This command changes nothing: it prints the setting to deploy, and what that does.\n\n" +
         "Example:\n  npx meridian region replace apac",
     )
