@@ -1,6 +1,6 @@
 // The size of routes and origins. One limit holds at a start, a deployment and `config apply`, so whatever runs can be
-// applied and rolled back to. **Decided: it counts the defaults, too.** A local run fills them in before it stores a
-// version, and a file must not fit in one place and fail in another.
+// applied and rolled back to. **Decided: it counts the defaults, too.** Every node holds them in memory, and a
+// file must not fit in one place and fail in another.
 
 import { LIMITS } from "../limits.ts";
 import type { Config } from "../schema/schema.ts";

@@ -10,12 +10,7 @@ import { type Validation, validate, validateStored } from "../../../config/schem
 import { type FixedSettings, fixedSettings } from "../../../config/version/fixed-settings.ts";
 import { invalidFile, readConfiguration, type Unusable } from "../local/prepare/configuration.node.ts";
 import { effectiveSettings, type StartedFrom } from "../local/prepare/effective-config.ts";
-
-/** Origins and routes as they are written. The control API checks them. */
-export interface WrittenSettings {
-  readonly origins: Readonly<Record<string, unknown>>;
-  readonly routes: readonly unknown[];
-}
+import { asWritten, type WrittenSettings } from "../local/prepare/written-settings.ts";
 
 export type SettingsFile =
   /** `fixed`: the other settings that the file decides. One with `regions` is whole, and decides their defaults too. */
@@ -74,10 +69,11 @@ export function unapplied(file: FixedSettings, running: FixedSettings = {}): Una
 
 /**
  * A file's settings as a local run has them, with its ports and without the regions that it leaves out. So
- * `config diff` shows only what was changed in the file. Invalid settings stay as they are written, because the control
- * API explains what is wrong.
+ * `config diff` shows only what was changed in the file. No default is filled in. Invalid settings stay as they are
+ * written, because the control API explains what is wrong.
  */
 export function settingsInRun(written: WrittenSettings, run: StartedFrom): WrittenSettings {
   const checked = checkSettings(written);
-  return checked.kind === "invalid" ? written : effectiveSettings(checked.config, run);
+  if (checked.kind === "invalid") return written;
+  return asWritten(effectiveSettings(checked.config, run), written, checked.config);
 }

@@ -11,6 +11,7 @@ import { countryPlace } from "../../../config/runtime/world/country-places.ts";
 import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
+import { validate } from "../../../config/schema/validate.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { fixedSettings } from "../../../config/version/fixed-settings.ts";
 import { makeStateFolder } from "../package/locations.node.ts";
@@ -40,6 +41,7 @@ import {
 import { HeldPorts, holdFreePort } from "./prepare/free-ports.node.ts";
 import { DEFAULT_FRONT_DOOR, type PortPlan, portPlan } from "./prepare/ports.ts";
 import { settingsName } from "./prepare/settings-name.ts";
+import { asWritten, type WrittenSettings } from "./prepare/written-settings.ts";
 import { LocalRegion, type LocalRegionPorts } from "./region.node.ts";
 import { withLocalLog } from "./request-log.node.ts";
 import { migrateFolder } from "./state/folder-format.node.ts";
@@ -228,7 +230,10 @@ async function addRegions(cluster: Cluster, plan: Plan, script: string): Promise
   }
   const bindings = {
     ...secrets.bindings,
-    MERIDIAN_CONFIG: compiledText(await withLocalLog(plan.config, plan.folder.requestLog(), cluster.servers)),
+    MERIDIAN_CONFIG: compiledText({
+      ...(await withLocalLog(plan.config, plan.folder.requestLog(), cluster.servers)),
+      ...writtenInRun(plan),
+    }),
     MERIDIAN_SETTINGS_NAME: plan.settingsName,
     MERIDIAN_FIXED_SETTINGS: JSON.stringify(await fixedSettings(plan.options.config, (text) => hash("sha256", text))),
     MERIDIAN_LOCAL: "1",
@@ -255,6 +260,13 @@ async function addRegions(cluster: Cluster, plan: Plan, script: string): Promise
     cluster.add(regionPlace(plan.config, id), process);
   }
   await plan.held.release(...[...ports.values()].flatMap(Object.values));
+}
+
+/** The routes and origins of version 0. A rollback to it stores them, so they must have no defaults either. */
+function writtenInRun({ config, options: { written } }: Plan): WrittenSettings | undefined {
+  if (written === undefined) return undefined;
+  const checked = validate(written);
+  return checked.kind === "valid" ? asWritten(config, written, checked.config) : undefined;
 }
 
 /** Damaged files may have been the cause of a crash, so each restart checks them. */

@@ -4,7 +4,7 @@
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -17,6 +17,7 @@ import { isFree } from "../../../control-plane/tools/local/prepare/free-ports.no
 import { portPlan } from "../../../control-plane/tools/local/prepare/ports.ts";
 import { isAlive } from "../../../control-plane/tools/local/supervision/processes.node.ts";
 import { HIT } from "../../fixtures/cluster.node.ts";
+import { FILLED_VERSIONS } from "../../fixtures/filled-versions.ts";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 
 const MAIN = fileURLToPath(new URL("../../../control-plane/cli/main.node.ts", import.meta.url));
@@ -90,6 +91,38 @@ describe("meridian up", () => {
     for (const taken of [exampleOrigin, edges.weur, edges.enam]) {
       await expect.poll(() => isFree(taken), { timeout: 5_000 }).toBe(true);
     }
+  });
+
+  it("names the unsafe defaults that an earlier release has stored, and stores none itself", async () => {
+    const written = { origins: { site: { url: "http://127.0.0.1:9" } }, routes: [{ name: "all", origin: "site" }] };
+    const file = join(folder, "site.json");
+    await writeFile(file, JSON.stringify({ ...written, regions: { weur: {}, enam: {} } }));
+    const start = async () =>
+      (await up((line) => line === "Meridian is ready", "--config", file, "--no-delay")).join("\n");
+    const stop = async () => {
+      const ended = once(child as ChildProcess, "exit");
+      child?.kill("SIGINT");
+      await ended;
+    };
+    const api = async (path: string, body?: object) => {
+      const token = (await readFile(join(folder, "token"), "utf8")).trim();
+      const response = await fetch(`http://127.0.0.1:${port - 1}/v1/config${path}`, {
+        headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
+        ...(body && { method: "POST", body: JSON.stringify(body) }),
+      });
+      expect(response.ok).toBe(true);
+      return (await response.json()) as Record<string, unknown>;
+    };
+
+    expect(await start()).not.toContain("defaults");
+    const { origins, routes } = FILLED_VERSIONS["35d78f91"];
+    await api("/versions", { origins: { site: { ...origins.site, ...written.origins.site } }, routes, canary: "none" });
+    await stop();
+    expect(await start()).toMatch(/Unsafe: storeSetCookie: "explicit" on the route all.*config apply/s);
+    const { written: id } = await api("/rollback", { to: "0" });
+    const stored = await api(`/versions/${id}`);
+    expect({ origins: stored.origins, routes: stored.routes }).toEqual(written);
+    await stop();
   });
 
   it("prints one JSON object per line on request, the last one with every address", async () => {

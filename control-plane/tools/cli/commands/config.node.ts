@@ -13,6 +13,7 @@ import { ROLLOUT_LIMITS } from "../../../hub/rollout/limits.ts";
 import { fieldsOf } from "../../../lists/batches.ts";
 import { readUrls } from "../../../lists/read-list.ts";
 import { DEFAULT_CONFIG, invalidFile } from "../../local/prepare/configuration.node.ts";
+import type { WrittenSettings } from "../../local/prepare/written-settings.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import type { ApiAnswer, ApiClient } from "../client.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
@@ -21,13 +22,7 @@ import { CLI_LIMITS } from "../limits.ts";
 import { readListFile } from "../list-file.node.ts";
 import { readRun } from "../local-run.node.ts";
 import { noteOldSettings } from "../own-configuration.node.ts";
-import {
-  checkSettings,
-  readSettingsFile,
-  settingsInRun,
-  unapplied,
-  type WrittenSettings,
-} from "../settings-file.node.ts";
+import { checkSettings, readSettingsFile, settingsInRun, unapplied } from "../settings-file.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { differences } from "../text/config-differences.ts";
 import { differencesText, historyText, previewText, progressText, unappliedText } from "../text/config-text.node.ts";

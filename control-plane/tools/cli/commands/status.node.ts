@@ -5,6 +5,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import { ROUTES } from "../../../api/routes.ts";
 import type { ApiClient } from "../client.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
+import { type CheckedVersion, checkVersion } from "../earlier-defaults.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import type { CommandFailure } from "../failure.ts";
 import { localRegions } from "../local-run.node.ts";
@@ -44,8 +45,18 @@ async function status(command: Command, terminal: Terminal): Promise<void> {
   }
 }
 
-async function showOnce(client: ApiClient, options: StatusOptions, terminal: Terminal): Promise<void> {
-  const answer = await readStatus(client, terminal);
+/** What one screen leaves for the next. */
+interface Remembered {
+  version?: CheckedVersion;
+}
+
+async function showOnce(
+  client: ApiClient,
+  options: StatusOptions,
+  terminal: Terminal,
+  remembered: Remembered = {},
+): Promise<void> {
+  const answer = await readStatus(client, terminal, remembered);
   if ("kind" in answer) return fail(answer, options, terminal);
   terminal.out(options.json ? JSON.stringify(answer) : statusText(answer, Date.now(), terminal));
   terminal.exit(EXIT.done);
@@ -54,6 +65,7 @@ async function showOnce(client: ApiClient, options: StatusOptions, terminal: Ter
 /** Redraws the screen at each interval. A failure is shown like a state, since the next attempt may succeed. */
 async function watch(client: ApiClient, options: StatusOptions, terminal: Terminal): Promise<void> {
   const waitMillis = 1000 * (typeof options.watch === "number" ? options.watch : WATCH_SECONDS);
+  const remembered: Remembered = {};
   let stopped = false;
   let wake = (): void => undefined;
   terminal.onInterrupt(() => {
@@ -62,7 +74,7 @@ async function watch(client: ApiClient, options: StatusOptions, terminal: Termin
   });
   while (!stopped) {
     if (!options.json) terminal.clear();
-    await showOnce(client, options, terminal);
+    await showOnce(client, options, terminal, remembered);
     if (stopped) break;
     await new Promise<void>((resolve) => {
       const timer = setTimeout(resolve, waitMillis);
@@ -74,19 +86,28 @@ async function watch(client: ApiClient, options: StatusOptions, terminal: Termin
   }
 }
 
-async function readStatus(client: ApiClient, terminal: Terminal): Promise<Status | CommandFailure> {
-  const [local, regions, stats, purges] = await Promise.all([
+async function readStatus(
+  client: ApiClient,
+  terminal: Terminal,
+  remembered: Remembered,
+): Promise<Status | CommandFailure> {
+  const [local, regions, stats, purges, checked] = await Promise.all([
     localRegions(terminal.folder, client.api),
     client.ask(ROUTES.regions, {}),
     client.ask(ROUTES.stats, {}),
     client.ask(ROUTES.purges, { query: { limit: "5" } }),
+    checkVersion(client, remembered.version),
   ]);
   if (regions.kind === "failed") return regions.failure;
+  // The screen shows hubs that do not answer, and the first release has no versions.
+  if (!("failure" in checked)) remembered.version = checked;
+  const { version } = remembered;
   return {
     regions: regions.value,
     stats: stats.kind === "failed" ? stats.failure : stats.value,
     purges: purges.kind === "failed" ? purges.failure : purges.value,
     local,
+    ...(version !== undefined && version.settings.length > 0 && { earlierDefaults: version }),
   };
 }
 

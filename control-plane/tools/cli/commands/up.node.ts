@@ -11,6 +11,7 @@ import { regionsOf } from "../../../../config/runtime/world/places.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import { noMajorityWarning } from "../../../../config/schema/majority.ts";
 import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";
+import type { Cluster } from "../../local/cluster.node.ts";
 import { DEFAULT_FRONT_DOOR, FRONT_DOOR_RANGE } from "../../local/prepare/ports.ts";
 import { regionsThatFit } from "../../local/prepare/region-count.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
@@ -98,6 +99,7 @@ async function up(options: UpOptions): Promise<void> {
       await new state.StateFolder(options.state ?? state.DEFAULT_STATE_FOLDER).removeOwnRun();
       process.exit(0);
     }
+    for (const text of await versionNotices(cluster)) display.event({ kind: "notice", text });
     display.ready(cluster);
     // A bug in the launcher must not stop all regions: it is reported, and the run continues.
     process.on("uncaughtException", (error) => {
@@ -114,6 +116,19 @@ async function up(options: UpOptions): Promise<void> {
     if (error instanceof CannotLaunch) return fail(error.exitCode, error.message);
     throw error;
   }
+}
+
+/** What the user should know about a version that an earlier release has applied. */
+async function versionNotices({ control, token }: Cluster): Promise<readonly string[]> {
+  const [{ ApiClient }, { checkVersion, earlierDefaultsLines }, { describeFailure }] = await Promise.all([
+    import("../client.node.ts"),
+    import("../earlier-defaults.node.ts"),
+    import("../failure.ts"),
+  ]);
+  const client = new ApiClient(control, token);
+  const checked = await checkVersion(client).finally(() => client.close());
+  if (!("failure" in checked)) return earlierDefaultsLines(checked);
+  return [`the applied version was not checked for earlier defaults: ${describeFailure(checked.failure).join(" ")}`];
 }
 
 /** Settings that suit the site of `--origin`, unless the user has a configuration. */

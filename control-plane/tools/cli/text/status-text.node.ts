@@ -6,6 +6,7 @@ import { bytes, millis } from "../../../../config/runtime/units.ts";
 import { findingsOf, type HealthFacts, regionsBehind } from "../../../api/observe/findings.ts";
 import type { receiptPageSchema, regionListSchema, statsSchema } from "../../../api/schemas.ts";
 import type { RegionStatus } from "../../local/admin.node.ts";
+import { type CheckedVersion, earlierDefaultsLines } from "../earlier-defaults.node.ts";
 import { type CommandFailure, describeFailure } from "../failure.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatAge, formatBytes, formatCount, formatDuration, formatShare } from "./measures.ts";
@@ -20,11 +21,14 @@ export interface Status {
   readonly purges: z.output<typeof receiptPageSchema> | CommandFailure;
   /** The launcher's report of processes and links, for a run on this machine. */
   readonly local?: readonly RegionStatus[];
+  /** The version in use, if it has defaults of an earlier release. */
+  readonly earlierDefaults?: CheckedVersion;
 }
 
 type ListedRegion = z.output<typeof regionListSchema>["regions"][number];
 
-export function statusText({ regions, stats, purges, local = [] }: Status, now: number, terminal: Terminal): string {
+export function statusText(status: Status, now: number, terminal: Terminal): string {
+  const { regions, stats, purges, local = [], earlierDefaults } = status;
   const traffic = "kind" in stats ? undefined : stats;
   const rows = regions.regions.map((region) => {
     const numbers = traffic?.regions.find((one) => one.region === region.id);
@@ -68,6 +72,7 @@ export function statusText({ regions, stats, purges, local = [] }: Status, now: 
   for (const region of regions.regions) if (region.ring?.next ?? region.ring?.before) lines.push(ringText(region));
   lines.push(...findingLines(regions, now, terminal), ...localLines(local, terminal));
   lines.push(...findingLines({ reports: traffic?.regions }, now, terminal));
+  if (earlierDefaults) lines.push(...earlierDefaultsLines(earlierDefaults).map(terminal.colours.yellow));
   lines.push(traffic ? totalText(traffic.total) : `No numbers: ${describeFailure(stats as CommandFailure).join(" ")}`);
   lines.push(...(traffic ? hitLines(traffic.total) : []), agreementText(regions.regions), "");
   lines.push(

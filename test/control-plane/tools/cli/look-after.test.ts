@@ -10,6 +10,7 @@ import { register as registerExplain } from "../../../../control-plane/tools/cli
 import { register as registerRegion, replacementOf } from "../../../../control-plane/tools/cli/commands/region.node.ts";
 import { register as registerStatus } from "../../../../control-plane/tools/cli/commands/status.node.ts";
 import { agreementText } from "../../../../control-plane/tools/cli/text/status-text.node.ts";
+import { FILLED_VERSIONS } from "../../../fixtures/filled-versions.ts";
 import { type Answering, EXPLANATION, FakeApi, problemReply, RECEIPT, REGION_LIST, STATS } from "./fake-api.ts";
 import { runCommand } from "./run-command.ts";
 
@@ -92,6 +93,29 @@ describe("meridian status", () => {
   it("prints the API's answer with --json", async () => {
     const run = await runCommand(registerStatus, ["status", "--json", "--api", await api.start(healthy)]);
     expect(JSON.parse(run.out)).toEqual({ regions: REGION_LIST, stats: STATS, purges: { purges: [RECEIPT] } });
+  });
+
+  describe("with a version that an earlier release has filled with its defaults", () => {
+    const id = "weur.k3f9x2.18";
+    const outdated: Answering = (asked, count) => {
+      if (asked.url === "/v1/config") return { status: 200, body: { ...EXAMPLES.configState, version: id } };
+      if (asked.url === `/v1/config/versions/${id}`)
+        return { status: 200, body: { id, ...FILLED_VERSIONS["35d78f91"] } };
+      return healthy(asked, count);
+    };
+
+    it("names the unsafe ones and the step", async () => {
+      const { out, exit } = await runCommand(registerStatus, ["status", "--api", await api.start(outdated)]);
+      expect(out).toContain('Unsafe: storeSetCookie: "explicit" on the route all');
+      expect(out).toContain("apply your file again: npx meridian config apply");
+      expect(exit).toBe(0);
+    });
+
+    it("lists them in --json", async () => {
+      const { out } = await runCommand(registerStatus, ["status", "--json", "--api", await api.start(outdated)]);
+      const { version, settings } = JSON.parse(out).earlierDefaults;
+      expect([version, settings[0]]).toMatchObject([id, { setting: "storeSetCookie", names: ["all"] }]);
+    });
   });
 
   it("shows the regions even without statistics", async () => {

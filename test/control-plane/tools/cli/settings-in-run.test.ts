@@ -3,9 +3,13 @@
 import { describe, expect, test } from "vitest";
 import type { ConfigInput } from "../../../../config/schema/schema.ts";
 import { validate } from "../../../../config/schema/validate.ts";
-import { settingsInRun } from "../../../../control-plane/tools/cli/settings-file.node.ts";
+import { checkSettings, settingsInRun } from "../../../../control-plane/tools/cli/settings-file.node.ts";
 import { differences } from "../../../../control-plane/tools/cli/text/config-differences.ts";
-import { effectiveConfig, type StartedFrom } from "../../../../control-plane/tools/local/prepare/effective-config.ts";
+import {
+  effectiveConfig,
+  effectiveSettings,
+  type StartedFrom,
+} from "../../../../control-plane/tools/local/prepare/effective-config.ts";
 
 const FILE = {
   origins: {
@@ -55,4 +59,49 @@ test("what is invalid stays as it is written, so that the control API can say wh
   const written = { origins: FILE.origins, routes: [{ name: "pages", origin: "shop", ttl: 5 }] };
   const started = { file: "", addresses: {}, regions: ["weur"], frontDoor: 9787, exampleOriginPort: 9799 } as const;
   expect(settingsInRun(written, started)).toBe(written);
+});
+
+describe("a version for a local run", () => {
+  const started = {
+    file: "",
+    addresses: { site: "https://a.example" },
+    regions: ["weur"],
+    frontDoor: 9787,
+    exampleOriginPort: 9799,
+  } as const;
+  const origins = { site: { url: "https://a.example", maxConcurrent: 96 } };
+  const routes = [
+    { name: "app", match: { paths: ["/app/*"] }, origin: "site", framework: "next", storeSetCookie: "never" },
+    { name: "all", origin: "site", ttl: { edgeSeconds: 5 }, actions: { cors: { origins: ["https://b.example"] } } },
+  ];
+
+  test("has no default that the file lacks, and keeps those that it names", () => {
+    expect(settingsInRun({ origins, routes }, started)).toEqual({ origins, routes });
+  });
+
+  test("has what the run changes, and backups without defaults", () => {
+    const bound = { name: "all", origin: "site", residency: ["weur", "eeur"], prefer: { PL: ["eeur"] } };
+    const originUrls = ["https://my.site", "https://copy.my.site"];
+    expect(settingsInRun({ origins, routes: [bound] }, { ...started, originUrls })).toEqual({
+      origins: {
+        site: { url: "https://my.site", maxConcurrent: 96, backups: ["backup-1"] },
+        "backup-1": { url: "https://copy.my.site" },
+      },
+      routes: [{ name: "all", origin: "site", residency: ["weur"] }],
+    });
+  });
+
+  test.each([
+    ["places and shields", FILE],
+    ["frameworks and actions", { origins, routes }],
+    [
+      "old forms",
+      { origins: { site: { ...origins.site, idleTimeoutSeconds: 0 } }, routes: [{ ...routes[1], edgeCopies: false }] },
+    ],
+  ])("means the same as the run's validated settings: %s", (_name, file) => {
+    const [read, stored] = [checkSettings(file), checkSettings(settingsInRun(file, started))];
+    if (read.kind === "invalid" || stored.kind === "invalid") expect.unreachable();
+    const { origins, routes } = stored.config;
+    expect({ origins, routes }).toEqual(effectiveSettings(read.config, started));
+  });
 });

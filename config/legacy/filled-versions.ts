@@ -1,0 +1,58 @@
+// Up to release 0.4.0, `config apply` stored a local run's version with every default filled in. Such a version keeps
+// those values after an upgrade. This file finds them, and changes nothing: a stored value does not show whether the user
+// wrote it. The version's content decides and not its age, because a rollback stores an old text again.
+
+import { EARLIER_DEFAULTS } from "./defaults.ts";
+import { isJsonObject, type JsonMembers } from "./json-members.ts";
+
+/** A default of an earlier release that a version still has. */
+export interface EarlierDefault {
+  readonly setting: string;
+  readonly value: unknown;
+  /** The routes or origins that have it. */
+  readonly names: readonly string[];
+  /** What it risks, if it is unsafe. */
+  readonly risk?: string;
+}
+
+const RISKS: Readonly<Record<string, string>> = {
+  storeSetCookie: "one visitor's Set-Cookie may be stored and given to all others",
+  targets: "a response is stored although its Cloudflare-CDN-Cache-Control forbids that",
+};
+
+/** Each of those releases gave every route all of these. Nobody writes them all by hand. */
+const ALWAYS_FILLED = [
+  ...["match", "mode", "ttl", "key", "forward", "variantHeaders", "detectVary", "bypassCookies", "clientCacheControl"],
+  ...["storeSetCookie", "storePersonal", "storePost", "safePost", "targets", "notModified", "invalidation", "showKey"],
+  ...["prefer", "whenCutOff", "edgeCache", "compress"],
+];
+
+type Named = readonly (readonly [name: string, members: JsonMembers])[];
+
+/** The earlier defaults in a version's settings, the unsafe ones first. None if it is stored as it was written. */
+export function earlierDefaultsIn(version: {
+  readonly origins: Readonly<Record<string, unknown>>;
+  readonly routes: readonly unknown[];
+}): EarlierDefault[] {
+  const origins = Object.entries(version.origins).filter((one): one is [string, JsonMembers] => isJsonObject(one[1]));
+  const routes = version.routes.filter(isJsonObject).map((route) => [`${route.name}`, route] as const);
+  const allHave = (named: Named, setting: string): boolean => named.every(([, members]) => setting in members);
+  // Release 0.4.0 filled in this one too. None of its defaults has changed.
+  if (!ALWAYS_FILLED.every((setting) => allHave(routes, setting)) || allHave(routes, "edgeLeaseSeconds")) return [];
+  const { storeSetCookie, targets, websocket } = EARLIER_DEFAULTS.route;
+  const cached = routes.filter(([, { mode }]) => mode === "cache");
+  // Only release 35d78f91 had a default for these two.
+  if (!allHave(routes, "websocket") || !allHave(origins, "queueTimeoutSeconds")) return kept({ targets }, cached);
+  return [
+    ...kept({ storeSetCookie, targets }, cached),
+    ...kept({ websocket }, routes),
+    ...kept(EARLIER_DEFAULTS.origin, origins),
+  ];
+}
+
+const kept = (defaults: object, named: Named): EarlierDefault[] =>
+  Object.entries(defaults).flatMap(([setting, value]) => {
+    const having = named.filter(([, members]) => JSON.stringify(members[setting]) === JSON.stringify(value));
+    const risk = RISKS[setting];
+    return having.length === 0 ? [] : [{ setting, value, names: having.map(([name]) => name), ...(risk && { risk }) }];
+  });
