@@ -87,10 +87,13 @@ const CAUSES: Readonly<Record<string, CauseText>> = {
     text: "a cache in front of the origin answered, perhaps with content from before a purge",
     advice: "This ends a minute after the purge. To avoid it, let that cache bypass Meridian's requests.",
   },
-  vary: { text: "the origin sends Vary: *", advice: "Name the request fields that matter." },
+  vary: {
+    text: "the origin varies by * or by the client",
+    advice: "Name the request fields that matter, or set key.country.",
+  },
   "vary-withheld": {
     text: "the origin varies by a field that it is not sent",
-    advice: "List the field in variantHeaders, or set detectVary or a framework.",
+    advice: "List the field in variantHeaders, or set detectVary, a framework or key.country.",
   },
   "too-large": {
     text: "larger than 8 MiB and without a strong ETag",

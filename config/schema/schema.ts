@@ -65,7 +65,8 @@ export const routeSchema = z.strictObject({
   key: keySchema.prefault({}),
   /**
    * `key`: a shared fill has only the parts of a request that are in the cache key or select variants. `all`: it has
-   * all but `Authorization` and cookies, so only the origin's `Vary` keeps clients' responses apart.
+   * all but cookies and credentials such as `Authorization` and `X-Api-Key`. For the other fields, only the origin's
+   * `Vary` keeps clients' responses apart.
    */
   forward: z.enum(["key", "all"]).default("key"),
   /**

@@ -1,6 +1,6 @@
 // The fields in which Meridian itself tells an origin about one client: its address, country, device class and trace.
 // No request brings their values along, so no variant can be selected by them, and a response that varies by one is
-// its client's own. There is no list. The requests of two clients that differ in everything but the cache key are
+// its client's own. The requests of two clients that differ in everything but the cache key are
 // forwarded on trial, so a field that forwarded.ts or a route's `request.set` gains is known here at once.
 
 import type { Route } from "../../config/schema/schema.ts";
@@ -11,6 +11,9 @@ import { forwardedFields } from "./forwarded.ts";
 const ONE = { address: "192.0.2.1", country: "DE", isMobile: "?0", proxy: "one", requestId: "1".repeat(32) };
 const OTHER = { address: "192.0.2.2", country: "JP", isMobile: "?1", proxy: "other", requestId: "2".repeat(32) };
 
+/** The platform derives these from `X-Real-IP` on the way to the origin. */
+const FROM_REAL_IP = ["cf-connecting-ip", "true-client-ip"];
+
 const byRoute = new WeakMap<Route, readonly string[]>();
 
 /** The lower-case names of the fields that Meridian sets differently for clients that have the same cache key. */
@@ -20,6 +23,7 @@ export function clientFieldsOf(route: Route): readonly string[] {
     const [one, other] = [setFor(route, ONE), setFor(route, OTHER)];
     const all = new Set([...one, ...other].map(([name]) => name));
     names = [...all].filter((name) => one.get(name) !== other.get(name));
+    if (names.includes("x-real-ip")) names = [...names, ...FROM_REAL_IP];
     byRoute.set(route, names);
   }
   return names;

@@ -3,10 +3,12 @@
 // edge ask it themselves. Keys under which requests wait for each other only save requests: they are chosen before the
 // response's `Vary` is known, and prove nothing. Freshness and purges are decided elsewhere.
 
+import type { Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";
 import { isOutage } from "../http/store.ts";
 import type { StoredResponse } from "../http/terms.ts";
 import { variantKey, varyOf } from "../http/vary.ts";
+import type { ResponseFacts } from "../tier/wire.ts";
 import { guestCookiesOf } from "./guest-cookies.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
@@ -72,6 +74,13 @@ export function mayAnswer(
 /** Whether a response may answer any request but the one for which it was fetched. */
 export const mayAnswerOthers = (response: OfferedResponse, visitor: VisitorFacts): boolean =>
   mayAnswer(response, visitor, "same-variant") !== "vary";
+
+/**
+ * Whether a response comes from a node of an earlier release that may have given it without this check. Only nodes add
+ * members to `Cache-Status`.
+ */
+export const isUnvetted = ({ forward }: Route, facts: ResponseFacts): boolean =>
+  forward === "all" && facts.cacheStatus.length > 0 && facts.vetted === undefined;
 
 /** Whether a visitor lacks one of these cookies. */
 export const lacksAny = ({ cookies }: VisitorFacts, names: readonly string[]): boolean =>

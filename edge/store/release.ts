@@ -31,7 +31,7 @@ export interface ReleaseFacts {
   /** The time left on the lease under which it is released. */
   readonly validFor?: Millis | undefined;
   /** The fields it was selected by, and those withheld from its origin. */
-  readonly chosen?: Pick<ResponseFacts, "selectedBy" | "withheld">;
+  readonly chosen?: Pick<ResponseFacts, "selectedBy" | "withheld" | "vetted">;
 }
 
 const NAMES = { edge: "meridian-edge", shard: "meridian-shard", shield: "meridian-shield" } as const satisfies Record<

@@ -228,6 +228,11 @@ export interface ResponseFacts {
   readonly selectedBy?: readonly string[];
   /** Request fields that the response varies by and that shared fills do not send, if the request had any of them. */
   readonly withheld?: readonly string[];
+  /**
+   * Set on routes that forward everything. Releases up to 0.4.0 lack it, and could answer with another client's
+   * response there. So what they send during a deployment is neither stored nor copied.
+   */
+  readonly vetted?: true;
   /** The purges that the answering tier knew at release. */
   readonly vector?: Vector;
   readonly drained?: readonly RegionId[];

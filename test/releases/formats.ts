@@ -303,6 +303,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "lease?": leaseGrant,
     "selectedBy?": [text],
     "withheld?": [text],
+    "vetted?": true,
     "vector?": numbers,
     "drained?": ["region"],
     "ring?": ["number"],

@@ -66,6 +66,13 @@ beforeAll(async () => {
       routes: [
         { name: "bound", origin: "site", match: { paths: ["/bound/*"] }, residency: ["weur"] },
         { name: "search", origin: "site", match: { paths: ["/search"] }, safePost: "always" },
+        {
+          name: "api",
+          origin: "site",
+          match: { paths: ["/api/*"] },
+          forward: "all",
+          actions: { request: { set: { "X-Land": { client: "country" } } } },
+        },
         { name: "pages", origin: "site" },
       ],
     },
@@ -118,6 +125,40 @@ test("a crowd from all regions costs the origin one whole request, and one witho
     [expect.stringContaining("_ga="), "navigate"],
     [undefined, undefined],
   ]);
+});
+
+describe("a crowd whose responses differ by a field", () => {
+  const CODINGS = ["gzip", "br", "identity", "gzip, br"];
+  const nameIn = ({ text }: Answer): string | undefined => text.split(" ", 1)[0];
+
+  test.each<[string, string, Record<string, string>]>([
+    ["/api/tenants", "x-tenant", { vary: "X-Tenant" }],
+    ["/api/sites", "origin", { vary: "Origin" }],
+    ["/api/orders", "x-api-key", { vary: "X-Api-Key" }],
+    ["/api/invoices", "x-api-key", {}],
+  ])("at %s, each client gets the one for its %s, in any coding and also later: %j", async (path, name, fields) => {
+    pages.set(path, ({ headers }) => ({ fields: { ...PUBLIC, ...fields }, body: `${headers[name]} ${PAGE}` }));
+    const own = Array.from({ length: 30 }, (_, visitor) => `client-${visitor % 5}`);
+    const askingOf = (visitor: number): Asking => ({
+      headers: { [name]: `${own[visitor]}`, "accept-encoding": `${CODINGS[visitor % CODINGS.length]}` },
+    });
+    for (let round = 0; round < 3; round += 1) {
+      expect((await crowd(own.length, path, askingOf)).map(nameIn)).toEqual(own);
+      await cdn.filled();
+    }
+  });
+
+  test.each([
+    ["/api/prices", "x-land"],
+    ["/prices", "meridian-country"],
+  ])("at %s, each client gets the one for the country that Meridian sends as %s", async (path, name) => {
+    pages.set(path, ({ headers }) => ({ fields: { ...PUBLIC, vary: name }, body: `${headers[name]} ${PAGE}` }));
+    const own = Array.from({ length: 12 }, (_, visitor) => `${["NL", "DE", "JP"][visitor % 3]}`);
+    for (let round = 0; round < 2; round += 1) {
+      expect((await Promise.all(own.map((country) => cdn.visit(path, country)))).map(nameIn)).toEqual(own);
+      await cdn.filled();
+    }
+  });
 });
 
 describe("private requests", () => {

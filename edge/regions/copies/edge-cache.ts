@@ -15,6 +15,7 @@ import { decideReuse } from "../../http/reuse.ts";
 import { policyOf, ttlOf } from "../../http/terms.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { isOwnPage, suits } from "../../sharing/decision.ts";
+import { isUnvetted } from "../../sharing/recipient.ts";
 import type { DataCentreStore } from "../../store/data-centre-store.ts";
 import { EntryStore } from "../../store/entries.ts";
 import { answerFrom } from "../../store/release.ts";
@@ -123,7 +124,8 @@ export class EdgeCache {
   ): Promise<UpstreamAnswer | undefined> {
     const { facts, requestAt, status, fields } = answer;
     // Leases and copies under a version that this edge should no longer use are void.
-    const { lease, copyable: grant } = facts === undefined || facts.version !== undefined ? {} : facts;
+    const { lease, copyable } = facts === undefined || facts.version !== undefined ? {} : facts;
+    const grant = facts !== undefined && isUnvetted(request.serving.admitted.route, facts) ? undefined : copyable;
     if (lease !== undefined) this.leaseOf(request.region).take(lease, requestAt);
     if (facts?.confirmed && held !== undefined) {
       if (grant !== undefined) this.#confirm(held, grant, request, requestAt, ports);

@@ -8,6 +8,7 @@ import { discard } from "../../body/source.ts";
 import { decideStore } from "../../http/store.ts";
 import { answersFor, conditionsOf, mergeNotModified, withoutOwnFields } from "../../http/validate.ts";
 import { GUEST_COOKIES_FIELD, withoutGuestCookies } from "../../sharing/guest-cookies.ts";
+import { isUnvetted } from "../../sharing/recipient.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
@@ -30,8 +31,11 @@ export async function runFill(ports: FillPorts, fill: Fill): Promise<FillResult>
   if (fill.part !== undefined) fields.set("range", fill.part.range);
   if (fill.part?.ifRange !== undefined) fields.set("if-range", fill.part.ifRange);
   if (confirm !== undefined) for (const [name, value] of conditionsOf(confirm.response) ?? []) fields.set(name, value);
-  const answer = await ports.upstream({ ...request, keyed, fields, vector, selecting, isOwn });
-  if (answer.kind === "failure") return { kind: "failed", failure: answer };
+  const result = await ports.upstream({ ...request, keyed, fields, vector, selecting, isOwn });
+  if (result.kind === "failure") return { kind: "failed", failure: result };
+  const { facts } = result;
+  const answer: UpstreamAnswer =
+    facts !== undefined && isUnvetted(fill.route, facts) ? { ...result, facts: { ...facts, personal: true } } : result;
   const withheld = withheldOf(fill, answer);
   // A response made without a field that it varies by does not answer a request that has the field.
   if (withheld.learned.length > 0 || withheld.passed.length > 0) {
@@ -40,9 +44,7 @@ export async function runFill(ports: FillPorts, fill: Fill): Promise<FillResult>
     return runFill(ports, withWithheld(fill, withheld));
   }
   // The next tier may know more than this one, and answer a whole request with a shared response.
-  // But up to release 0.4.0, a shield called a response shared that it had fetched with the client's API key.
-  const hasApiKey = fill.visitor.credentials.some((name) => name !== "authorization");
-  const own = answer.facts !== undefined && answer.facts.personal !== true && !hasApiKey ? undefined : fill.own;
+  const own = answer.facts !== undefined && answer.facts.personal !== true ? undefined : fill.own;
   const sent = { ...fill, own, confirm };
   const received =
     isOwn || answer.facts !== undefined ? answer : withoutGuestCookies(answer, request.context, fill.policy);

@@ -162,12 +162,13 @@ export const senderOf = ({ context }: TierRequest): string => context.client.add
  */
 export function selectionFacts(
   { store }: { readonly store: ShardStore },
-  { key, request }: ShardRequest,
+  { key, request, route }: ShardRequest,
   result?: FillResult & { readonly kind: "kept" | "relay" },
-): Pick<ResponseFacts, "selectedBy" | "withheld"> {
+): Pick<ResponseFacts, "selectedBy" | "withheld" | "vetted"> {
   const withheld = result?.withheld;
-  if (request.context.tier !== "shield") return { withheld };
+  const vetted = route.forward === "all" ? true : undefined;
+  if (request.context.tier !== "shield") return { withheld, vetted };
   const selectedBy =
     (result?.kind === "relay" ? result.madeFor?.vary : undefined) ?? result?.vary ?? store.varyOf(key) ?? [];
-  return { withheld, selectedBy: selectedBy.length === 0 ? undefined : selectedBy };
+  return { withheld, vetted, selectedBy: selectedBy.length === 0 ? undefined : selectedBy };
 }

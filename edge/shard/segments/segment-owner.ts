@@ -75,6 +75,9 @@ export class SegmentOwner {
       if (flight === undefined) return { kind: "failed", failure: FAILURES.overloaded };
       const result = await waitFor(flight.head, budgetMillis, this.#ports.after);
       if (result === undefined) return { kind: "failed", failure: FAILURES.tooLate };
+      // The origin has seen the first request's address and fields, and may have refused only that client.
+      const isOthers = known !== undefined && wanted.route.forward === "all" && isOriginsRefusal(result);
+      if (isOthers && attempt === 0) continue;
       if (result.kind !== "coming") return result;
       const { entry, spool, answer } = result;
       // The spool has dropped its first bytes, as happens when memory is short. Try again.
@@ -158,6 +161,9 @@ export class SegmentOwner {
     return { ...answer, madeOf, facts: { ...answer.facts, cacheStatus: [] }, timings: {} };
   }
 }
+
+const isOriginsRefusal = (result: ComingSegment | NoSegment): boolean =>
+  result.kind === "failed" && result.failure.code.startsWith("segment-origin-");
 
 const isUsable = (wanted: WantedSegment, answer: UpstreamAnswer): boolean =>
   isSegment(answer, wanted.segment) && mayBeStored(wanted, answer);

@@ -421,3 +421,11 @@ describe("the memory for followers", () => {
     expect(await tally(clients)).toEqual({ "200 page": 11, "too-many-waiting": 10 });
   });
 });
+
+test("if the route forwards everything, a 429 that one client may have caused is not given to its followers", async () => {
+  const world = new EdgeWorld({ forward: "all" });
+  const clients = await arrive(world, 5);
+  await answer(world, "too many", {}, 429);
+  await answer(world, "page");
+  expect(await tally(clients)).toEqual({ "429 too many": 1, "200 page": 4 });
+});

@@ -93,6 +93,40 @@ function unwrapped(encoded: ByteSource, coding: Coding): ByteSource {
 
 const IN = { br: `<br>${TEXT}</br>`, gzip: `<gzip>${TEXT}</gzip>`, zstd: `<zstd>${TEXT}</zstd>` } as const;
 
+describe("requests in other codings that wait for a fetch", () => {
+  test.each([
+    ["X-Tenant", { forward: "all" }],
+    ["Origin", { forward: "all" }],
+    ["X-Tenant", { forward: "all", detectVary: true }],
+  ] as const)("get only the response for their own %s, on a route with %j", async (vary, route) => {
+    const world = new World({ ...CONFIG, routes: [{ ...ROUTE, ...route }] });
+    const name = vary.toLowerCase();
+    const all = [
+      world.get("br", { [name]: "a" }),
+      world.get("gzip", { [name]: "a" }),
+      world.get("zstd", { [name]: "b" }),
+      world.get("", { [name]: "b" }),
+    ];
+    await world.answer(200, { ...PAGE, vary }, `a ${TEXT}`);
+    await world.answer(200, { ...PAGE, vary }, `b ${TEXT}`);
+    const texts = await Promise.all(all.map(async (response) => textOf(await response)));
+    expect(texts).toEqual([`<br>a ${TEXT}</br>`, `<gzip>a ${TEXT}</gzip>`, `<zstd>b ${TEXT}</zstd>`, `b ${TEXT}`]);
+    expect(world.asked).toEqual([]);
+  });
+
+  test("do not get a response that varies by its client's country", async () => {
+    const world = new World({ ...CONFIG, routes: [{ ...ROUTE, forward: "all" }] });
+    const first = world.get("br");
+    await world.settle();
+    const all = [first, world.get("gzip")];
+    await world.answer(200, { ...PAGE, vary: "Meridian-Country" }, `first ${TEXT}`);
+    await world.pass(1);
+    await world.answer(200, { ...PAGE, vary: "Meridian-Country" }, `second ${TEXT}`);
+    const texts = await Promise.all(all.map(async (response) => textOf(await response)));
+    expect(texts).toEqual([`first ${TEXT}`, `second ${TEXT}`]);
+  });
+});
+
 describe("one plain object in several codings", () => {
   test("costs the origin one request if the clients arrive one after the other", async () => {
     const world = new World();

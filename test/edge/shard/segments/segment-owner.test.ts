@@ -1,7 +1,7 @@
 // The owner of a segment, and the other requests of its route.
 
 import { expect, test } from "vitest";
-import { ShardWorld, statusOf } from "../../../fixtures/shard-world.ts";
+import { CONFIG, ShardWorld, statusOf } from "../../../fixtures/shard-world.ts";
 
 const SEGMENT = { index: 0, total: 3_000_000, size: 1_048_576, variant: "", etag: '"a"', tags: [] };
 
@@ -23,4 +23,31 @@ test.each([503, 429])("an origin's %i for a segment does not mean that the objec
   const segment = world.raw("/big.mp4", {}, { segment: SEGMENT });
   (await world.only()).answer(status, {}, "later");
   expect(await segment).toMatchObject({ status: 502 });
+});
+
+const FORWARDING = { ...CONFIG, routes: [{ name: "pages", origin: "shop", forward: "all" as const }] };
+
+test("if the route forwards everything, the requests that waited for a refused segment share one more fetch", async () => {
+  const world = new ShardWorld(FORWARDING);
+  const ask = () => world.raw("/big.mp4", {}, { segment: SEGMENT });
+  const first = ask();
+  await world.settle();
+  const others = [ask(), ask()];
+  (await world.only()).answer(429, {}, "later");
+  expect(await first).toMatchObject({ status: 502 });
+  (await world.only()).answer(429, {}, "later");
+  expect(await Promise.all(others)).toMatchObject([{ status: 502 }, { status: 502 }]);
+  expect(world.asked).toEqual([]);
+});
+
+test.each([
+  ["Accept", 206],
+  ["X-Forwarded-For", 412],
+])("a segment that varies by %s is answered with %i", async (vary, status) => {
+  const world = new ShardWorld(FORWARDING);
+  const segment = world.raw("/big.mp4", {}, { segment: SEGMENT });
+  const fields = { etag: '"a"', "content-range": "bytes 0-1048575/3000000", vary };
+  (await world.only()).stream(206, fields, SEGMENT.size);
+  await world.settle();
+  expect(await segment).toMatchObject({ status });
 });
