@@ -547,12 +547,6 @@ export const SHARD_LIMITS = {
   hotKeyCopies: 63,
 
   // --- changes by unsafe methods
-  /**
-   * Invalidations that a shard may send everywhere at once, and a second in the long run: each becomes part of every
-   * hub's log.
-   */
-  invalidationBurst: 10,
-  invalidationsPerSecond: 1,
   /** How long an unsafe request's answer waits for the other shards of the region, which are milliseconds away. */
   forgetTimeoutMillis: 1_000,
   /**

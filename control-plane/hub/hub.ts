@@ -34,6 +34,7 @@ import type { DrainCommand, HubState, PurgeCommand, Receipt, ReceiptPage, Shards
 import { HUB_LIMITS } from "./limits.ts";
 import { FoldNotes } from "./log/fold-notes.ts";
 import { Ledger } from "./log/ledger.ts";
+import { OwedChanges } from "./owed-changes.ts";
 import { catchUp, Peers, type PeersEvents } from "./peers/peers.ts";
 import type { HubPlace, HubPorts } from "./ports.ts";
 import { AppliedPurges } from "./receipts/applied-purges.ts";
@@ -74,6 +75,8 @@ export class HubCore {
   readonly #ring: RingKeeper;
   /** Changes by unsafe methods. */
   readonly changeLog: ChangeLog;
+  /** Those of them that become purges. */
+  readonly owedChanges: OwedChanges;
   /** Tokens and the audit log. */
   readonly tokens: TokenRegistry;
   /** Versions of the configuration. */
@@ -130,6 +133,7 @@ export class HubCore {
         this.#longLeases.restart();
         this.#applied.clear();
         this.#receipts.clear();
+        this.owedChanges.restart();
       },
       changed,
     };
@@ -151,6 +155,7 @@ export class HubCore {
       longLeases: this.#longLeases,
     });
     this.#peers.plan();
+    this.owedChanges = new OwedChanges(parts, (event) => this.#notifyShards([event]));
   }
 
   /**
@@ -239,6 +244,7 @@ export class HubCore {
 
   /** Another hub pushes new events, or requests them. */
   exchange(request: ExchangeRequest): ExchangeResponse {
+    this.owedChanges.heard(request.region);
     return this.#peers.receive(request);
   }
 
@@ -276,9 +282,9 @@ export class HubCore {
     return this.state();
   }
 
-  /** The alarm fires: repairs hubs that lack events. */
-  alarm(): Promise<void> {
-    return this.#peers.repair();
+  /** The alarm fires: repairs hubs that lack events, and logs changes that are due. */
+  async alarm(): Promise<void> {
+    await Promise.all([this.#peers.repair(), this.owedChanges.alarm()]);
   }
 
   async #decided(...events: readonly ControlEvent[]): Promise<HubState> {

@@ -165,6 +165,9 @@ export class Hub extends NodeObject {
         case "dry-run":
           return answer(messages["dry-run"], body, (message) => this.#core.dryRun(message));
         case "purges":
+          if (typeof body === "object" && body !== null && "missed" in body) {
+            return answer(messages.owed, body, (message) => this.#core.owedChanges.take(message));
+          }
           return answer(messages.purges, body, async (message) => receiptIn(await this.#core.purge(message)));
       }
     }

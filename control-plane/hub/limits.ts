@@ -25,6 +25,23 @@ export const HUB_LIMITS = {
    */
   ringOverlapMillis: 3_600_000,
 
+  // --- changes by unsafe methods that become purges
+  /** Such purges that a hub logs at once, and a second in the long run. Further changes share a later purge. */
+  owedBurst: 10,
+  owedPerSecond: 1,
+  /** A larger purge counts as several, by its size. */
+  owedPurgeBytes: 4_096,
+  /** The pause between purges with widened scopes, which invalidate pages that nobody has changed. */
+  widenedPurgeMillis: 60_000,
+  /**
+   * How many times slower both are for regions whose hubs are silent. A day of that takes 1,440 of `logEvents`, and
+   * 6 MB of `logBytes` at most.
+   */
+  heldSlowdown: 60,
+  /** The pause between queries to such a hub: after a recent change, and at most. */
+  awayProbeMillis: 2_000,
+  awayProbeMostMillis: 30_000,
+
   // --- a hub
   /**
    * Scopes of a purge that a list with `scopes=few` includes: those of a hundred purges are then less than a megabyte.

@@ -7,7 +7,14 @@ import { LIMITS } from "../../config/limits.ts";
 import { bytes, epochMillis, millis, seconds } from "../../config/runtime/units.ts";
 import { REGION_IDS } from "../../config/runtime/world/regions.ts";
 import type { ControlEvent } from "../purge/event.ts";
-import type { AwaitRequest, ChangedRequest, DryRunRequest, ExchangeRequest, SyncRequest } from "../purge/wire.ts";
+import type {
+  AwaitRequest,
+  ChangedRequest,
+  DryRunRequest,
+  ExchangeRequest,
+  OwedChange,
+  SyncRequest,
+} from "../purge/wire.ts";
 import { AUDIT_LIMITS } from "./audit/limits.ts";
 import type {
   AuditQuery,
@@ -182,6 +189,13 @@ export const messages = {
     wait: z.enum(["accepted", "applied", "complete"]),
     timeoutSeconds: z.number().min(0).max(LIMITS.purgeWaitSeconds),
   }),
+  owed: z.object({
+    v: v1,
+    scopes: scopes.min(1),
+    by: z.string(),
+    extent: z.enum(["region", "everywhere"]),
+    missed: z.array(region),
+  }),
   drain: z.object({ v: v1, region, drained: z.boolean(), ...requested }),
   shards: z.object({ v: v1, region, weights, configured: weights, ...requested }),
   tokens: z.object({
@@ -224,6 +238,7 @@ export const messages = {
   exchange: z.ZodType<ExchangeRequest>;
   await: z.ZodType<AwaitRequest>;
   purges: z.ZodType<PurgeCommand>;
+  owed: z.ZodType<OwedChange>;
   drain: z.ZodType<DrainCommand>;
   shards: z.ZodType<ShardsCommand>;
   tokens: z.ZodType<TokenCommand>;

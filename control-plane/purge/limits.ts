@@ -23,6 +23,9 @@ export const PURGE_LIMITS = {
   digestScopes: 512,
   /** The same for changes by unsafe methods. */
   listedChanges: 256,
+  /** Scopes, and about their bytes, in a list of changes that wait to become a purge. Beyond either, it is widened. */
+  owedScopes: 1_000,
+  owedBytes: 65_536,
   /** By what share of a time two clocks may drift apart (docs/consistency.md). */
   driftMargin: 0.03,
   /** Settle times of one scope, per hub. They differ by condition, and more of them within minutes is a mistake. */

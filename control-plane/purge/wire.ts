@@ -137,6 +137,23 @@ export interface ChangedResponse {
   readonly appliesIn: Millis;
 }
 
+/** Shard -> its hub, `POST /purges` with `missed`: changes by unsafe methods must become a purge. */
+export interface OwedChange {
+  readonly v: 1;
+  readonly scopes: readonly Scope[];
+  /** Names the route of the requests. */
+  readonly by: string;
+  /** `everywhere`: all regions need the purge. `region`: only those that have missed the changes. */
+  readonly extent: "region" | "everywhere";
+  /** Empty if only shards of the sender's region have missed them. */
+  readonly missed: readonly RegionId[];
+}
+export interface OwedResponse {
+  readonly v: 1;
+  /** `accepted`: as for any purge. `deferred`: only this hub has stored the changes so far. */
+  readonly state: "accepted" | "deferred";
+}
+
 /**
  * The events that each region's hub is known to have stored, so that others need not query it. Omitted with many hubs.
  */

@@ -7,9 +7,10 @@ import { LIMITS } from "../../config/limits.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { regionsOf } from "../../config/runtime/world/places.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import type { Config } from "../../config/schema/schema.ts";
+import type { Config, Route } from "../../config/schema/schema.ts";
 import type { VersionId } from "../../config/version/version.ts";
 import { discard } from "../body/source.ts";
+import { cacheStatusMember } from "../http/cache-status.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
@@ -24,11 +25,20 @@ import { RoundTrips } from "../route/round-trips.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import { type CacheKey, type RegionReply, type TierRequest, timeOnTheWay, type UpstreamAnswer } from "../tier/tier.ts";
 import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, RequestContext } from "../tier/wire.ts";
+import { type ChangeReport, changeOf, extentOf } from "../upstream/invalidation.ts";
 import { type CopyRequest, mayUseCopies } from "./copies/copy.ts";
 import { CopyLookup, type LookupPorts } from "./copies/copy-lookup.ts";
 import { EdgeCache } from "./copies/edge-cache.ts";
 import { type CrowdPorts, Crowds, type Leading } from "./crowds/crowds.ts";
 import { REGION_FAILURES, type RegionsReply } from "./region-failures.ts";
+import { type ChangeFailure, type MadeChange, type ReportOutcome, reportChange } from "./report-change.ts";
+
+/** What an edge needs to report changes by unsafe methods. */
+export interface ReportPorts {
+  /** Sends a report. `patience`: see `RegionQuestion`. Never rejects. */
+  readonly send: (to: ShardPlace, report: ChangeReport, patience: Millis) => Promise<ReportOutcome>;
+  readonly waitUntil: (work: Promise<unknown>) => void;
+}
 
 /** What an edge needs to answer from copies. */
 export interface EdgePorts extends LookupPorts {
@@ -54,6 +64,8 @@ export interface RegionPorts {
   readonly copies?: EdgePorts | undefined;
   /** Absent for the same requests, which wait for no others either. */
   readonly crowds?: CrowdPorts | undefined;
+  /** Absent for the same requests, which change nothing. */
+  readonly changes?: ReportPorts | undefined;
 }
 
 /** One request to the regions. */
@@ -145,7 +157,8 @@ export class RegionAsker {
     const keyed = keyOfAdmitted(admitted, fields);
     const { copies, crowds } = ports;
     const asking = { serving, keyed, cache, ports };
-    if (only !== undefined || admitted.passage !== "cached") return this.#askShards(asking, choices);
+    if (only !== undefined) return this.#askShards(asking, choices);
+    if (admitted.passage !== "cached") return this.#withChange(asking, await this.#askShards(asking, choices));
     const { region } = best;
     const request = { ...keyed, serving, region, visitor: visitorOf(fields, admitted, admitted.route) };
     if (copies === undefined || !mayUseCopies(admitted)) {
@@ -214,7 +227,61 @@ export class RegionAsker {
     this.#roundTrips.learn(place.dataCentre, regionsOf(config), { region, roundTrip, at: this.#now() });
   }
 
-  /** After an unsafe request went straight to the origin, deletes the copies of what it changed. */
+  /** Reports what a request has changed that passed a shard. That shard has notified only its region and one shield. */
+  async #withChange({ serving, keyed, ports }: RegionRequest, reply: RegionsReply): Promise<RegionsReply> {
+    const { admitted, method, fields } = serving;
+    if (reply.kind !== "answer" || ports.changes === undefined) return reply;
+    const { answer } = reply;
+    const { facts, status } = answer;
+    // mutant: passed-changes-unreported, with undefined
+    const change =
+      extentOf(method, admitted.route) && changeOf(method, admitted.url, answer, admitted.config.routes, fields);
+    if (change === undefined) return reply;
+    const kept = { url: keyed.url, regions: facts?.keptIn ?? [] };
+    // If the route says `everywhere`, the tier that asked the origin has seen to that.
+    const detail = await this.reportChange(serving, { change, extent: "region", kept }, ports.changes);
+    if (detail === undefined || facts === undefined) return reply;
+    const outcome = { kind: "forwarded", reason: "method", status, stored: false, detail } as const;
+    const cacheStatus = [...facts.cacheStatus, cacheStatusMember("meridian-edge", outcome)];
+    return { ...reply, answer: { ...answer, facts: { ...facts, cacheStatus } } };
+  }
+
+  /**
+   * Invalidates what a request has changed: in the regions (report-change.ts), and then among this edge's copies. Returns
+   * why its client may not read the change yet, if so. Never rejects.
+   */
+  async reportChange(
+    { admitted, fields }: Pick<AdmittedRequest, "admitted" | "fields">,
+    made: Omit<MadeChange, "config" | "route">,
+    { send, waitUntil }: ReportPorts,
+  ): Promise<ChangeFailure | undefined> {
+    const { config, place } = admitted;
+    const { key } = keyOfAdmitted(admitted, fields);
+    const { failure, rest } = await reportChange(
+      { ...made, config, route: admitted.route },
+      {
+        health: this.#health,
+        now: this.#now,
+        homeOf: (route) => this.#homeOf(admitted, route),
+        choicesFor: (route) => this.regionsFor({ config, place, route }).map(({ region }) => region),
+        send: async (region, report, patience) => {
+          const reply = await send(this.#rings.ownerOf(config, region, key), report, patience);
+          if (typeof reply !== "string") this.learnDrained(reply.drained);
+          return reply;
+        },
+      },
+    );
+    this.forgetCopies(regionsOf(config), made.change);
+    waitUntil(rest);
+    return failure;
+  }
+
+  #homeOf({ config, place }: Admitted, route: Route): RegionId | undefined {
+    const trips = place.dataCentre && this.#roundTrips.from(place.dataCentre, regionsOf(config));
+    return chooseRegion({ place, route, config, trips, unhealthy: new Set(), drained: new Set() })[0]?.region;
+  }
+
+  /** Deletes this edge's copies of what a request has changed. */
   forgetCopies(regions: readonly RegionId[], { urls, groups }: Pick<Change, "urls" | "groups">): void {
     const { cache } = this.#copies;
     for (const region of regions) {

@@ -6,9 +6,10 @@ import type { Environment } from "../../config/runtime/node/environment.worker.t
 import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
 import { perEdge } from "../../config/runtime/node/per-edge.worker.ts";
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
+import type { Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { isSafe } from "../http/invalidate.ts";
-import { SHARD_LIMITS } from "../limits.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 import { learnWatch } from "../observe/tail.worker.ts";
 import { edgeTally } from "../observe/tally.worker.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
@@ -19,14 +20,16 @@ import { isHeadAnswer } from "../segments/head.ts";
 import { dataCentreStore, type StoreOutcome } from "../store/cache-api-store.worker.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
 import type { RegionReply, TierRequest, UpstreamAnswer } from "../tier/tier.ts";
-import type { Change, EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
+import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
 import { askShard, type ShardCall } from "../upstream/ask-shard.worker.ts";
-import { isAlive } from "../upstream/reach.worker.ts";
-import { type DrainedRegions, type EdgePorts, RegionAsker, type RegionPorts } from "./ask-regions.ts";
+import type { ChangeReply, ChangeReport } from "../upstream/invalidation.ts";
+import { isAlive, reach } from "../upstream/reach.worker.ts";
+import { type DrainedRegions, type EdgePorts, RegionAsker, type RegionPorts, type ReportPorts } from "./ask-regions.ts";
 import { heardOfVersion } from "./edge-version.worker.ts";
 import { joinSegments } from "./join-segments.ts";
 import { lostRegions } from "./lost-regions.worker.ts";
 import type { RegionsReply } from "./region-failures.ts";
+import type { ChangeFailure, MadeChange, ReportOutcome } from "./report-change.ts";
 import { segmentPorts } from "./segments.worker.ts";
 
 const drained: DrainedRegions = { regions: new Set() };
@@ -43,9 +46,35 @@ export const learnDrained = (env: Environment, regions: readonly RegionId[] | un
 export const regionsFor = (env: Environment, admitted: Pick<Admitted, "config" | "place" | "route">): RegionChoice[] =>
   askerOf(env).regionsFor(admitted);
 
-/** Deletes this edge's copies of URLs that a request has changed. */
-export const forgetCopies = (env: Environment, regions: readonly RegionId[], change: Change): void =>
-  askerOf(env).forgetCopies(regions, change);
+/** Invalidates what a request has changed that went straight to the origin. See `RegionAsker.reportChange`. */
+export const reportChange = (
+  env: Environment,
+  serving: AdmittedRequest,
+  made: Pick<MadeChange, "change" | "extent">,
+  waitUntil: ReportPorts["waitUntil"],
+): Promise<ChangeFailure | undefined> => askerOf(env).reportChange(serving, made, reportPorts(env, waitUntil));
+
+const reportPorts = (env: Environment, waitUntil: ReportPorts["waitUntil"]): ReportPorts => ({
+  send: (...report) => sendReport(env, ...report),
+  waitUntil,
+});
+
+/** Reports a change to one shard, which notifies the others of its region. */
+async function sendReport(
+  env: Environment,
+  { region, shard }: ShardPlace,
+  report: ChangeReport,
+  patience: Millis,
+): Promise<ReportOutcome> {
+  const init = { method: "POST", body: JSON.stringify(report) };
+  const call = { path: "/forget", init, budgetMillis: EDGE_LIMITS.changeReportMillis, patience, after };
+  const reached = await reach(() => nodesOf(env).shard(region, shard), call);
+  if (reached.kind === "unreachable") return "lost";
+  if (reached.kind === "overloaded") edgeTally(region).count("meridian_overloads_total", { node: "shard" });
+  if (reached.kind !== "response" || !reached.response.ok) return "failed";
+  // The connection may be lost during the answer.
+  return reached.response.json<ChangeReply>().catch(() => "failed" as const);
+}
 
 /** How to ask regions. */
 export interface Asking {
@@ -79,8 +108,12 @@ export async function askRegions(
       waitUntil,
     },
     crowds: waitUntil && { after, waitUntil, signal },
+    changes: waitUntil && reportPorts(env, waitUntil),
   };
-  const reply = await askerOf(env).ask(serving, ports, only);
+  const replying = askerOf(env).ask(serving, ports, only);
+  // A change must not be lost with a client that disconnects.
+  if (!isSafe(serving.method)) waitUntil?.(replying);
+  const reply = await replying;
   if (reply.kind !== "answer" || !isHeadAnswer(reply.answer)) return reply;
   return joinSegments(serving, reply, {
     now,

@@ -1,41 +1,187 @@
-// Reports what an unsafe request has changed to the regions from which its client could otherwise get the old response.
-// The shield's region comes first, then the client's: in the other order, a shard could fetch the old response from the
-// shield again between the two. **Decided**: a region that does not answer gets the change as a purge, which hubs
-// repeat until every shard has applied it. The client gets its response, because the origin has carried out the
-// request.
+// Reports what an unsafe request has changed to every region from which its client could get the old response: its home
+// region, the one that serves it meanwhile, and in the background the one that would take over next. The routes that
+// read the changed URLs decide which these are. A region is notified after all shields from which it may fill. In the
+// other order, it could fetch the old response again between the two.
+// Invariant: each of these regions has confirmed the change, or a hub owes it a purge
+// (control-plane/hub/owed-changes.ts), or the result is `invalidation-failed`. The client gets its response in any case,
+// because the origin has carried out the request. **Decided**: a write does not wait for a region that is avoided.
 
+import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { Config, Route } from "../../config/schema/schema.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import type { ChangeExtent } from "../upstream/invalidation.ts";
+import { readingRoutes } from "../request/cache-key.ts";
+import type { RegionHealth } from "../route/region-health.ts";
+import { shieldsBefore } from "../route/shields.ts";
+import type { Change } from "../tier/wire.ts";
+import type { ChangeExtent, ChangeReply, ChangeReport } from "../upstream/invalidation.ts";
 
-export interface ChangedIn {
-  /** The region through which the origin is asked. */
-  readonly shield: RegionId;
-  /** Regions that may serve the client, best first. */
-  readonly regions: readonly RegionId[];
+/** A change, and the request that made it. */
+export interface MadeChange {
+  readonly change: Change;
+  readonly config: Config;
+  readonly route: Route;
   readonly extent: ChangeExtent;
+  /** These regions have stored the response to the request under this URL, which must stay there. */
+  readonly kept?: { readonly url: string; readonly regions: readonly RegionId[] } | undefined;
 }
 
-/**
- * Reports a change. `notify` reports it to one region, and returns "unreachable", undefined, or a failure as a word for
- * `Cache-Status`; it never rejects. Returns such a word, or undefined if both regions have invalidated the change.
- */
-export async function reportChange(
-  { shield, regions, extent }: ChangedIn,
-  notify: (region: RegionId, extent: ChangeExtent) => Promise<string | undefined>,
-): Promise<string | undefined> {
-  const missed = new Set<RegionId>();
-  let failure: string | undefined;
-  for (const region of new Set([shield, ...regions.slice(0, 1)])) {
-    const outcome = await notify(region, region === shield ? extent : "region");
-    if (outcome === "unreachable") missed.add(region);
-    else failure ??= outcome;
+/** `lost`: the shard did not answer a probe either. */
+export type ReportOutcome = ChangeReply | "lost" | "failed";
+
+/** What an edge knows of the regions for one client, and how it reaches them. */
+export interface ReportingEdge {
+  readonly health: RegionHealth;
+  readonly now: () => EpochMillis;
+  /** The region that serves the client on a route while none is avoided or drained. */
+  readonly homeOf: (route: Route) => RegionId | undefined;
+  /** The regions that may serve the client on a route now, best first. */
+  readonly choicesFor: (route: Route) => readonly RegionId[];
+  /** Sends a report to a shard of the region. `patience`: see `RegionQuestion`. Never rejects. */
+  readonly send: (region: RegionId, report: ChangeReport, patience: Millis) => Promise<ReportOutcome>;
+}
+
+/** Why a client may not read its write yet, as a word for `Cache-Status`. */
+export type ChangeFailure = "invalidation-delayed" | "invalidation-failed";
+
+export interface Reported {
+  readonly failure: ChangeFailure | undefined;
+  /** The reports for which the client does not wait. Never rejects. */
+  readonly rest: Promise<unknown>;
+}
+
+/** Reports a change. Never rejects. */
+export async function reportChange(made: MadeChange, edge: ReportingEdge): Promise<Reported> {
+  const reports = partsOf(made).map((part) => new RouteReport({ ...made, ...part }, edge));
+  const failures = await Promise.all(reports.map((report) => report.toServingRegions()));
+  const failure = failures.includes("invalidation-failed") ? "invalidation-failed" : failures.find(Boolean);
+  return { failure, rest: Promise.all(reports.map((report) => report.toNextRegion())) };
+}
+
+/** The part of a change that concerns a route, and all others with the same regions. */
+interface Part {
+  readonly reader: Route;
+  readonly change: Change;
+}
+
+function partsOf({ change, config, route }: MadeChange): Part[] {
+  const parts = new Map<string, Part>();
+  const add = (reader: Route, urls: readonly string[], groups: readonly string[]): void => {
+    const origin = config.origins[reader.origin];
+    const key = JSON.stringify([origin?.shield, origin?.place, reader.residency, reader.prefer]);
+    const known = parts.get(key)?.change.urls ?? [];
+    parts.set(key, { reader, change: { ...change, urls: [...new Set([...known, ...urls])], groups } });
+  };
+  for (const url of change.urls) {
+    const readers = [...readingRoutes(config.routes, url)].filter((reader) => reader !== undefined);
+    for (const reader of readers.length > 0 ? readers : [route]) add(reader, [url], []);
   }
-  if (missed.size === 0) return failure;
-  const others = [...new Set([...regions, shield])].filter((region) => !missed.has(region));
-  for (const region of others.slice(0, EDGE_LIMITS.regionAttempts)) {
-    const outcome = await notify(region, "everywhere");
-    if (outcome !== "unreachable") return outcome ?? "invalidation-delayed";
+  // The response of any route may belong to a group.
+  const caching = config.routes.filter(({ mode, wasCached }) => mode === "cache" || wasCached);
+  if (change.groups.length > 0) for (const reader of caching) add(reader, [], change.groups);
+  return [...parts.values()];
+}
+
+/** Reports one part of a change. */
+class RouteReport {
+  readonly #made: MadeChange & Part;
+  readonly #edge: ReportingEdge;
+  /** The regions that have had their turn. `delayed`: the region's own hub owes it a purge. */
+  readonly #outcomes = new Map<RegionId, "confirmed" | "delayed" | "missed">();
+  #serving: RegionId | undefined;
+
+  constructor(made: MadeChange & Part, edge: ReportingEdge) {
+    this.#made = made;
+    this.#edge = edge;
   }
-  return "invalidation-failed";
+
+  async toServingRegions(): Promise<ChangeFailure | undefined> {
+    const { reader, extent } = this.#made;
+    const home = this.#edge.homeOf(reader);
+    // mutant: changes-skip-home
+    if (home !== undefined) await this.#afterShields(home);
+    for (let attempt = 0; attempt < EDGE_LIMITS.regionAttempts; attempt += 1) {
+      // Each reply may name drained regions, and so change the choice.
+      const best = this.#best;
+      if (best === undefined || this.#outcomes.has(best)) break;
+      await this.#afterShields(best);
+    }
+    this.#serving = this.#best;
+    const failure = await this.#handOver(this.#missed, extent);
+    const isConfirmed = [...this.#outcomes.values()].every((outcome) => outcome === "confirmed");
+    return failure ?? (isConfirmed ? undefined : "invalidation-delayed");
+  }
+
+  /** Without this, the old response would return when the client's region is lost or drained later. */
+  async toNextRegion(): Promise<void> {
+    const handedOver = this.#missed;
+    const next = this.#edge.choicesFor(this.#made.reader).find((region) => region !== this.#serving);
+    // mutant: changes-skip-next-region
+    if (next !== undefined) await this.#afterShields(next);
+    const missed = this.#missed.filter((region) => !handedOver.includes(region));
+    if (this.#made.extent === "region") await this.#handOver(missed, "region");
+  }
+
+  /** The region that the client's next request would reach. */
+  get #best(): RegionId | undefined {
+    return this.#edge.choicesFor(this.#made.reader).find((region) => this.#outcomes.get(region) !== "missed");
+  }
+
+  get #missed(): RegionId[] {
+    return [...this.#outcomes].flatMap(([region, outcome]) => (outcome === "missed" ? [region] : []));
+  }
+
+  async #afterShields(region: RegionId): Promise<void> {
+    const { config, reader } = this.#made;
+    const origin = config.origins[reader.origin];
+    // mutant: changes-first-shield-only, with origin === undefined ? [] : shieldsBefore(region, origin, config, reader.residency).slice(0, 1)
+    const shields = origin === undefined ? [] : shieldsBefore(region, origin, config, reader.residency);
+    // mutant: changes-skip-shields
+    for (const shield of shields) await this.#notify(shield);
+    await this.#notify(region);
+  }
+
+  async #notify(region: RegionId): Promise<void> {
+    if (this.#outcomes.has(region)) return;
+    const { change, kept, route, reader } = this.#made;
+    const { health, now, choicesFor } = this.#edge;
+    // If all regions are avoided, the first one still serves the client.
+    if (health.unhealthy(now()).has(region) && choicesFor(reader)[0] !== region) {
+      // mutant: skipped-not-missed
+      this.#outcomes.set(region, "missed");
+      return;
+    }
+    const urls = kept?.regions.includes(region) ? change.urls.filter((url) => url !== kept.url) : change.urls;
+    const isEmpty = urls.length === 0 && change.groups.length === 0;
+    const report = { v: 1, ...change, urls, route: route.name, extent: "region" } as const;
+    this.#outcomes.set(region, isEmpty ? "confirmed" : await this.#send(region, report));
+  }
+
+  /** Has a hub purge the change, if that is needed. The client's region is best: its fills then demand the purge. */
+  async #handOver(missed: readonly RegionId[], extent: ChangeExtent): Promise<ChangeFailure | undefined> {
+    if (missed.length === 0 && extent === "region") return undefined;
+    const { change, config, route, reader } = this.#made;
+    const all = [...this.#edge.choicesFor(reader), ...(Object.keys(config.regions) as RegionId[])];
+    const avoided = this.#edge.health.unhealthy(this.#edge.now());
+    const isLast = (region: RegionId): number => (missed.includes(region) || avoided.has(region) ? 1 : 0);
+    const regions = [...new Set(all)].sort((one, other) => isLast(one) - isLast(other));
+    // Shards of release 0.4.0 know only the extent.
+    const report = { v: 1, ...change, route: route.name, extent: "everywhere", owed: { extent, missed } } as const;
+    for (const region of regions.slice(0, EDGE_LIMITS.regionAttempts)) {
+      const outcome = await this.#send(region, report);
+      if (outcome !== "missed") return outcome === "delayed" ? "invalidation-delayed" : undefined;
+    }
+    return "invalidation-failed";
+  }
+
+  async #send(region: RegionId, report: ChangeReport): Promise<"confirmed" | "delayed" | "missed"> {
+    const { health, now, send } = this.#edge;
+    const sentAt = now();
+    const reply = await send(region, report, health.asked(region, sentAt));
+    if (reply === "lost") health.failed(region, now());
+    else health.answered(region, { sentAt, at: now() });
+    if (typeof reply === "string") return "missed";
+    if (reply.failure === undefined) return "confirmed";
+    return reply.failure === "invalidation-delayed" ? "delayed" : "missed";
+  }
 }

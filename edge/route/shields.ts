@@ -1,21 +1,45 @@
 // The shield regions of an origin and their order: those in the configuration, then all others, nearest to the origin
-// first. Every region computes the same list, so that each object has one shield. A route's residency applies to
-// shields as it does to shards, because they see the same responses.
+// first. Every region computes the same list, so that each object has one shield. Only the first few serve other
+// regions. A route's residency applies to shields as it does to shards, because they see the same responses.
 
 import { roundTrip } from "../../config/runtime/world/distance.ts";
 import { configuredShields, originPlace, regionPlace, regionsOf } from "../../config/runtime/world/places.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, Origin } from "../../config/schema/schema.ts";
 
-/** The order in which the shield regions are asked: those that failed recently come last. */
+/** The first shield and one fallback, unless the origin names more. Each costs every change a message. */
+const LEAST_SHIELDS = 2;
+
+/**
+ * The shields through which region `own` may fill, in their order. **Decided**: these are few, and never depend on which
+ * regions are lost, because a change by an unsafe method must reach all of them (regions/report-change.ts). If they are
+ * lost, the region contacts the origin itself.
+ */
+export function shieldsBefore(
+  own: RegionId,
+  origin: Origin,
+  config: Pick<Config, "regions">,
+  allowed?: readonly RegionId[],
+): RegionId[] {
+  const most = Math.max(LEAST_SHIELDS, configuredShields(origin).length);
+  const shields = shieldRegions(origin, config, allowed).slice(0, most);
+  return shields.includes(own) ? shields.slice(0, shields.indexOf(own)) : shields;
+}
+
+/** The order in which region `own` asks its shields and itself: those that failed recently come last. */
 export function shieldsByHealth(
+  own: RegionId,
   origin: Origin,
   config: Pick<Config, "regions">,
   unhealthy: ReadonlySet<RegionId>,
   allowed?: readonly RegionId[],
 ): RegionId[] {
-  const shields = shieldRegions(origin, config, allowed);
-  return [...shields.filter((shield) => !unhealthy.has(shield)), ...shields.filter((shield) => unhealthy.has(shield))];
+  const shields = shieldsBefore(own, origin, config, allowed);
+  return [
+    ...shields.filter((shield) => !unhealthy.has(shield)),
+    ...(allowed?.includes(own) === false ? [] : [own]),
+    ...shields.filter((shield) => unhealthy.has(shield)),
+  ];
 }
 
 /**

@@ -7,7 +7,6 @@
 import { LIMITS } from "../../config/limits.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
 import { perEdge } from "../../config/runtime/node/per-edge.worker.ts";
 import { after, now, objectTimers } from "../../config/runtime/node/timers.worker.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
@@ -19,21 +18,15 @@ import { OriginClient } from "../../origin/origin.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { edgeTally } from "../observe/tally.worker.ts";
 import { contextOf } from "../regions/ask-regions.ts";
-import { lostRegions } from "../regions/lost-regions.worker.ts";
-import { forgetCopies, regionsFor } from "../regions/regions.worker.ts";
-import { reportChange } from "../regions/report-change.ts";
+import { regionsFor, reportChange } from "../regions/regions.worker.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
-import type { ShardPlace } from "../ring/known-rings.ts";
-import { knownRings } from "../ring/known-rings.worker.ts";
-import { shieldsByHealth } from "../route/shields.ts";
+import { shieldRegions } from "../route/shields.ts";
 import { factsOf, releaseFailure } from "../store/release.ts";
 import type { TierResponse, UpstreamRequest } from "../tier/tier.ts";
 import { askOrigin, noteTransition, type OriginAccess } from "../upstream/ask-origin.worker.ts";
-import type { ChangeExtent, ChangeReply, ChangeReport } from "../upstream/invalidation.ts";
 import { normaliseAnswers } from "../upstream/origin-answer.ts";
 import { forOrigin, pass } from "../upstream/passed-request.ts";
-import { reach } from "../upstream/reach.worker.ts";
 
 /** A response, the region in which the request is counted, and the time from sending the request until the release. */
 export interface DirectAnswer extends TierResponse {
@@ -54,19 +47,11 @@ export async function askDirectly(
 ): Promise<DirectAnswer> {
   const sentAt = now();
   const { route } = serving.admitted;
-  const { config, request, regions, shield, access } = requestOf(env, serving, waitUntil, signal);
-  const { keyed } = request;
-  const countedIn = regions[0] ?? shield;
+  const { config, request, countedIn, access } = requestOf(env, serving, waitUntil, signal);
   const passed = await pass(request, route, {
     routes: config.routes,
     upstream: normaliseAnswers((asked) => askOrigin(forOrigin(asked, route), route, access)),
-    invalidate: async (change, extent) => {
-      const notify = (region: RegionId, extent: ChangeExtent) =>
-        report(env, knownRings.ownerOf(config, region, keyed.key), { ...change, route: route.name, extent });
-      const failure = await reportChange({ shield, regions, extent }, notify);
-      forgetCopies(env, regions, change);
-      return failure;
-    },
+    invalidate: (change, extent) => reportChange(env, serving, { change, extent }, waitUntil),
   });
   const releasing = { vector: {}, drained: [] };
   const took = millis(now() - sentAt);
@@ -80,7 +65,7 @@ export async function askDirectly(
   return { status: answer.status, fields: answer.fields, body: answer.body, facts, countedIn, took };
 }
 
-/** A request from this edge to an origin, the regions that may store what it changes, and how origins are reached. */
+/** A request from this edge to an origin, the region in which it is counted, and how origins are reached. */
 export function requestOf(
   env: Environment,
   serving: AdmittedRequest,
@@ -90,16 +75,16 @@ export function requestOf(
   const { admitted, method, fields, upload, content } = serving;
   const { config, route } = admitted;
   const origin = config.origins[route.origin];
-  const [shield] = origin === undefined ? [] : shieldsByHealth(origin, config, lostRegions.unhealthy(now()));
+  const [shield] = origin === undefined ? [] : shieldRegions(origin, config);
   if (shield === undefined) throw new Error(`origin ${route.origin} is not configured`);
-  const regions = regionsFor(env, admitted).map(({ region }) => region);
-  const tally = edgeTally(regions[0] ?? shield);
+  const countedIn = regionsFor(env, admitted)[0]?.region ?? shield;
+  const tally = edgeTally(countedIn);
   const keyed = keyOfAdmitted(admitted, fields);
   const context = { ...contextOf(serving, "", millis(LIMITS.requestBudgetMillis)), tier: "edge" } as const;
   const request: UpstreamRequest = { method, fields, upload, content, context, keyed, vector: {}, signal };
   const clientOf = (name: string) => clientFor(env, name, config.origins[name], tally);
   const access: OriginAccess = { config, tally, clientOf, waitUntil };
-  return { config, request, regions, shield, access };
+  return { config, request, countedIn, access };
 }
 
 /** The clients of origins at this edge, and when each was made. */
@@ -132,25 +117,4 @@ function clientFor(env: Environment, name: string, origin: Origin | undefined, t
   });
   clients.set(name, { origin, client, madeAt: now() });
   return client;
-}
-
-/** Reports a change to one shard, which notifies the others of its region. For the result see `reportChange`. */
-async function report(
-  env: Environment,
-  { region, shard }: ShardPlace,
-  change: Omit<ChangeReport, "v">,
-): Promise<string | undefined> {
-  const body = JSON.stringify({ v: 1, ...change } satisfies ChangeReport);
-  const init = { method: "POST", body };
-  const budgetMillis = EDGE_LIMITS.changeReportMillis;
-  const reached = await reach(() => nodesOf(env).shard(region, shard), { path: "/forget", init, budgetMillis, after });
-  if (reached.kind === "unreachable") lostRegions.failed(region, now());
-  if (reached.kind === "overloaded") edgeTally(region).count("meridian_overloads_total", { node: "shard" });
-  if (reached.kind !== "response" || !reached.response.ok) return "unreachable";
-  try {
-    return (await reached.response.json<ChangeReply>()).failure;
-  } catch {
-    // The connection was lost during the answer.
-    return "unreachable";
-  }
 }

@@ -5,6 +5,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { flightMemory } from "../body/flight-memory.ts";
@@ -20,7 +21,13 @@ import { factsOf } from "../store/release.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { KeyedRequest, TierRequest, TierResponse, UpstreamAnswer } from "../tier/tier.ts";
 import type { BehindResponse, Change, LeaseAsked, LeaseGrant, ResponseOutline } from "../tier/wire.ts";
-import { type ChangeExtent, type ChangePorts, Changes, matchesGroup } from "../upstream/invalidation.ts";
+import {
+  type ChangeExtent,
+  type ChangePorts,
+  type ChangeReport,
+  Changes,
+  matchesGroup,
+} from "../upstream/invalidation.ts";
 import { normaliseAnswers } from "../upstream/origin-answer.ts";
 import { pass } from "../upstream/passed-request.ts";
 import type { CopyPorts } from "./answer/copy-grant.ts";
@@ -34,6 +41,7 @@ import { termsOfPost } from "./fill/store-post.ts";
 import { type Inspection, inspect } from "./inspect.ts";
 import { Judge } from "./judge.ts";
 import { trustOf } from "./purges/cut-off.ts";
+import type { Knowledge } from "./purges/purge-knowledge.ts";
 import { HotKeys } from "./request/hot-keys.ts";
 import { type ShardRequest, shardRequestOf, timeLeft, withBudget } from "./request/shard-request.ts";
 import { LargeObjects } from "./segments/large-objects.ts";
@@ -45,6 +53,8 @@ export interface ShardPorts
     CopyPorts,
     ChangePorts {
   readonly config: Config;
+  /** Its region. Without it, the edge invalidates the stored response to a POST again. */
+  readonly region?: RegionId;
   /** The other shards of the region; absent if there are none. */
   readonly others?: OtherShards;
 }
@@ -83,16 +93,20 @@ export class ShardCore {
 
   /**
    * Answers a request, or reports that this shard knows fewer purges than the caller. After `signal` fires the response
-   * has no reader.
+   * has no reader. `known`: what was known when the request reached this instance, if the caller has waited since.
    */
-  async handle(request: TierRequest, signal?: CancelSignal): Promise<TierResponse | BehindResponse> {
+  async handle(
+    request: TierRequest,
+    signal?: CancelSignal,
+    known: Pick<Knowledge, "changes"> = this.#ports.knowledge,
+  ): Promise<TierResponse | BehindResponse> {
     // The beginning of an upload is held while the request waits for its turn at the origin.
     const content = request.upload === undefined ? (request.content?.byteLength ?? 0) : LIMITS.uploadHeadBytes;
     const held = SHARD_LIMITS.requestBytes + content;
     this.#ports.hold(held);
     const arrivedAt = this.#ports.now();
     try {
-      const answer = await this.#handle(request, signal);
+      const answer = await this.#handle(request, signal, known.changes);
       return "status" in answer ? this.#withLease(request, answer, arrivedAt) : answer;
     } finally {
       if (request.context.askedAs === "earlier-owner") this.#readAt = this.#ports.now();
@@ -100,7 +114,11 @@ export class ShardCore {
     }
   }
 
-  async #handle(request: TierRequest, signal: CancelSignal | undefined): Promise<TierResponse | BehindResponse> {
+  async #handle(
+    request: TierRequest,
+    signal: CancelSignal | undefined,
+    changesAtArrival: ShardRequest["changesAtArrival"],
+  ): Promise<TierResponse | BehindResponse> {
     const { context } = request;
     const { config, knowledge, now, others } = this.#ports;
     const arrival = { request, arrivedAt: now() };
@@ -118,7 +136,7 @@ export class ShardCore {
     if (trustOf(leaseState, route, context.tier, now()) === "refuse") {
       return this.#releaser.failed(arrival, FAILURES.cutOff);
     }
-    const shardRequest = shardRequestOf(config, { ...arrival, route, leaseState });
+    const shardRequest = shardRequestOf(config, { ...arrival, route, leaseState, changesAtArrival });
     if (context.segment !== undefined) {
       const answer = await this.#large.answer(shardRequest, context.segment);
       return segmentResponse(answer, request, knowledge.purges, (outcome, upstream) =>
@@ -222,8 +240,13 @@ export class ShardCore {
   }
 
   /** Applies a change that an edge reports. Returns undefined, or the failure as a word for `Cache-Status`. */
-  change(change: Change, route: string, extent: ChangeExtent): Promise<string | undefined> {
-    return this.#changes.apply(change, route, extent);
+  change(
+    change: Change,
+    route: string,
+    extent: ChangeExtent,
+    owed?: ChangeReport["owed"],
+  ): Promise<string | undefined> {
+    return this.#changes.apply({ ...change, route, extent, owed });
   }
 
   /** Forwards a request in which no cache takes part, and invalidates what it changes (passed-request.ts). */
@@ -231,7 +254,7 @@ export class ShardCore {
     const { request, route } = shardRequest;
     if (flightMemory.isFull) return this.#releaser.failed(shardRequest, FAILURES.overloaded);
     const { context, method } = request;
-    const { config, knowledge, upstream } = this.#ports;
+    const { config, knowledge, upstream, region } = this.#ports;
     const vector = knowledge.joined(context.vector);
     // An unsafe request continues after its client has disconnected, because its changes must be invalidated here.
     const timed = withBudget(request, timeLeft(shardRequest, this.#ports.now()));
@@ -239,9 +262,9 @@ export class ShardCore {
     const passed = await pass(forwarded, route, {
       routes: config.routes,
       upstream,
-      // A shield that sent the answer has already sent the change everywhere.
+      // A shield that sent the answer has already sent the change everywhere. The edge notifies further regions.
       invalidate: (change, extent, { facts }) =>
-        this.#changes.apply(change, route.name, facts === undefined ? extent : "region"),
+        this.#changes.apply({ ...change, route: route.name, extent: facts === undefined ? extent : "region" }),
     });
     if (passed.kind === "failure") return this.#releaser.failed(shardRequest, passed);
     const { answer } = passed;
@@ -252,6 +275,8 @@ export class ShardCore {
     const stored = kept?.settling === false;
     const outcome: Outcome = { ...passed.outcome, stored };
     const facts = factsOf(context.tier, this.#releaser.releasing(shardRequest, outcome, { answer }));
-    return { status, fields: answer.fields, body, facts: { ...facts, personal: true }, upgrade };
+    const above = answer.facts?.keptIn;
+    const keptIn = stored && region !== undefined ? [...(above ?? []), region] : above;
+    return { status, fields: answer.fields, body, facts: { ...facts, personal: true, keptIn }, upgrade };
   }
 }

@@ -61,7 +61,7 @@ import { CopyRecall } from "./purges/copy-recall.ts";
 import { Knowledge } from "./purges/purge-knowledge.ts";
 import { forgetInRegion, type Notified, type RegionShards } from "./request/forget-in-region.ts";
 import { underOwnRoute } from "./request/own-route.ts";
-import { notifyShards, submitPurge } from "./request/send-change.worker.ts";
+import { notifyShards, submitOwed } from "./request/send-change.worker.ts";
 import { ShardCore } from "./shard.ts";
 import { ShardVersions, type VersionRules } from "./shard-versions.ts";
 import { deleteShelf, ShelfShell } from "./shelf/shelf.worker.ts";
@@ -233,12 +233,14 @@ export class Shard extends NodeObject {
   }
 
   async #answer(request: Request): Promise<Response> {
+    // Before anything is awaited: see `ShardRequest.changesAtArrival`.
+    const arrival = { changes: this.#knowledge.changes };
     const read = await this.#read(request);
     if (read === undefined) return ofOtherRelease();
     const { tierRequest, core } = read;
     addSentAlong(this.#region, request.headers);
     try {
-      const answer = await core.handle(tierRequest, request.signal);
+      const answer = await core.handle(tierRequest, request.signal, arrival);
       this.#shelf?.answered();
       if (this.#knowledge.leaseLeft > 0) this.#recall.resume();
       this.#count();
@@ -260,10 +262,12 @@ export class Shard extends NodeObject {
 
   /** An edge's report names the route and is passed on; the other shards of the region send only the change. */
   async #takeChange(message: Pick<Change, "urls"> & Partial<ChangeReport>): Promise<ChangeReply> {
-    const { urls, site = "", groups = [], route, extent = "region" } = message;
+    const { urls, site = "", groups = [], route, extent = "region", owed } = message;
     const change = { urls, site, groups };
-    if (route !== undefined) return { v: 1, failure: await this.#versions.any.core.change(change, route, extent) };
-    return { v: 1, edges: await this.#forget(change) };
+    if (route === undefined) return { v: 1, edges: await this.#forget(change) };
+    const failure = await this.#versions.any.core.change(change, route, extent, owed);
+    // A shard that only hands the change over has not asked its hub for news.
+    return { v: 1, failure, drained: owed === undefined ? this.#knowledge.drained : undefined };
   }
 
   /** An earlier owner is asked for what it has at hand, so it gets little time. */
@@ -402,7 +406,8 @@ function partsFor(common: CommonParts, config: Config, rules: VersionRules): Ver
     after,
     others: { ring, ask },
     invalidate: (change) => forgetInRegion({ ring, knowledge, after, notify }, change),
-    purgeEverywhere: (scopes, by) => submitPurge({ env, region, after }, scopes, by),
+    region,
+    purgeEverywhere: (owed) => submitOwed({ env, region, after }, owed),
   });
   return { core, upstream };
 }

@@ -257,6 +257,8 @@ export interface ResponseFacts {
   readonly referred?: string;
   /** Somebody listens to the region's requests (config/runtime/metrics/tail.ts). */
   readonly watch?: TailWatch;
+  /** The regions that have stored this response to a POST, after they invalidated its URL. */
+  readonly keptIn?: readonly RegionId[] | undefined;
 }
 
 /** The URLs and groups that an unsafe request has invalidated. */

@@ -1,15 +1,15 @@
 // Invalidation by unsafe methods (RFC 9111 section 4.4, RFC 9875): which URLs and groups an answer invalidates, under
-// the key rules of the routes that GET them. On routes that opt in, the tier that talked to the origin also sends the
-// change everywhere as a purge. A rate limits that, so that a client's requests cannot fill every hub's log.
+// the key rules of the routes that GET them, and what a shard does with such a change. It invalidates the change in its
+// region. If that fails, or the route or an edge asks for it, its hub makes the change a purge.
 
 import { groupsIn } from "../../config/runtime/tag-fields.ts";
-import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
-import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
+import { widened } from "../../control-plane/purge/widen.ts";
+import type { OwedChange, OwedResponse } from "../../control-plane/purge/wire.ts";
 import type { Fields } from "../http/fields.ts";
 import { invalidatedGroups, invalidatedUrls } from "../http/invalidate.ts";
-import { SHARD_LIMITS } from "../limits.ts";
 import { canonicalUrls, earlierUrls, mayBeStored } from "../request/cache-key.ts";
 import type { Entry } from "../store/entry.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
@@ -51,17 +51,16 @@ export const matchesGroup = ({ site, groups }: Change, { target, response }: Ent
   groupsIn(response.fields.get("cache-groups")).some((group) => groups.includes(group));
 
 export interface ChangePorts {
-  readonly now: () => EpochMillis;
   /**
    * Invalidates what this region's shards store of a changed resource. "failed": not all of them answered. Never
    * rejects.
    */
   readonly invalidate: (change: Change) => Promise<"done" | "failed">;
-  /** Submits a purge to a hub; `by` names the requester. Never rejects. */
-  readonly purgeEverywhere: (scopes: readonly Scope[], by: string) => Promise<"accepted" | "failed">;
+  /** Hands changes to the region's hub. Never rejects. */
+  readonly purgeEverywhere: (owed: OwedChange) => Promise<HandedOver>;
 }
 
-const RATE = { burst: SHARD_LIMITS.invalidationBurst, perSecond: SHARD_LIMITS.invalidationsPerSecond };
+export type HandedOver = OwedResponse["state"] | "failed";
 
 /** How far a change is sent. */
 export type ChangeExtent = Exclude<Route["invalidation"], "never">;
@@ -79,39 +78,73 @@ export interface ChangeReport extends Change {
   /** Name of the route of the request that made the change. */
   readonly route: string;
   readonly extent: ChangeExtent;
+  /** The shard only hands the change to its hub. The edge has notified the regions that it could reach. */
+  readonly owed?: Pick<OwedChange, "extent" | "missed"> | undefined;
 }
 
 /** The shard's answer: a failure is a word for `Cache-Status`. */
 export interface ChangeReply {
   readonly v: 1;
   readonly failure?: string | undefined;
+  /** Regions that accept no clients. The region that serves them instead needs the change, too. */
+  readonly drained?: readonly RegionId[] | undefined;
   /** From a shard that was only notified. */
   readonly edges?: EdgesBefore;
 }
 
-/** Applies changes. Each shard has one, because it limits the changes that it sends to all regions. */
+/** A message to the hub that has not been sent yet. */
+interface Batch {
+  scopes: readonly Scope[];
+  readonly outcome: Promise<HandedOver>;
+}
+
+const FAILURE_WORDS = { accepted: undefined, deferred: "invalidation-delayed", failed: "invalidation-failed" } as const;
+
+/** Applies changes at one shard. */
 export class Changes {
   readonly #ports: ChangePorts;
-  #bucket: Bucket | undefined;
+  /** By the message without its scopes: the latest one, until it is answered, and the one that waits to be sent. */
+  readonly #latest = new Map<string, Promise<HandedOver>>();
+  readonly #unsent = new Map<string, Batch>();
 
   constructor(ports: ChangePorts) {
     this.#ports = ports;
   }
 
   /**
-   * Applies a change in this region or everywhere; `route` is the name of the route that made it. If a shard of the
-   * region does not answer, the change is sent everywhere too, because hubs repeat a purge until every shard has
-   * applied it. Returns undefined, or the failure as a word for `Cache-Status`. Never rejects.
+   * Applies a change in this region or everywhere. If a shard of the region does not answer, the change becomes a purge
+   * too, because hubs repeat a purge until every shard has applied it. Returns undefined, or the failure as a word for
+   * `Cache-Status`. Never rejects.
    */
-  async apply(change: Change, route: string, extent: ChangeExtent): Promise<string | undefined> {
+  async apply({ urls, site, groups, route, extent, owed }: Omit<ChangeReport, "v">): Promise<string | undefined> {
+    const change = { urls, site, groups };
+    const by = `route:${route}`;
+    if (owed !== undefined) return FAILURE_WORDS[await this.#handOver(change, { ...owed, by })];
     const notified = await this.#ports.invalidate(change);
     if (notified === "done" && extent === "region") return undefined;
-    const { kind, bucket } = takeFrom(this.#bucket, RATE, this.#ports.now());
-    this.#bucket = bucket;
-    if (kind === "refused") return "invalidation-limited";
-    const outcome = await this.#ports.purgeEverywhere(scopesOf(change), `route:${route}`);
-    if (outcome === "failed") return "invalidation-failed";
-    return notified === "done" ? undefined : "invalidation-delayed";
+    const outcome = await this.#handOver(change, { extent, missed: [], by });
+    return FAILURE_WORDS[outcome === "accepted" && notified === "failed" ? "deferred" : outcome];
+  }
+
+  /** One message of a kind is under way at a time, and later changes share the next, so clients cannot overload the hub. */
+  #handOver(change: Change, kind: Omit<OwedChange, "v" | "scopes">): Promise<HandedOver> {
+    const key = JSON.stringify([kind.by, kind.extent, kind.missed]);
+    const batch = this.#unsent.get(key) ?? this.#begin(key, kind);
+    batch.scopes = widened([...batch.scopes, ...scopesOf(change)]);
+    return batch.outcome;
+  }
+
+  #begin(key: string, kind: Omit<OwedChange, "v" | "scopes">): Batch {
+    const send = async (): Promise<HandedOver> => {
+      this.#unsent.delete(key);
+      const outcome = await this.#ports.purgeEverywhere({ v: 1, ...kind, scopes: batch.scopes });
+      if (!this.#unsent.has(key)) this.#latest.delete(key);
+      return outcome;
+    };
+    const batch: Batch = { scopes: [], outcome: Promise.resolve(this.#latest.get(key)).then(send) };
+    this.#unsent.set(key, batch);
+    this.#latest.set(key, batch.outcome);
+    return batch;
   }
 }
 

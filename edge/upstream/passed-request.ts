@@ -35,9 +35,9 @@ export async function pass(
   const extent = extentOf(request.method, route);
   const change = extent && changeOf(request.method, request.context.url, answer, routes, request.fields);
   const failed = change && (await invalidate(change, extent, answer));
-  const { reason, detail = failed } = bypassReason(request, route);
+  const { reason, detail } = bypassReason(request, route);
   const { status, origin } = answer;
-  const outcome = { kind: "forwarded", reason, status, stored: false, origin, detail } as const;
+  const outcome = { kind: "forwarded", reason, status, stored: false, origin, detail: failed ?? detail } as const;
   return { kind: "passed", answer, outcome };
 }
 

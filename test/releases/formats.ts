@@ -30,6 +30,8 @@ import type {
   DryRunResponse,
   ExchangeRequest,
   ExchangeResponse,
+  OwedChange,
+  OwedResponse,
   PurgeRecord,
   SyncRequest,
   SyncResponse,
@@ -73,6 +75,8 @@ interface Messages extends AccessMessages, rollout.RolloutMessages {
   "/sync answer": SyncResponse;
   "/changed": ChangedRequest;
   "/changed answer": ChangedResponse;
+  "/purges owed": OwedChange;
+  "/purges owed answer": OwedResponse;
   "/apply": ApplyRequest;
   "/apply answer": ApplyResponse;
   "/dry-run": DryRunRequest;
@@ -122,6 +126,8 @@ const membership = {
 const purgeNews = { v: 1, vector: numbers, "since?": numbers, records: ["purge record"] } as const;
 const ring = { weights: ["number"], "before?": ["number"], shards: "number", "isChanging?": true } as const;
 const change = { urls: [text], site: text, groups: [text] } as const;
+const extent = { region: "", everywhere: "" } as const;
+const owed = { extent, missed: ["region"] } as const;
 const changeCount = { hub: text, count: "number" } as const;
 const regionChanges = { ...changeCount, scopes: ["number"] } as const;
 const copyStamp = { vector: numbers, changes: changeCount } as const;
@@ -320,12 +326,14 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "personal?": true,
     "referred?": text,
     "watch?": watch,
+    "keptIn?": ["region"],
   },
   "/request answer 409": { v: 1, vector: numbers },
-  "/forget": { v: 1, ...change, route: text, extent: { region: "", everywhere: "" } },
+  "/forget": { v: 1, ...change, route: text, extent, "owed?": owed },
   "/forget answer": {
     v: 1,
     "failure?": text,
+    "drained?": ["region"],
     "edges?": { copied: "boolean", leasedFor: "milliseconds", "isRead?": true },
   },
   "/lease": { v: 1, "known?": copyStamp, "handledUnder?": rollout.handledUnder },
@@ -387,6 +395,8 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
   },
   "/changed": { v: 1, "scopes?": ["number"] },
   "/changed answer": { v: 1, appliesIn: "milliseconds" },
+  "/purges owed": { v: 1, scopes: ["scope"], by: text, ...owed },
+  "/purges owed answer": { v: 1, state: { accepted: "", deferred: "" } },
   "/apply": {
     ...purgeNews,
     "drained?": ["region"],

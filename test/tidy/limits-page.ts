@@ -130,9 +130,14 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
     ["Queue of a waiting room", duration(EDGE_LIMITS.longestTurnMillis), "New visitors get no turn yet."],
     [
-      'Purges by `invalidation: "everywhere"`, per shard',
-      rate(SHARD_LIMITS.invalidationBurst, SHARD_LIMITS.invalidationsPerSecond),
-      "The change is not sent everywhere.",
+      "Purges caused by unsafe requests, per region",
+      rate(HUB_LIMITS.owedBurst, HUB_LIMITS.owedPerSecond),
+      "Further changes share a later purge.",
+    ],
+    [
+      "Changes that wait for such a purge, per region",
+      `${count(PURGE_LIMITS.owedScopes)} URLs and groups, or ${size(PURGE_LIMITS.owedBytes)}`,
+      "They are widened to prefixes, and groups to everything.",
     ],
   ],
   Purges: [

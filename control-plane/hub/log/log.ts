@@ -49,6 +49,7 @@ export interface Checkpoint extends Pick<LogBase, "standing" | "records"> {
  * - `leasesUntil`: an instant by this hub's clock after which none of its leases is valid
  * - `earlierLeasesUntil`: the same for leases that were granted by the majority of an earlier set of regions
  * - `changes`: the latest changes by unsafe methods (change-log.ts)
+ * - `owed`: such changes that wait to become a purge (owed-changes.ts)
  * - `longLeases`: until when edges may have long leases (receipts/long-leases.ts)
  * - `claims`, `claimed`: the hubs that may permit such leases, and this hub's claim that all have (peers/lease-claims.ts)
  * - `ring`: the region's ring (region-ring.ts)
@@ -61,6 +62,7 @@ export type Remembered =
   | "leasesUntil"
   | "earlierLeasesUntil"
   | "changes"
+  | "owed"
   | "longLeases"
   | "claims"
   | "claimed"

@@ -187,6 +187,11 @@ export class Peers {
     if (this.#isPending()) this.#alarm.set(when);
   }
 
+  /** Has the hub's only alarm fire at `at` or before, for other work. */
+  wakeBy(at: EpochMillis): void {
+    this.#alarm.by(at);
+  }
+
   /** The alarm fired: joins, sends hubs the events that they lack, and plans a retry if that did not succeed. */
   async repair(): Promise<void> {
     this.#alarm.fired();
@@ -362,7 +367,11 @@ export class RepairAlarm {
   set(when: "soon" | "as-before"): void {
     if (when === "as-before" && this.#at !== undefined) return;
     const delay = repairDelay(when === "soon" ? 0 : this.#failures(), this.#ports.random());
-    const at = addMillis(this.#ports.now(), delay);
+    this.by(addMillis(this.#ports.now(), delay));
+  }
+
+  /** Sets the alarm, unless an earlier one is set. */
+  by(at: EpochMillis): void {
     if (this.#at !== undefined && this.#at <= at) return;
     this.#at = at;
     this.#ports.setAlarm(at);

@@ -6,10 +6,10 @@ import type { Environment } from "../../../config/runtime/node/environment.worke
 import { nodesOf } from "../../../config/runtime/node/nodes.worker.ts";
 import type { After } from "../../../config/runtime/timers.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { Scope } from "../../../control-plane/purge/event.ts";
+import type { OwedChange, OwedResponse } from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import type { Change, EdgesBefore } from "../../tier/wire.ts";
-import type { ChangeReply } from "../../upstream/invalidation.ts";
+import type { ChangeReply, HandedOver } from "../../upstream/invalidation.ts";
 
 /** The shard that reports a change. */
 interface ShardSender {
@@ -40,17 +40,14 @@ export async function notifyShards(
   return { outcome: notified.every(({ status }) => status === "fulfilled") ? "done" : "failed", edges };
 }
 
-/** Submits a purge to the region's hub, as the control API does. The hub answers once another hub has logged it. */
-export async function submitPurge(
-  { env, region, after }: ShardSender,
-  scopes: readonly Scope[],
-  by: string,
-): Promise<"accepted" | "failed"> {
-  const message = { v: 1, scopes, severity: "hard", by, wait: "accepted", timeoutSeconds: 0 };
+/** Hands changes to the region's hub, which makes them a purge. */
+export async function submitOwed({ env, region, after }: ShardSender, owed: OwedChange): Promise<HandedOver> {
+  // A hub of release 0.4.0 reads this as an ordinary purge, and answers with its receipt.
+  const message = { ...owed, severity: "hard", wait: "accepted", timeoutSeconds: 0 };
   try {
     const asked = { path: "/purges", message, timeoutMillis: SHARD_LIMITS.invalidationTimeoutMillis, after };
-    await askNode(nodesOf(env).hub(region), asked);
-    return "accepted";
+    const { state } = await askNode<OwedResponse>(nodesOf(env).hub(region), asked);
+    return state === "deferred" ? state : "accepted";
   } catch {
     // An unreachable hub is an expected state; the response reports it.
     return "failed";

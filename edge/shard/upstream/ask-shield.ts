@@ -64,7 +64,7 @@ export class ShieldAsker {
     if (route === undefined || ours === undefined) throw new Error(`no origin for route ${request.context.route}`);
     if (request.context.tier === "shield") return origin(request, route);
     const allowed = request.context.residency ?? route.residency;
-    const inOrder = shieldsByHealth(ours, config, this.#health.unhealthy(now()), allowed);
+    const inOrder = shieldsByHealth(region, ours, config, this.#health.unhealthy(now()), allowed);
     const until = addMillis(now(), request.context.budgetMillis);
     const inTime = () => withBudget(request, millis(Math.max(0, between(now(), until))));
     const outcome = await askInOrder<UpstreamResult>(

@@ -1,57 +1,234 @@
-// Where a change is reported, in which order, and what happens if a region does not answer.
+// Which regions an edge notifies of a change, in which order, and what happens if one is avoided or does not answer.
 
 import { describe, expect, test } from "vitest";
+import { addMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { reportChange } from "../../../edge/regions/report-change.ts";
+import { type ConfigInput, configSchema } from "../../../config/schema/schema.ts";
+import { NO_BODY } from "../../../edge/body/source.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import { EDGE_LIMITS } from "../../../edge/limits.ts";
+import { RegionAsker, type ReportPorts } from "../../../edge/regions/ask-regions.ts";
+import { type AdmittedRequest, admit } from "../../../edge/request/admit.ts";
+import { RegionHealth } from "../../../edge/route/region-health.ts";
+import type { ResponseFacts } from "../../../edge/tier/wire.ts";
+import { type ChangeExtent, type ChangeReport, changeOf } from "../../../edge/upstream/invalidation.ts";
 
-/**
- * Reports a change of a client in weur to an origin with this shield. `lost` regions do not answer; `failure` is the
- * others' reply.
- */
-async function report(
-  shield: RegionId,
-  {
-    lost = [] as readonly RegionId[],
-    extent = "region" as "region" | "everywhere",
-    failure = undefined as string | undefined,
-  } = {},
-) {
-  const notified: string[] = [];
-  const outcome = await reportChange({ shield, regions: ["weur", "eeur", "apac"], extent }, async (region, how) => {
-    notified.push(how === "region" ? region : `${region} everywhere`);
-    return lost.includes(region) ? "unreachable" : failure;
-  });
-  return [outcome, ...notified];
+const SITE = "http://site.test";
+const INPUT = {
+  origins: {
+    shop: { url: "http://shop.test", shield: ["enam", "wnam"] },
+    blog: { url: "http://blog.test", shield: ["weur", "eeur"] },
+  },
+  regions: { wnam: {}, enam: {}, weur: {}, eeur: {}, apac: {}, oc: {} },
+  routes: [
+    { name: "account", origin: "shop", match: { paths: ["/account/*"] }, residency: ["eeur"] },
+    { name: "blog", origin: "blog", match: { paths: ["/blog/*"] } },
+    { name: "pages", origin: "shop" },
+  ],
+} satisfies ConfigInput;
+
+/** The edge of a client in `home`, and regions that record what they are sent. */
+class Edge {
+  now = epochMillis(1_000_000);
+  readonly health = new RegionHealth();
+  lost: RegionId[] = [];
+  drained: RegionId[] = [];
+  /** The word with which a region's shard answers. */
+  failures: Partial<Record<RegionId, string>> = {};
+  readonly reports: { readonly region: RegionId; readonly report: ChangeReport }[] = [];
+  readonly #asker = new RegionAsker(() => this.now, { health: this.health });
+  readonly #home: RegionId;
+  readonly #input: ConfigInput;
+  #rest: Promise<unknown> = Promise.resolve();
+  /** The reports that the client has waited for. */
+  #answered = 0;
+  readonly #ports: ReportPorts = {
+    send: async ({ region }, report) => {
+      await new Promise((resolve) => setImmediate(resolve));
+      this.reports.push({ region, report });
+      return this.lost.includes(region) ? "lost" : { v: 1, failure: this.failures[region], drained: this.drained };
+    },
+    waitUntil: (work) => {
+      this.#rest = work;
+    },
+  };
+
+  constructor(home: RegionId = "apac", input: ConfigInput = INPUT) {
+    this.#home = home;
+    this.#input = input;
+  }
+
+  /** A POST that goes straight to the origin. Returns the word for `Cache-Status`. */
+  async post(path: string, fields: Record<string, string> = {}, extent: ChangeExtent = "region") {
+    const serving = this.#serving(path);
+    const { url, config } = serving.admitted;
+    const change = changeOf("POST", url, { status: 303, fields: Fields.from(Object.entries(fields)) }, config.routes);
+    if (change === undefined) throw new Error("nothing has changed");
+    return this.#ended(await this.#asker.reportChange(serving, { change, extent }, this.#ports));
+  }
+
+  /** A POST that passes a shard. Returns the members of `Cache-Status`. */
+  async pass(path: string, fields: Record<string, string>, more: Partial<ResponseFacts> = {}) {
+    const facts = {
+      v: 1,
+      answered: { outcome: "bypass", by: "origin" },
+      cacheStatus: ["shard"],
+      timings: {},
+      ...more,
+    } as const;
+    const content = { status: 200, fields: Fields.from(Object.entries(fields)), body: NO_BODY, facts };
+    const answer = { kind: "answer", ...content, requestAt: this.now, responseAt: this.now, timings: {} } as const;
+    const ports = { request: async () => ({ kind: "answer", answer }) as const, isAlive: async () => true };
+    const reply = await this.#asker.ask(this.#serving(path), { ...ports, changes: this.#ports });
+    return this.#ended(reply.kind === "answer" ? reply.answer.facts?.cacheStatus : undefined);
+  }
+
+  /** The reports of the last request; those after its response are behind a bar. */
+  get sent(): string {
+    const names = this.reports.map(({ region, report: { owed } }) =>
+      owed === undefined ? region : `${region}(purge for ${owed.extent === "region" ? owed.missed.join() : "all"})`,
+    );
+    return names.toSpliced(this.#answered, 0, "|").join(" ");
+  }
+
+  /** The regions that were notified of a path, in order. */
+  notifiedOf(path: string): RegionId[] {
+    return this.reports.filter(({ report }) => report.urls.includes(SITE + path)).map(({ region }) => region);
+  }
+
+  async #ended<Result>(result: Result): Promise<Result> {
+    this.#answered = this.reports.length;
+    await this.#rest;
+    return result;
+  }
+
+  #serving(path: string): AdmittedRequest {
+    this.reports.length = 0;
+    const request = { method: "POST", url: SITE + path, fields: new Fields() };
+    const where = { cf: undefined, assertedAddress: undefined, local: true, countryOf: () => undefined };
+    const admitted = admit({ ...request, ...where, region: this.#home, config: configSchema.parse(this.#input) });
+    if (admitted.kind === "refused") throw new Error(admitted.detail);
+    return { ...request, admitted, requestId: "0".repeat(32), arrivedAt: this.now };
+  }
 }
 
 describe("a change", () => {
-  test("is reported to the shield's region, and then to the client's", async () => {
-    expect(await report("enam")).toEqual([undefined, "enam", "weur"]);
-    expect(await report("weur")).toEqual([undefined, "weur"]);
-  });
-
-  test("is sent everywhere once, by the shield's region, if the route says so", async () => {
-    expect(await report("enam", { extent: "everywhere" })).toEqual([undefined, "enam everywhere", "weur"]);
-    const failure = "invalidation-limited";
-    expect(await report("weur", { extent: "everywhere", failure })).toEqual([failure, "weur everywhere"]);
-  });
-
   test.each([
-    ["the shield's region", "enam", ["enam"], ["invalidation-delayed", "enam", "weur", "weur everywhere"]],
-    ["the client's region", "enam", ["weur"], ["invalidation-delayed", "enam", "weur", "eeur everywhere"]],
-    ["the only region concerned", "weur", ["weur"], ["invalidation-delayed", "weur", "eeur everywhere"]],
-  ] as const)("becomes a purge if %s does not answer", async (_case, shield, lost, expected) => {
-    expect(await report(shield, { lost })).toEqual(expected);
+    ["apac", "enam wnam apac | oc"],
+    ["wnam", "enam wnam |"],
+    ["enam", "enam | wnam"],
+  ] as const)("of a client in %s reaches the shields first, and its next region last", async (home, expected) => {
+    const edge = new Edge(home);
+    expect([await edge.post("/a"), edge.sent]).toEqual([undefined, expected]);
   });
 
-  test("is reported as not invalidated if no region answers, and a region is asked once", async () => {
-    const lost = ["enam", "weur", "eeur", "apac"] as const;
-    expect(await report("enam", { lost })).toEqual([
-      "invalidation-failed",
-      "enam",
-      "weur",
-      "eeur everywhere",
-      "apac everywhere",
+  test("reaches a drained region and the one that serves instead, without a purge", async () => {
+    const edge = new Edge();
+    edge.drained = ["apac"];
+    // The first request learns of the drain from the replies.
+    for (const _ of ["unknown", "known"]) {
+      expect(await edge.post("/a")).toBeUndefined();
+      expect(edge.sent).toMatch(/^enam wnam apac oc \|[^(]*$/);
+    }
+  });
+
+  test("reaches the shields and the residency of the routes that serve its URLs", async () => {
+    const edge = new Edge();
+    await edge.post("/a", { location: "/blog/1", "content-location": "/account/1" });
+    expect(edge.notifiedOf("/a")).toEqual(["enam", "wnam", "apac", "oc"]);
+    expect(edge.notifiedOf("/blog/1")).toEqual(["weur", "eeur", "apac", "oc"]);
+    expect(edge.notifiedOf("/account/1")).toEqual(["eeur"]);
+  });
+
+  test("of a group reaches the shields of every cached route, each before the client's region", async () => {
+    const edge = new Edge();
+    await edge.post("/a", { "cache-group-invalidation": '"prices"' });
+    const regions = edge.reports.filter(({ report }) => report.groups.includes("prices")).map(({ region }) => region);
+    for (const shield of ["enam", "wnam", "weur", "eeur"] as const) {
+      expect(regions.slice(0, regions.lastIndexOf("apac"))).toContain(shield);
+    }
+  });
+
+  test("becomes one purge if its route says everywhere", async () => {
+    const edge = new Edge();
+    expect(await edge.post("/a", {}, "everywhere")).toBeUndefined();
+    expect(edge.sent).toBe("enam wnam apac apac(purge for all) | oc");
+  });
+});
+
+describe("a lost region", () => {
+  test.each([
+    ["the shield", ["enam"], "enam wnam apac apac(purge for enam) | oc"],
+    ["the fallback shield", ["wnam"], "enam wnam apac apac(purge for wnam) | oc"],
+    ["the client's region", ["apac"], "enam wnam apac oc oc(purge for apac) |"],
+    ["both", ["enam", "apac"], "enam wnam apac oc oc(purge for enam,apac) |"],
+  ] as const)("is owed a purge, and the response says so: %s", async (_case, lost, expected) => {
+    const edge = new Edge();
+    edge.lost = [...lost];
+    expect(await edge.post("/a")).toBe("invalidation-delayed");
+    expect(edge.sent.slice(0, expected.length)).toBe(expected);
+  });
+
+  test("is not waited for again, but still owed each change, until it answers after its pause", async () => {
+    const edge = new Edge();
+    edge.lost = ["enam"];
+    await edge.post("/a");
+    edge.lost = [];
+    expect([await edge.post("/b"), edge.sent]).toEqual(["invalidation-delayed", "wnam apac apac(purge for enam) | oc"]);
+    edge.now = addMillis(edge.now, millis(EDGE_LIMITS.regionAvoidedMillis));
+    expect([await edge.post("/c"), edge.sent]).toEqual([undefined, "enam wnam apac | oc"]);
+  });
+
+  test("that would only take over next delays no response, and is owed a purge", async () => {
+    const edge = new Edge();
+    edge.lost = ["oc"];
+    expect([await edge.post("/a"), edge.sent]).toEqual([undefined, "enam wnam apac | oc apac(purge for oc)"]);
+  });
+
+  test("is still tried if it is the only one", async () => {
+    const origins = { shop: { url: "http://shop.test" } };
+    const edge = new Edge("weur", { origins, regions: { weur: {} }, routes: [{ name: "pages", origin: "shop" }] });
+    edge.health.failed("weur", edge.now);
+    expect([await edge.post("/a"), edge.sent]).toEqual([undefined, "weur |"]);
+  });
+
+  test("fails the invalidation if no other takes the change", async () => {
+    const edge = new Edge();
+    edge.lost = Object.keys(INPUT.regions) as RegionId[];
+    expect(await edge.post("/a")).toBe("invalidation-failed");
+  });
+});
+
+test("a change that a shard of release 0.4.0 drops for its rate is handed to the next region", async () => {
+  const edge = new Edge();
+  edge.failures = { apac: "invalidation-limited" };
+  expect(await edge.post("/a")).toBe("invalidation-delayed");
+  expect(edge.reports.find(({ report }) => report.owed)).toMatchObject({
+    region: "oc",
+    report: { extent: "everywhere" },
+  });
+});
+
+describe("a request that passes a shard", () => {
+  test("is reported to the regions of its Location", async () => {
+    const edge = new Edge();
+    expect(await edge.pass("/account/1", { location: "/people/1" })).toEqual(["shard"]);
+    expect(edge.notifiedOf("/people/1")).toEqual(["enam", "wnam", "apac", "oc"]);
+  });
+
+  test("says if that is delayed", async () => {
+    const edge = new Edge();
+    edge.lost = ["apac"];
+    expect(await edge.pass("/account/1", { location: "/people/1" })).toEqual([
+      "shard",
+      "meridian-edge;fwd=method;fwd-status=200;detail=invalidation-delayed",
     ]);
+  });
+
+  test("leaves its own response where it was stored", async () => {
+    const edge = new Edge("apac", { ...INPUT, routes: [{ name: "pages", origin: "shop", storePost: "explicit" }] });
+    await edge.pass("/a", { location: "/b" }, { keptIn: ["enam", "apac"] });
+    expect(edge.notifiedOf("/a")).toEqual(["wnam", "oc"]);
+    expect(edge.notifiedOf("/b")).toEqual(["enam", "wnam", "apac", "oc"]);
   });
 });

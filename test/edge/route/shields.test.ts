@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { regionSchema } from "../../../config/schema/schema.ts";
-import { shieldRegions, shieldsToTry } from "../../../edge/route/shields.ts";
+import { shieldRegions, shieldsBefore, shieldsByHealth, shieldsToTry } from "../../../edge/route/shields.ts";
 
 const configOf = (...regions: RegionId[]) => ({
   regions: Object.fromEntries(regions.map((region) => [region, regionSchema.parse({})])),
@@ -42,6 +42,26 @@ test.each([
   ["no region that may not contact the origin", "me", ["enam", "wnam", "weur"]],
 ] as const)("a fill tries %s", (_, own, expected) => {
   expect(shieldsToTry(["enam", "wnam", "weur", "apac", "oc"], own, 3)).toEqual(expected);
+});
+
+test("whichever regions are lost, a fill asks only shields that a change reaches before its region", () => {
+  const some = fc.uniqueArray(fc.constantFrom(...REGION_IDS), { minLength: 1 });
+  fc.assert(
+    fc.property(fc.constantFrom(...REGION_IDS), some, some, (own, shield, lost) => {
+      const from = origin({ shield });
+      const order = shieldsByHealth(own, from, ALL, new Set(lost));
+      expect(order.toSorted()).toEqual([...shieldsBefore(own, from, ALL), own].sort());
+    }),
+  );
+});
+
+test.each([
+  ["the first two", "enam", "oc", ["enam", "wnam"]],
+  ["only the first, if it is the second itself", "enam", "wnam", ["enam"]],
+  ["none, if it is the first itself", "enam", "enam", []],
+  ["all that the origin names", ["enam", "weur", "apac"], "oc", ["enam", "weur", "apac"]],
+] as const)("a region's shields are %s", (_, shield, own, expected) => {
+  expect(shieldsBefore(own, origin({ shield }), ALL)).toEqual(expected);
 });
 
 test("every participating, allowed region is in the list once, and no others", () => {

@@ -1,11 +1,11 @@
 // The effect of an unsafe request: it invalidates by URL and by group in this shard, and everywhere on routes that
-// enable it, within a rate.
+// enable it.
 
 import { describe, expect, test } from "vitest";
 import { routeSchema } from "../../../config/schema/schema.ts";
 import type { Scope } from "../../../control-plane/purge/event.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { changeOf } from "../../../edge/upstream/invalidation.ts";
+import { Changes, changeOf, changeTo, type HandedOver } from "../../../edge/upstream/invalidation.ts";
 import { CONFIG, ShardWorld, statusOf } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=60" };
@@ -147,14 +147,32 @@ describe("everywhere", () => {
     expect(world.told).toEqual([]);
   });
 
-  test("changes beyond the rate stay here, and the response reports it", async () => {
+  test("the response reports a purge that the hub has deferred", async () => {
     const world = new ShardWorld(EVERYWHERE);
-    for (let count = 0; count < 10; count += 1) expect(await post(world, "/a", 200, {})).not.toContain("detail");
-    expect(await post(world, "/a", 200, {})).toContain("detail=invalidation-limited");
-    expect(world.told).toHaveLength(10);
-    await world.pass(1_000);
-    expect(await post(world, "/a", 200, {})).not.toContain("detail");
-    expect(world.told).toHaveLength(11);
+    world.defersPurges = true;
+    expect(await post(world, "/a", 200, {})).toContain("detail=invalidation-delayed");
+  });
+
+  test("changes that arrive while a message to the hub is under way share the next, and none is dropped", async () => {
+    const sent: { readonly scopes: readonly Scope[]; readonly answer: (outcome: HandedOver) => void }[] = [];
+    const changes = new Changes({
+      invalidate: async () => "done",
+      purgeEverywhere: ({ scopes }) => new Promise((answer) => sent.push({ scopes, answer })),
+    });
+    const settle = () => new Promise((resolve) => setImmediate(resolve));
+    const apply = (index: number) =>
+      changes.apply({ ...changeTo(`${SITE}/${index}`), route: "pages", extent: "everywhere" });
+    const first = apply(0);
+    await settle();
+    const later = Array.from({ length: 50 }, (_, index) => apply(index + 1));
+    await settle();
+    expect(sent).toHaveLength(1);
+    sent[0]?.answer("accepted");
+    await settle();
+    expect(sent.map(({ scopes }) => scopes.length)).toEqual([1, 50]);
+    sent[1]?.answer("failed");
+    expect(await first).toBeUndefined();
+    expect(new Set(await Promise.all(later))).toEqual(new Set(["invalidation-failed"]));
   });
 
   test("a change that a shard of the region may have missed becomes a purge, which hubs repeat", async () => {

@@ -1,0 +1,171 @@
+// Turns changes by unsafe methods into purges: those that a region has missed, and those of routes with
+// `invalidation: "everywhere"`. Clients cause them, so they enter the log at a limited pace. The others wait on the
+// hub's disk, merged and if necessary widened (purge/widen.ts). Invariant: a change leaves a queue only as part of a
+// purge that covers it.
+// **Decided**: changes for regions whose hubs are silent are held, and move far more slowly. Such a region cannot get
+// the purge yet, and a widened one would only empty the healthy regions. They still move, because a queue is on one disk.
+
+import { storageFault } from "../../config/runtime/storage-fault.ts";
+import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
+import { addMillis, type EpochMillis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { PurgeEvent, Scope } from "../purge/event.ts";
+import { bytesOf, isWide, widened } from "../purge/widen.ts";
+import type { OwedChange, OwedResponse } from "../purge/wire.ts";
+import type { AcceptanceParts } from "./acceptance.ts";
+import { HUB_LIMITS } from "./limits.ts";
+
+interface Queue {
+  readonly scopes: readonly Scope[];
+  /** Who requests the purge. */
+  readonly by: string;
+  /** It is below zero after a large purge. */
+  readonly bucket?: Bucket;
+  /** When widened scopes last left the queue. For the held queue, at first when the outage began. */
+  readonly wideAt?: EpochMillis;
+}
+
+/** What the hub stores. */
+interface Owed {
+  readonly prompt: Queue;
+  readonly held: Queue;
+  /** Regions that have missed a change, and whose hubs have not answered since. */
+  readonly away: readonly RegionId[];
+  /** When the latest change arrived. */
+  readonly changedAt?: EpochMillis;
+}
+
+type QueueName = "prompt" | "held";
+
+const EMPTY: Queue = { scopes: [], by: "" };
+const SLOWDOWN = { prompt: 1, held: HUB_LIMITS.heldSlowdown } as const;
+/** The requester of a purge with the changes of several routes. */
+const SEVERAL_ROUTES = "route:*";
+
+export class OwedChanges {
+  readonly #parts: AcceptanceParts;
+  readonly #logged: (event: PurgeEvent) => void;
+  #owed: Owed;
+
+  /** `logged` is called as soon as a purge is in the log. */
+  constructor(parts: AcceptanceParts, logged: (event: PurgeEvent) => void) {
+    this.#parts = parts;
+    this.#logged = logged;
+    const stored = parts.ports.log.recall("owed");
+    this.#owed = stored === undefined ? { prompt: EMPTY, held: EMPTY, away: [] } : (JSON.parse(stored) as Owed);
+    this.#plan();
+  }
+
+  /** Takes a change, which is on this hub's disk afterwards. Rejects if the disk fails. */
+  async take({ scopes, by, extent, missed }: OwedChange): Promise<OwedResponse> {
+    const { ports, peers, condition } = this.#parts;
+    const before = this.#owed;
+    const others = missed.filter((region) => peers.others.includes(region));
+    const name = extent === "region" && others.length > 0 && others.length === missed.length ? "held" : "prompt";
+    const changedAt = ports.now();
+    const held = before.away.length === 0 ? { ...before.held, wideAt: changedAt } : before.held;
+    const owed = { ...before, held, away: [...new Set([...before.away, ...others])], changedAt };
+    this.#save({ ...owed, [name]: merged(owed[name], { scopes, by }) });
+    const event = this.#release(name);
+    const isLogged = this.#owed[name].scopes.length === 0;
+    for (const region of others) if (!before.away.includes(region)) void this.#probe(region);
+    this.#plan();
+    if (event === undefined || !isLogged) return { v: 1, state: "deferred" };
+    // The client does not wait for hubs that are known to be lost.
+    const isAlone = (): boolean => peers.others.every((region) => missed.includes(region) || peers.isSilent(region));
+    await condition.until(() => peers.isDurable(event.dot) || isAlone(), millis(HUB_LIMITS.durableTimeoutMillis));
+    return { v: 1, state: peers.isDurable(event.dot) ? "accepted" : "deferred" };
+  }
+
+  /** A region's hub has answered, or asks. Call it before answering that hub, which then gets the purge at once. */
+  heard(region: RegionId): void {
+    const { prompt, held, away } = this.#owed;
+    if (!away.includes(region)) return;
+    this.#despiteDisk(() => {
+      const rest = away.filter((other) => other !== region);
+      this.#save({ ...this.#owed, prompt: merged(prompt, held), held: { ...held, scopes: [] }, away: rest });
+      this.#release("prompt");
+    });
+    this.#plan();
+  }
+
+  /** The hub's alarm has fired: logs what is due, and asks the regions that are away whether they are back. */
+  async alarm(): Promise<void> {
+    this.#despiteDisk(() => {
+      this.#release("prompt");
+      this.#release("held");
+    });
+    this.#plan();
+    await Promise.all(this.#owed.away.map((region) => this.#probe(region)));
+  }
+
+  /** The hub has begun a new log, which lacks the queues. */
+  restart(): void {
+    if (this.#owed.changedAt !== undefined) this.#save(this.#owed);
+  }
+
+  async #probe(region: RegionId): Promise<void> {
+    const { peers } = this.#parts;
+    // A deploy may have removed the region, while others still wait for the same changes.
+    if (!peers.others.includes(region) || (await peers.exchangeWith(region))) this.heard(region);
+  }
+
+  /** Logs the scopes of a queue that its pace allows now, as one purge. */
+  #release(name: QueueName): PurgeEvent | undefined {
+    const { ports, ledger, peers } = this.#parts;
+    const queue = this.#owed[name];
+    const now = ports.now();
+    const isWideDue = Math.abs(now - (queue.wideAt ?? 0)) >= HUB_LIMITS.widenedPurgeMillis * SLOWDOWN[name];
+    const scopes = queue.scopes.filter((scope) => isWideDue || !isWide(scope));
+    const rate = { burst: HUB_LIMITS.owedBurst, perSecond: HUB_LIMITS.owedPerSecond / SLOWDOWN[name] };
+    // If the clock was set back, the bucket refills from now on.
+    const { kind, bucket } = takeFrom(queue.bucket, rate, now);
+    if (queue.bucket !== undefined && queue.bucket.at > now)
+      this.#save({ ...this.#owed, [name]: { ...queue, bucket } });
+    if (scopes.length === 0 || kind === "refused" || !peers.joining.isDone) return undefined;
+    const purge = { kind: "purge", severity: "hard", scopes, by: queue.by, requestDigest: "" } as const;
+    const event = ledger.append<PurgeEvent>(purge);
+    this.#logged(event);
+    peers.push();
+    const left = bucket.left - Math.max(0, bytesOf(scopes) / HUB_LIMITS.owedPurgeBytes - 1);
+    const rest = isWideDue ? [] : queue.scopes.filter(isWide);
+    const wideAt = scopes.some(isWide) ? now : queue.wideAt;
+    this.#save({ ...this.#owed, [name]: { ...queue, scopes: rest, bucket: { left, at: now }, wideAt } });
+    return event;
+  }
+
+  /** Sets the alarm while anything is owed. The longer no change has come, the less often it probes. */
+  #plan(): void {
+    const { ports, peers } = this.#parts;
+    const { prompt, away, changedAt = 0 } = this.#owed;
+    if (prompt.scopes.length === 0 && away.length === 0) return;
+    const now = ports.now();
+    const probe = Math.min(
+      HUB_LIMITS.awayProbeMostMillis,
+      Math.max(HUB_LIMITS.awayProbeMillis, (now - changedAt) / 10),
+    );
+    const isPrompt = prompt.scopes.length > 0 && peers.joining.isDone;
+    peers.wakeBy(addMillis(now, millis(Math.ceil(isPrompt ? 1000 / HUB_LIMITS.owedPerSecond : probe))));
+  }
+
+  #save(owed: Owed): void {
+    // mutant: owed-in-memory
+    this.#parts.ports.log.remember("owed", JSON.stringify(owed));
+    this.#owed = owed;
+  }
+
+  /** A hub with a full disk still answers other hubs. The queues stay as they are, and the alarm tries again. */
+  #despiteDisk(write: () => void): void {
+    try {
+      write();
+    } catch (cause) {
+      if (storageFault(cause) === undefined) throw cause;
+    }
+  }
+}
+
+function merged(queue: Queue, { scopes, by }: Queue): Queue {
+  if (scopes.length === 0) return queue;
+  const isOneRoute = queue.scopes.length === 0 || queue.by === by;
+  return { ...queue, scopes: widened([...queue.scopes, ...scopes]), by: isOneRoute ? by : SEVERAL_ROUTES };
+}

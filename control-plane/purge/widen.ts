@@ -1,0 +1,86 @@
+// Keeps a list of scopes within a limit, for changes that wait to become a purge. The result covers every scope of the
+// list, and may cover more. The deepest prefixes that save enough are chosen, the fullest first: a flood of changes
+// below one path then invalidates that path, and not its site. Everything is the last resort, for tags and hosts.
+
+import type { Scope } from "./event.ts";
+import { PURGE_LIMITS } from "./limits.ts";
+import { purgeTarget } from "./purge-target.ts";
+import { EVERYTHING, scopeKey } from "./scope.ts";
+
+/** The largest list; smaller in tests. */
+export interface ScopeLimit {
+  readonly scopes: number;
+  readonly bytes: number;
+}
+
+const LIMIT: ScopeLimit = { scopes: PURGE_LIMITS.owedScopes, bytes: PURGE_LIMITS.owedBytes };
+
+/** The part of the limit that remains after widening, so that the next scope does not widen the list again. */
+const WIDENED_TO = 3 / 4;
+
+/** About the size of scopes as JSON. */
+export const bytesOf = (scopes: readonly Scope[]): number =>
+  scopes.reduce((sum, scope) => sum + scopeKey(scope).length + 20, 0);
+
+/** Whether a scope covers responses that no change has named. */
+export const isWide = ({ kind }: Scope): boolean => kind !== "url" && kind !== "tag";
+
+/** Scopes within the limit that cover all of `scopes`, without repetitions. URLs are absolute, in the purge spelling. */
+export function widened(scopes: readonly Scope[], limit = LIMIT): readonly Scope[] {
+  const list = withoutCovered(scopes);
+  if (list.length <= limit.scopes && bytesOf(list) <= limit.bytes) return list;
+  const paths = list.map((scope) => ({ scope, prefixes: prefixesOf(scope) }));
+  for (let depth = Math.max(...paths.map(({ prefixes }) => prefixes.length)) - 1; depth >= 0; depth -= 1) {
+    const groups = new Map<string, Scope[]>();
+    for (const { scope, prefixes } of paths) {
+      const prefix = prefixes[depth];
+      if (prefix !== undefined)
+        groups
+          .set(prefix, groups.get(prefix) ?? [])
+          .get(prefix)
+          ?.push(scope);
+    }
+    const prefixes = enoughOf(groups, list, limit);
+    if (prefixes !== undefined) return withoutCovered([...list, ...prefixes]);
+  }
+  return [EVERYTHING];
+}
+
+/** The prefixes of the fullest groups, until the list is small enough; undefined if all of them save too little. */
+function enoughOf(
+  groups: ReadonlyMap<string, readonly Scope[]>,
+  list: readonly Scope[],
+  limit: ScopeLimit,
+): readonly Scope[] | undefined {
+  const savings = [...groups].map(([prefix, members]) => {
+    const scope: Scope = { kind: "prefix", prefix };
+    return { scope, scopes: members.length - 1, bytes: bytesOf(members) - bytesOf([scope]) };
+  });
+  const left = { scopes: list.length, bytes: bytesOf(list) };
+  const exceeded = left.scopes > limit.scopes ? "scopes" : "bytes";
+  const chosen: Scope[] = [];
+  for (const saving of savings.sort((one, other) => other[exceeded] - one[exceeded])) {
+    chosen.push(saving.scope);
+    left.scopes -= saving.scopes;
+    left.bytes -= saving.bytes;
+    const fits = left.scopes <= limit.scopes && left.bytes <= limit.bytes;
+    if (fits && left[exceeded] <= limit[exceeded] * WIDENED_TO) return chosen;
+  }
+  return undefined;
+}
+
+function withoutCovered(scopes: readonly Scope[]): readonly Scope[] {
+  if (scopes.some(({ kind }) => kind === "everything")) return [EVERYTHING];
+  const unique = [...new Map(scopes.map((scope) => [scopeKey(scope), scope])).values()];
+  const listed = new Set(unique.flatMap((scope) => (scope.kind === "prefix" ? [scope.prefix] : [])));
+  if (listed.size === 0) return unique;
+  const isCovered = (scope: Scope): boolean =>
+    prefixesOf(scope).some((prefix) => listed.has(prefix) && !(scope.kind === "prefix" && scope.prefix === prefix));
+  return unique.filter((scope) => !isCovered(scope));
+}
+
+/** The prefixes that cover a scope, the widest first. */
+function prefixesOf(scope: Scope): readonly string[] {
+  if (scope.kind === "url") return purgeTarget(scope.url, []).prefixes;
+  return scope.kind === "prefix" ? purgeTarget(scope.prefix, []).prefixes : [];
+}

@@ -1,0 +1,141 @@
+// Changes by unsafe methods become purges at a limited pace. None is lost, and an outage neither fills the logs nor
+// empties the healthy regions.
+
+import { expect, test } from "vitest";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
+import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
+import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import type { OwedChange } from "../../../control-plane/purge/wire.ts";
+import { met, shard, THREE } from "./hub-world.ts";
+import { type Network, SETTLING } from "./network.ts";
+
+const SITE = "https://site.test";
+const MINUTE = 60_000;
+const EVERYWHERE = { extent: "everywhere", missed: [] } as const;
+
+/** Hands changes to weur's hub; by default, apac has missed them. */
+async function take(network: Network, paths: readonly string[], more: Partial<OwedChange> = {}): Promise<string> {
+  const scopes = paths.map((path) => ({ kind: "url", url: SITE + path }) as const);
+  const owed = { v: 1, scopes, by: "route:pages", extent: "region", missed: ["apac"], ...more } as const;
+  return (await network.finish(network.hub("weur").owedChanges.take(owed))).state;
+}
+const many = (count: number, folder: string): string[] => Array.from({ length: count }, (_, n) => `${folder}${n}`);
+const purges = (network: Network) => network.site("weur").log.newestPurges(10_000);
+
+/** Those of the paths whose old responses a shard of the region would still serve. */
+function alive(network: Network, region: RegionId, paths: readonly string[]): string[] {
+  const known = shard(network, region, 0).purges;
+  // They were fetched after the hubs had joined, and before the first change.
+  const { hub, vector } = network.hub("weur").state();
+  const seen = { ...vector, [hub]: Math.min(...purges(network).map(({ dot }) => dot.counter)) - 1 };
+  return paths.filter((path) => known.verdict(purgeTarget(SITE + path, []), seen) === "alive");
+}
+
+async function outage(regions = THREE): Promise<Network> {
+  const network = await met(regions);
+  network.isolate("apac");
+  return network;
+}
+
+test("the first changes are accepted at once, and further ones share the next purge", async () => {
+  const network = await met(THREE);
+  network.delay = () => 1;
+  const paths = many(40, "/");
+  const states: string[] = [];
+  for (const path of paths) states.push(await take(network, [path], EVERYWHERE));
+  expect(states).toEqual(paths.map((_, index) => (index < HUB_LIMITS.owedBurst ? "accepted" : "deferred")));
+  await network.run(2_000);
+  expect(purges(network)).toHaveLength(HUB_LIMITS.owedBurst + 1);
+  expect(alive(network, "apac", paths)).toEqual([]);
+});
+
+test("an outage with a write each second takes a purge a minute, and the region gets all when it returns", async () => {
+  const network = await outage();
+  const paths = many(600, "/");
+  for (const path of paths) {
+    await take(network, [path]);
+    await network.run(1_000);
+  }
+  expect(purges(network).length).toBeLessThanOrEqual(HUB_LIMITS.owedBurst + 11);
+  expect(alive(network, "enam", paths.slice(0, 500))).toEqual([]);
+  network.isolate("apac", false);
+  await network.run(2 * HUB_LIMITS.awayProbeMillis + HUB_LIMITS.peerTimeoutMillis);
+  expect(alive(network, "apac", [...paths, "/other"])).toEqual(["/other"]);
+  await network.run(SETTLING);
+  expect(network.isIdle).toBe(true);
+});
+
+test("a flood during an outage invalidates no other page of a healthy region, and afterwards only its path", async () => {
+  const network = await outage();
+  const paths = many(20_000, "/comments/");
+  for (let start = 0; start < paths.length; start += 500) {
+    await take(network, paths.slice(start, start + 500));
+    await network.run(10_000);
+  }
+  const others = ["/", "/comments/other"];
+  expect(alive(network, "enam", others)).toEqual(others);
+  const allowed = (HUB_LIMITS.owedBurst + 7) * HUB_LIMITS.owedPurgeBytes + PURGE_LIMITS.owedBytes;
+  expect(JSON.stringify(purges(network).map(({ scopes }) => scopes)).length).toBeLessThan(allowed);
+  network.isolate("apac", false);
+  await network.run(10_000);
+  expect(alive(network, "apac", [...paths, ...others])).toEqual(["/"]);
+});
+
+test("a flood on a route with `everywhere` is widened once a minute, and other changes pass it", async () => {
+  const network = await met(THREE);
+  for (let second = 0; second < 30; second += 1) {
+    await take(network, many(PURGE_LIMITS.owedScopes + 1, "/comments/"), EVERYWHERE);
+    await network.run(1_000);
+  }
+  await take(network, ["/news"], EVERYWHERE);
+  await network.run(1_000);
+  expect(alive(network, "apac", ["/news", "/"])).toEqual(["/"]);
+  expect(purges(network)).toHaveLength(2);
+  await network.run(MINUTE);
+  expect(purges(network)).toHaveLength(3);
+});
+
+test("changes that wait survive a restart of their hub, and so does the pace", async () => {
+  const network = await outage();
+  const paths = many(30, "/");
+  for (const path of paths) await take(network, [path]);
+  network.kill("weur");
+  network.start("weur");
+  await network.run(10_000);
+  expect(purges(network)).toHaveLength(HUB_LIMITS.owedBurst);
+  network.isolate("apac", false);
+  await network.run(10_000);
+  expect(alive(network, "apac", paths)).toEqual([]);
+});
+
+test("a region that returns has the changes with its first lease", async () => {
+  const network = await outage();
+  await network.run(2 * MINUTE);
+  const paths = many(30, "/");
+  for (const path of paths) await take(network, [path]);
+  for (const link of ["apac>weur", "weur>apac"]) network.cut.delete(link);
+  expect((await network.sync("apac", 0)).leaseMillis).toBeDefined();
+  expect(alive(network, "apac", paths)).toEqual([]);
+});
+
+test("changes for a region whose hub answers are not held", async () => {
+  const network = await met(THREE);
+  const paths = many(40, "/");
+  for (const path of paths) await take(network, [path]);
+  await network.run(3_000);
+  expect(alive(network, "apac", paths)).toEqual([]);
+});
+
+test("a change does not wait for the only other hub if that has missed it", async () => {
+  const network = await outage(["weur", "apac"]);
+  const before = network.now;
+  expect([await take(network, ["/a"]), network.now]).toEqual(["deferred", before]);
+});
+
+test("the only hub purges what its own shards have missed", async () => {
+  const network = await met(["weur"]);
+  expect(await take(network, ["/a"], { missed: ["weur"] })).toBe("accepted");
+  await network.run(1_000);
+  expect(alive(network, "weur", ["/a"])).toEqual([]);
+});

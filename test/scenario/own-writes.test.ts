@@ -1,0 +1,136 @@
+// A client reads what it wrote, with real processes: while its region or a shield is away, after that region has
+// returned, and if the request passes a shard.
+
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
+import { type Answer, cacheStatusOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
+
+const changed = new Set<string>();
+/** An unsafe request changes the page in `X-Page`, and names it in `Location` or as a group. */
+const origin = createServer(({ method, url = "", headers }, response) => {
+  const fresh = { "cache-control": "max-age=3600" };
+  if (method === "GET") {
+    return void response.writeHead(200, { ...fresh, "cache-groups": `"${url}"` }).end(changed.has(url) ? "new" : "old");
+  }
+  const page = String(headers["x-page"]);
+  changed.add(page);
+  if (url === "/by-group") response.writeHead(204, { "cache-group-invalidation": `"${page}"` }).end();
+  else if (url === "/kept/own") response.writeHead(200, { ...fresh, "content-location": url }).end("posted");
+  else response.writeHead(303, { location: page }).end();
+});
+let cdn: Running;
+
+beforeAll(async () => {
+  await once(origin.listen(0, "127.0.0.1"), "listening");
+  const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
+  cdn = await startCdn(26_387, {
+    input: {
+      origins: { shop: { url, shield: ["weur", "enam"] }, blog: { url, shield: ["enam", "weur"] } },
+      regions: { weur: { shards: 1 }, enam: { shards: 1 }, apac: { shards: 2 } },
+      routes: [
+        { name: "bound", origin: "shop", match: { paths: ["/bound/*"] }, residency: ["weur"] },
+        { name: "kept", origin: "shop", match: { paths: ["/kept/*"] }, storePost: "explicit" },
+        { name: "blog", origin: "blog", match: { paths: ["/blog/*"] } },
+        { name: "pages", origin: "shop" },
+      ],
+    },
+  });
+});
+afterAll(async () => {
+  await cdn?.end();
+  origin.closeAllConnections();
+  origin.close();
+});
+
+const PATIENTLY = { timeout: 90_000, interval: 200 };
+const read = (page: string): Promise<Answer> =>
+  cdn.ask(cdn.cluster.frontDoor + page, { headers: { "meridian-from": "JP" } });
+
+/** A client in Japan changes a page. Returns the response's `Cache-Status`. */
+async function write(page: string, target = page, method = "POST"): Promise<string> {
+  const headers = { "meridian-from": "JP", "x-page": page };
+  return cacheStatusOf(await cdn.ask(cdn.cluster.frontDoor + target, { method, headers }));
+}
+
+/** Stores pages in every region. */
+async function store(...pages: string[]): Promise<void> {
+  for (const edge of Object.values(cdn.cluster.edges)) {
+    for (const page of pages) {
+      await expect.poll(async () => cacheStatusOf(await cdn.ask(edge + page)), PATIENTLY).toMatch(/^[\w-]+;hit[^,]*$/);
+    }
+  }
+}
+
+const servedBy = (region: RegionId) => expect.poll(async () => regionOf(await read("/any")), PATIENTLY).toBe(region);
+const purges = async (): Promise<unknown[]> => ((await cdn.api("/v1/purges?limit=100")).json as { purges: [] }).purges;
+
+/** Waits until the client's edge avoids no region any longer. */
+const recovered = () => expect.poll(() => write("/any"), PATIENTLY).not.toContain("detail");
+
+test.each([
+  ["a PUT", "/put", "/put", "PUT"],
+  ["a DELETE", "/delete", "/delete", "DELETE"],
+  ["a group", "/blog/member", "/by-group", "POST"],
+  ["a page of an origin with another shield", "/blog/1", "/form", "POST"],
+  ["a form with residency", "/people/1", "/bound/form", "POST"],
+  ["a form whose responses may be stored", "/blog/2", "/kept/form", "POST"],
+])("a client reads its write at once: %s", async (_case, page, target, method) => {
+  await store(page);
+  expect(await write(page, target, method)).not.toContain("detail");
+  expect((await read(page)).text).toBe("new");
+});
+
+test("the stored response to a POST stays in the client's region and at the shield", async () => {
+  await store("/kept/own");
+  await write("/kept/own");
+  expect((await read("/kept/own")).text).toBe("posted");
+  for (const edge of Object.values(cdn.cluster.edges)) expect((await cdn.ask(`${edge}/kept/own`)).text).toBe("posted");
+});
+
+test("a write during a drain is read during it and afterwards, and needs no purge", async () => {
+  await store("/drained");
+  await cdn.api("/v1/regions/apac/drain", {});
+  await expect.poll(async () => regionOf(await read("/any")), PATIENTLY).not.toBe("apac");
+  expect(await write("/drained")).not.toContain("detail");
+  expect((await read("/drained")).text).toBe("new");
+  await cdn.api("/v1/regions/apac/undrain", {});
+  await servedBy("apac");
+  expect((await read("/drained")).text).toBe("new");
+  expect(await purges()).toEqual([]);
+});
+
+test("many writes while the shield is stopped take few purges, and none is undone when it returns", async () => {
+  const pages = Array.from({ length: 30 }, (_, index) => `/many/${index}`);
+  await store("/before", "/untouched", ...pages);
+  await write("/before");
+  await cdn.cluster.stopRegion("weur");
+  // The fallback shield had the old page, too.
+  expect((await read("/before")).text).toBe("new");
+  for (const page of pages) expect(await write(page)).toContain("detail=invalidation-delayed");
+  expect((await read("/many/29")).text).toBe("new");
+  expect((await purges()).length).toBeLessThan(HUB_LIMITS.owedBurst + 5);
+  // The hub that owes the rest restarts meanwhile.
+  await cdn.cluster.stopRegion("apac");
+  await cdn.cluster.startRegion("apac");
+  await cdn.cluster.startRegion("weur");
+  const atShield = (page: string) => cdn.ask(cdn.cluster.edges.weur + page);
+  await expect.poll(async () => (await atShield("/many/29")).text, PATIENTLY).toBe("new");
+  await recovered();
+  for (const page of pages) expect([(await atShield(page)).text, (await read(page)).text]).toEqual(["new", "new"]);
+  expect(cacheStatusOf(await cdn.ask(`${cdn.cluster.edges.enam}/untouched`))).toContain(";hit");
+}, 240_000);
+
+test("a write while the client's region and the shield are both stopped is not undone", async () => {
+  await store("/both");
+  for (const region of ["apac", "weur"] as const) await cdn.cluster.stopRegion(region);
+  await servedBy("enam");
+  expect(await write("/both")).toContain("detail=invalidation-delayed");
+  expect((await read("/both")).text).toBe("new");
+  for (const region of ["apac", "weur"] as const) await cdn.cluster.startRegion(region);
+  await servedBy("apac");
+  await expect.poll(async () => (await read("/both")).text, PATIENTLY).toBe("new");
+}, 240_000);
