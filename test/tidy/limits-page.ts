@@ -195,7 +195,11 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       `${rate(API_LIMITS.apiRequestBurst, API_LIMITS.apiRequestsPerSecond)}; ${count(API_LIMITS.apiPurgesPerRequest)} purges count as one`,
       "429",
     ],
-    ["Tokens in the secret `API_TOKENS`", count(API_LIMITS.apiTokens), "The secret is invalid."],
+    [
+      "Tokens in the secret `API_TOKENS`",
+      count(API_LIMITS.apiTokens),
+      "The secret is invalid. Cloudflare takes only 5 KB for a secret, which is about 45 tokens.",
+    ],
     ["Valid tokens from `meridian token create`", count(HUB_LIMITS.tokens), "No token is created."],
     [
       "Lifetime of such a token",
