@@ -227,6 +227,7 @@ export const EXAMPLES = {
     chain: { reached: 16, error: "Subrequest depth limit exceeded." },
     roundTrips: { reached: 7, error: "Subrequest depth limit exceeded." },
     callsAtOnce: 8,
+    clock: [{ inTimerMillis: 1, afterTimerMillis: 52, passedMillis: 53 }],
     fetchMillis: [41, 42, 42, 43, 44, 44, 45, 47],
     urls: [{ replies: [{ status: 200, fields: { etag: '"7"' } }, { fault: "no response in time" }] }],
   },

@@ -1,17 +1,19 @@
-// Probes the platform for `meridian doctor`: how deep calls may go, how many connections an object has, and what an
-// object receives from an origin (config/runtime/node/probe-facts.ts). It observes, and judges nothing.
+// Probes the platform for `meridian doctor`: how deep calls may go, how many connections an object has, what its clock
+// shows, and what it receives from an origin (config/runtime/node/probe-facts.ts). It observes, and judges nothing.
 // **Decided: each run has Durable Objects of its own.** An object's calls are charged to its newest request, so a shard
 // that took part would fail its clients' requests. They store nothing, and so cease to exist once they are idle. They
 // belong to the meters' class, because another class would need a migration in every wrangler.toml.
 
 import { LIMITS } from "../../config/limits.ts";
-import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
+import { askNode, NODE_URL } from "../../config/runtime/node/ask-node.worker.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { parseObjectName, probeObject } from "../../config/runtime/node/nodes.worker.ts";
+import type { Node } from "../../config/runtime/node/ports.worker.ts";
 import {
   PROBE_REQUESTS,
   PROBED_FIELDS,
   type ProbedCalls,
+  type ProbedClock,
   type ProbedReply,
   type ProbedUrl,
   type ProbeFacts,
@@ -30,6 +32,7 @@ import { resolveOrigin } from "../../origin/resolve-origin.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { edgeConfig, renewVersion } from "../regions/edge-version.worker.ts";
 import { CHECK_FIELDS } from "../upstream/ask-origin.worker.ts";
+import { probeClock } from "./clock-probe.worker.ts";
 
 /** A URL with the settings of its origin. */
 type ProbeTarget = ProbedUrl & { readonly settings: Origin };
@@ -53,8 +56,10 @@ const faultOf = (error: unknown): ProbeFault => ({ fault: textOf(error) });
 /** Runs all probes in a region. Never rejects. */
 export async function probe(env: Environment, region: RegionId, urls: readonly ProbedUrl[]): Promise<ProbeFacts> {
   const newRun = (): ProbeCall => callsOf(env, region, crypto.randomUUID(), after);
+  // Its computations would distort the times of the other probes.
+  const clock = await newRun()<ProbedClock[]>(0, "/clock").catch(faultOf);
   const [calls, fetches] = await Promise.all([probeCalls(newRun()), probeFetches(env, newRun(), urls)]);
-  return { ...calls, ...fetches };
+  return { clock, ...calls, ...fetches };
 }
 
 /** Two invocations send half of a burst each, so that a limit for each invocation is not taken for the object's. */
@@ -127,6 +132,7 @@ export class ProbeObject {
   readonly #env: Environment;
   readonly #after = timersOfObject().after;
   readonly #call: ProbeCall;
+  readonly #neighbour: Node;
   readonly #halves = new Meeting(2, this.#after);
   readonly #held = new Meeting(LIMITS.probeBurst, this.#after);
   /** Takes the call that ends a round trip, and resolves when that call may be answered. */
@@ -134,7 +140,9 @@ export class ProbeObject {
 
   constructor({ id: { name = "" } }: DurableObjectState, env: Environment) {
     this.#env = env;
-    this.#call = callsOf(env, parseObjectName(name).region, name.slice(name.lastIndexOf(":") + 1), this.#after);
+    const [{ region }, run] = [parseObjectName(name), name.slice(name.lastIndexOf(":") + 1)];
+    this.#call = callsOf(env, region, run, this.#after);
+    this.#neighbour = probeObject(env, region, 1, run);
   }
 
   async fetch(request: Request): Promise<Response> {
@@ -147,6 +155,10 @@ export class ProbeObject {
 
   #answer(path: string, message: unknown): Promise<unknown> | undefined {
     switch (path) {
+      case "/clock":
+        return probeClock(() => this.#ping());
+      case "/ping":
+        return undefined;
       case "/chain":
         return this.#chain(message as number);
       case "/round-trips":
@@ -166,6 +178,13 @@ export class ProbeObject {
       default:
         throw new Error(`a probe has no path ${path}`);
     }
+  }
+
+  /** A call without a timer, which would hold the clock. The Worker's time limit covers it. */
+  async #ping(): Promise<void> {
+    const answer = await this.#neighbour.fetch(`${NODE_URL}/ping`, { method: "POST", body: "null" });
+    const text = await answer.text();
+    if (!answer.ok) throw new Error(text);
   }
 
   /** Each call occupies a connection until the chain ends, so several objects share them. */

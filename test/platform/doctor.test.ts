@@ -73,6 +73,7 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
     "under all rules",
     {},
     {
+      "late timers": /^ok: hold an object's clock back, and it catches up/,
       "cache API": /^ok: keeps what an edge stores/,
       "call depth": /^ok: a chain ends after 16 invocations, and depth adds up between objects: 7 round trips/,
       "connections to objects": /^warning: calls to objects count, and a whole object has 6/,
@@ -87,6 +88,7 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
   [
     "without limits, and with another zone before the origin",
     {
+      heldClock: false,
       callDepth: false,
       connections: false,
       acceptEncoding: false,
@@ -95,6 +97,7 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
       emailObfuscation: true,
     },
     {
+      "late timers": /^ok: do not hold/,
       "call depth": /^ok: no limit up to 40/,
       "connections to objects": /^ok: calls to objects do not count/,
       "connections to origins": /^ok: a whole object has more than 6/,

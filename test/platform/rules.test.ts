@@ -124,6 +124,11 @@ const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, o
   connections: [fetchesAtOnce, 6, 7],
   callsAreConnections: [isCallAnsweredFirst, false, true],
   separateMemory: [visitsInTwoObjects, 0, 1],
+  heldClock: [
+    () => jsonOf(`/object/${newObject()}/late-timer?count=200&url=${ORIGIN}/tagged`),
+    [true, true, false],
+    [false, false, false],
+  ],
   rowSize: [
     async () => [await textOf("/object/0/row?count=2000000"), await textOf("/object/0/row?count=2000001")],
     ["done", matching(/SQLITE_TOOBIG/)],

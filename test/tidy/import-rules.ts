@@ -177,24 +177,23 @@ const OTHER_FETCHES = [
 
 const TIMERS = "config/runtime/node/timers.worker.ts";
 
-/** Timers that are cleared elsewhere than in the file that knows the cost of a timer for a Durable Object. */
-export const clearedTimers: Rule = (files) =>
-  files
-    .filter(({ path }) => path.endsWith(".worker.ts") && !path.startsWith("test/") && path !== TIMERS)
-    .filter(({ text }) => /\bclear(?:Timeout|Interval)\(/.test(withoutComments(text)))
-    .map(({ path }) => `${path} clears a timer: use ${TIMERS}, for an object keeps the memory of each cleared timer`);
+/** The local run's clock is never held. The control API runs in no object, and no promise depends on its clock. */
+const WITH_OWN_TIMERS = [TIMERS, "edge/local/", "control-plane/api/serve.worker.ts"];
 
-/** Facts of a node are read for one command, which waits for them; the control API runs in no object. */
-const NOT_IN_OBJECTS = ["config/runtime/node/node-facts.worker.ts", "control-plane/api/serve.worker.ts"];
-
-/** `AbortSignal.timeout` in code that Durable Objects run: its timer keeps an object billed for all of its time. */
-export const timeoutSignals: Rule = (files) =>
+/**
+ * Native timers outside the file that knows their effects. Each holds the clock back while it is overdue. A Durable
+ * Object also keeps the memory of a cleared one, and is billed for all the time of an `AbortSignal.timeout`.
+ */
+export const nativeTimers: Rule = (files) =>
   files
-    .filter(({ path }) => path.endsWith(".worker.ts") && !path.startsWith("test/") && !NOT_IN_OBJECTS.includes(path))
-    .filter(({ text }) => /\bAbortSignal\.timeout\(/.test(withoutComments(text)))
-    .map(
-      ({ path }) => `${path} calls AbortSignal.timeout: use \`within\` of ${TIMERS}, whose timer ends with the work`,
-    );
+    .filter(({ path }) => path.endsWith(".worker.ts") && !path.startsWith("test/"))
+    .filter(({ path }) => !WITH_OWN_TIMERS.some((allowed) => path.startsWith(allowed)))
+    .filter(({ text }) =>
+      /\b(?:(?:set|clear)(?:Timeout|Interval|Immediate)|scheduler\.wait|AbortSignal\.timeout)\(/.test(
+        withoutComments(text),
+      ),
+    )
+    .map(({ path }) => `${path} uses a native timer: use those of ${TIMERS}, or an object's \`after\``);
 
 /** Calls of the global `fetch` in those other files that the platform's cache could answer. It answers no POST. */
 export const cachedFetches: Rule = (files) =>

@@ -4,15 +4,14 @@
 import { describe, expect, test } from "vitest";
 import {
   cachedFetches,
-  clearedTimers,
   consoleCalls,
   edgeLayers,
   fileReads,
   globalFetches,
   importArrows,
   libraryHomes,
+  nativeTimers,
   runtimeSplit,
-  timeoutSignals,
   toolsApart,
   wholeZod,
 } from "./import-rules.ts";
@@ -163,14 +162,15 @@ describe("fetches of external addresses", () => {
   });
 });
 
-describe("timers that may be cancelled", () => {
-  test("are those of one file, because a Durable Object keeps the memory of each timer that is cleared", () => {
-    expect(clearedTimers(tree)).toEqual([]);
-    expect(clearedTimers(file("edge/a.worker.ts", "clearTimeout(timer);"))).toHaveLength(1);
+describe("native timers", () => {
+  test("are those of one file, because each can hold the clock back, and costs an object memory or money", () => {
+    expect(nativeTimers(tree)).toEqual([]);
   });
 
-  test("end with the work that they limit, because a pending one keeps a Durable Object billed", () => {
-    expect(timeoutSignals(tree)).toEqual([]);
-    expect(timeoutSignals(file("edge/a.worker.ts", "const signal = AbortSignal.timeout(2_000);"))).toHaveLength(1);
-  });
+  test.each(["setTimeout(act, 1)", "clearTimeout(timer)", "scheduler.wait(1)", "AbortSignal.timeout(1)"])(
+    "are found in %s",
+    (call) => {
+      expect(nativeTimers(file("edge/a.worker.ts", `${call};`))).toHaveLength(1);
+    },
+  );
 });

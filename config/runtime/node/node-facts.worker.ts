@@ -43,15 +43,24 @@ export async function nodeFacts(env: Environment, after: After): Promise<NodeFac
 /** Rounds of the computation: 10 to 30 ms on an idle processor. */
 const ROUNDS = 10_000_000;
 
+/** The result of the last computation. It is kept, so that the loop is not optimized away. */
+let computed = 1;
+
+/** Keeps the processor busy. */
+export function keepBusy(rounds: number): void {
+  let hash = computed | 1;
+  for (let round = 0; round < rounds; round++) hash = Math.imul(hash ^ (hash >>> 15), 0x45d9f3b);
+  computed = hash;
+}
+
 async function compute(
   after: After,
 ): Promise<{ readonly clock: NodeFacts["clock"]; readonly computationMillis: Millis }> {
   const before = Date.now();
-  let hash = before | 1;
-  for (let round = 0; round < ROUNDS; round++) hash = Math.imul(hash ^ (hash >>> 15), 0x45d9f3b);
+  keepBusy(ROUNDS);
   const ended = Date.now();
-  // The result is used, so that the loop is not optimized away; the timer lets a clock that stood still catch up.
-  await new Promise<void>((resolve) => after(millis(hash === 0 ? 1 : 0), resolve));
+  // The timer lets a clock that stood still catch up.
+  await new Promise<void>((resolve) => after(millis(0), resolve));
   const clock = ended > before ? "advances" : "stands";
   return { clock, computationMillis: millis((clock === "advances" ? ended : Date.now()) - before) };
 }

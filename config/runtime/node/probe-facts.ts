@@ -63,7 +63,19 @@ export interface ProbedCalls {
   readonly error?: string | undefined;
 }
 
+/** What an object's clock showed after a computation had made a timer of 1 ms late. All count from the timer's start. */
+export interface ProbedClock {
+  /** In the timer's callback. */
+  readonly inTimerMillis: number;
+  /** In the next event, after a second overdue timer was cleared. */
+  readonly afterTimerMillis: number;
+  /** After a call to another object, less the time of such a call. */
+  readonly passedMillis: number;
+}
+
 export interface ProbeFacts {
+  /** One for each trial. */
+  readonly clock: ProbedClock[] | ProbeFault;
   /** Nested calls. It counts invocations, including the Worker's own. */
   readonly chain: ProbedCalls | ProbeFault;
   /** Round trips between two objects, one after another. */

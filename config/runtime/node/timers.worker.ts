@@ -8,7 +8,8 @@ import { RequestClock, type RequestClockPorts } from "../request-clock.ts";
 import { type After, Timers } from "../timers.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../units.ts";
 
-const NATIVE: RequestClockPorts = {
+/** The platform's own. Only the probe of `meridian doctor` uses them directly. */
+export const NATIVE_TIMERS: RequestClockPorts = {
   now: () => epochMillis(Date.now()),
   start(delay, fire) {
     const timer = setTimeout(fire, delay);
@@ -20,13 +21,13 @@ const NATIVE: RequestClockPorts = {
 
 const requestClocks = new AsyncLocalStorage<RequestClock>();
 
-const ownClock = (): RequestClock => requestClocks.getStore() ?? new RequestClock(NATIVE);
+const ownClock = (): RequestClock => requestClocks.getStore() ?? new RequestClock(NATIVE_TIMERS);
 
 /** Runs a request of a stateless Worker, and all that it causes, with a clock that its timers do not hold back. */
 export const withRequestClock = <Result>(serve: () => Result): Result => requestClocks.run(ownClock(), serve);
 
 /** The time of this process, which may be wrong: the local run can set it so (edge/local/local-clock.worker.ts). */
-export const now = (): EpochMillis => requestClocks.getStore()?.now() ?? NATIVE.now();
+export const now = (): EpochMillis => requestClocks.getStore()?.now() ?? NATIVE_TIMERS.now();
 
 /** Timers of one request of a stateless Worker. */
 export const after: After = (delay, act) => ownClock().after(delay, act);
@@ -41,7 +42,7 @@ export function objectTimers(tick?: Millis): After {
 }
 
 /** The timers of one Durable Object instance. Create them once, in its constructor, and use no others in it. */
-export const timersOfObject = (): Timers => new Timers(NATIVE);
+export const timersOfObject = (): Timers => new Timers(NATIVE_TIMERS);
 
 /**
  * Runs `act` with a signal that aborts after `delay` milliseconds, and ends the timer together with `act`. The timer of

@@ -58,6 +58,7 @@ export const probesRequestSchema = z
 const orFault = <Schema extends z.ZodType>(schema: Schema) => z.union([schema, z.object({ fault: z.string() })]);
 const replySchema = orFault(z.object({ status: z.int(), fields: z.record(z.string(), z.string()) }));
 const callsSchema = orFault(z.object({ reached: z.int(), error: z.string().optional() }));
+const clockSchema = z.object({ inTimerMillis: z.number(), afterTimerMillis: z.number(), passedMillis: z.number() });
 const overrideSchema = z.object({ with: z.array(replySchema), without: replySchema });
 
 export const probesSchema = z
@@ -65,6 +66,10 @@ export const probesSchema = z
     acceptEncoding: z
       .object({ field: z.string().optional(), client: z.string().optional() })
       .meta({ description: "This request's Accept-Encoding as the Worker sees it, and cf.clientAcceptEncoding" }),
+    clock: orFault(z.array(clockSchema)).optional().meta({
+      description:
+        "For each trial, an object's clock in a late timer's callback, in the next event, and after a call. Earlier releases leave it out",
+    }),
     chain: callsSchema.meta({
       description: "How many invocations nested calls reached, and the error that ended them",
     }),

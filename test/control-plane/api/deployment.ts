@@ -258,7 +258,7 @@ export class Deployment {
       },
       probe: (_region, urls) => {
         const fault = { fault: "there is no platform here" };
-        const calls = { chain: fault, roundTrips: fault, callsAtOnce: fault };
+        const calls = { clock: fault, chain: fault, roundTrips: fault, callsAtOnce: fault };
         return Promise.resolve({ ...calls, fetchMillis: fault, urls: urls.map(() => fault) });
       },
       now: () => this.time,

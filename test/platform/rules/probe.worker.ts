@@ -30,6 +30,16 @@ async function probe(request: Request, env: Environment, storage?: DurableObject
       // Each call is to the object itself, and has ended before the next one begins.
       for (let call = 0; call < count; call++) await env.SHARD.getByName(url).fetch("https://node/visits");
       return new Response("done");
+    case "late-timer": {
+      // Reports whether the clock is behind in a late timer's callback, in a microtask after it, and in a later event.
+      const startedAt = Date.now();
+      const isBehind = (): boolean => Date.now() - startedAt < count;
+      const fired = new Promise<boolean>((resolve) => setTimeout(() => resolve(isBehind()), 1));
+      while (performance.now() - startedAt <= count + 1);
+      const early = [await fired, isBehind()];
+      await (await fetch(url)).text();
+      return Response.json([...early, isBehind()]);
+    }
     case "row":
       storage?.sql.exec("CREATE TABLE IF NOT EXISTS rows (body BLOB)");
       storage?.sql.exec("INSERT INTO rows VALUES (?)", new ArrayBuffer(count));

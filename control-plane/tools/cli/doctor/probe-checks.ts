@@ -6,6 +6,7 @@ import { LIMITS } from "../../../../config/limits.ts";
 import { lossText, lostFields } from "../../../../config/runtime/lost-fields.ts";
 import {
   PROBE_REQUESTS,
+  type ProbedClock,
   type ProbedReply,
   type ProbedResponse,
   type ProbedUrl,
@@ -59,6 +60,7 @@ export function checkProbes(facts: PlatformFacts): CheckResult[] {
   });
   const origins = [...new Set(urls.map(({ origin }) => origin))];
   return [
+    checkClock(probes),
     checkDepth(probes),
     checkCalls(probes),
     checkFetches(probes),
@@ -71,6 +73,37 @@ export function checkProbes(facts: PlatformFacts): CheckResult[] {
       ),
     ),
   ];
+}
+
+/** Shorter times say more about the runtime than about waiting. */
+const MEASURABLE_MILLIS = 20;
+
+/** The probe's timers are due after 1 and 2 ms. A reading up to this may be theirs. */
+const HELD_MILLIS = 5;
+
+/** A slow call makes the time that has passed look longer. So one trial in which the clock caught up is enough. */
+function checkClock({ clock }: Probes): CheckResult {
+  const check = "late timers";
+  if (clock === undefined) return unsettled(check, "the CDN has no such probe", OLDER_RELEASE);
+  if ("fault" in clock) return unsettled(check, `a probe failed: ${clock.fault}`);
+  const trials = clock.filter(({ passedMillis }) => passedMillis >= MEASURABLE_MILLIS);
+  const [first] = trials;
+  if (first === undefined) return unsettled(check, "the clock did not show the time of a computation");
+  const isStuck = ({ afterTimerMillis }: ProbedClock): boolean => afterTimerMillis <= HELD_MILLIS;
+  const shown = ({ afterTimerMillis, passedMillis }: ProbedClock): string =>
+    `it showed ${afterTimerMillis} of ${passedMillis} ms`;
+  if (trials.length === clock.length && trials.every(isStuck))
+    return problem(
+      check,
+      `hold an object's clock back, and it does not catch up: ${shown(first)}`,
+      "Under load, a purge may be reported as complete too early. Report this to Meridian's maintainers",
+    );
+  const caughtUp = trials.find(({ afterTimerMillis, passedMillis }) => afterTimerMillis >= passedMillis / 2);
+  if (caughtUp === undefined || trials.some(isStuck))
+    return unsettled(check, `the clock caught up only in part: ${shown(trials.find(isStuck) ?? first)}`);
+  return trials.some(({ inTimerMillis }) => inTimerMillis <= HELD_MILLIS)
+    ? ok(check, `hold an object's clock back, and it catches up: ${shown(caughtUp)}`)
+    : ok(check, "do not hold an object's clock back");
 }
 
 /** The documented limit, for which Meridian's calls are designed. */
@@ -108,9 +141,6 @@ function checkCalls({ callsAtOnce }: Probes): CheckResult {
   if (callsAtOnce >= LIMITS.probeBurst) return ok(check, `calls to objects do not count: ${callsAtOnce} wait at once`);
   return warning(check, `calls to objects count, and a whole object has ${callsAtOnce} at once`, MORE_SHARDS);
 }
-
-/** Shorter times say more about the runtime than about waiting. */
-const MEASURABLE_MILLIS = 20;
 
 /** A request that has waited for a connection takes about twice as long as the fastest one. */
 function checkFetches({ fetchMillis }: Probes): CheckResult {

@@ -17,6 +17,10 @@ const reply = (status: number, fields: ProbedResponse["fields"] = { etag: '"1"' 
 const all = (fields?: ProbedResponse["fields"]): ProbedReply[] =>
   [200, 200, 200, 206].map((status) => reply(status, fields));
 
+/** Trials of a clock that a late timer holds: what it showed afterwards, and the time that had passed. */
+const trials = (...times: readonly (readonly [number, number])[]): Probes["clock"] =>
+  times.map(([afterTimerMillis, passedMillis]) => ({ inTimerMillis: 1, afterTimerMillis, passedMillis }));
+
 interface Seen extends Partial<Probes>, Partial<UrlProbe> {
   readonly path?: string;
   readonly direct?: DirectReplies;
@@ -29,6 +33,7 @@ const faultsOf = (results: readonly CheckResult[]): string[] =>
 function judge({ path = "/a.css", direct = { replies: all() }, replies = all(), override, ...seen }: Seen): string[] {
   const probes: Probes = {
     acceptEncoding: { field: "br, gzip", client: "identity" },
+    clock: trials([52, 53]),
     chain: { reached: 16, error: TOO_DEEP },
     roundTrips: { reached: 7, error: TOO_DEEP },
     callsAtOnce: 8,
@@ -44,6 +49,7 @@ const tagged = { etag: '"1"', "cache-tag": "a" };
 
 test.each<[string, Seen]>([
   ["a platform as Meridian expects it", {}],
+  ["one slow call beside a clock that catches up", { clock: trials([50, 400], [50, 51]) }],
   ["a longer chain", { chain: { reached: 32, error: TOO_DEEP } }],
   ["removed tags that another field has too", { direct: { replies: all({ ...tagged, "surrogate-key": "a" }) } }],
   ["an origin that ignores ranges", { replies: all().fill(reply(200)), direct: { replies: all().fill(reply(200)) } }],
@@ -54,6 +60,16 @@ test.each<[string, Seen]>([
 });
 
 test.each<[Seen, string]>([
+  [{ clock: trials([1, 50], [2, 50]) }, "problem late timers: hold an object's clock back, and it does not catch up"],
+  [{ clock: trials([1, 50], [50, 50]) }, "warning late timers: could not be settled, because the clock caught up only"],
+  [
+    { clock: trials([20, 90], [20, 80]) },
+    "warning late timers: could not be settled, because the clock caught up only",
+  ],
+  [{ clock: trials([1, 2], [1, 40]) }, "warning late timers: could not be settled"],
+  [{ clock: trials([1, 2]) }, "warning late timers: could not be settled, because the clock did not show"],
+  [{ clock: undefined }, "warning late timers: could not be settled, because the CDN has no such probe"],
+  [{ clock: { fault: "a probe has no path /clock" } }, "warning late timers: could not be settled, because a probe"],
   [{ chain: { reached: 15, error: TOO_DEEP } }, "warning call depth: a chain ends after 15"],
   [{ chain: { reached: 9, error: "Network connection lost." } }, "warning call depth: could not be settled"],
   [{ roundTrips: { fault: "the time is up" } }, "warning call depth: could not be settled"],

@@ -1,0 +1,43 @@
+// Probes an object's clock for `meridian doctor`. Meridian relies on two things when a timer is late: the event after
+// the timer's callback has the true time, and so has a reading after an overdue timer was cleared
+// (config/runtime/timers.ts, config/runtime/request-clock.ts). A computation makes two timers late, and calls to another
+// object then show how much time has really passed. It observes, and judges nothing.
+
+import { keepBusy } from "../../config/runtime/node/node-facts.worker.ts";
+import type { ProbedClock } from "../../config/runtime/node/probe-facts.ts";
+import { NATIVE_TIMERS } from "../../config/runtime/node/timers.worker.ts";
+import { millis } from "../../config/runtime/units.ts";
+
+/** One slow call must not decide the result. */
+const TRIALS = 3;
+/** Steps of each computation: 30 to 90 ms on an idle processor. */
+const STEPS = 30_000_000;
+
+/** `call` sends a message to another object. Neither it nor anything else in this object may start a timer. */
+export async function probeClock(call: () => Promise<unknown>): Promise<ProbedClock[]> {
+  const trials: ProbedClock[] = [];
+  // The first call starts the other object.
+  await call();
+  while (trials.length < TRIALS) trials.push(await trial(call));
+  return trials;
+}
+
+async function trial(call: () => Promise<unknown>): Promise<ProbedClock> {
+  const { now, start, nextEvent } = NATIVE_TIMERS;
+  const startedAt = now();
+  const { promise, resolve } = Promise.withResolvers<Omit<ProbedClock, "passedMillis">>();
+  start(millis(1), () => {
+    const inTimerMillis = now() - startedAt;
+    nextEvent(() => {
+      clearSecond();
+      resolve({ inTimerMillis, afterTimerMillis: now() - startedAt });
+    });
+  });
+  const clearSecond = start(millis(2), () => undefined);
+  keepBusy(STEPS);
+  const readings = await promise;
+  await call();
+  const calledAt = now();
+  await call();
+  return { ...readings, passedMillis: calledAt - startedAt - (now() - calledAt) };
+}
