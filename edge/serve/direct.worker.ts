@@ -8,7 +8,7 @@ import { LIMITS } from "../../config/limits.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { perEdge } from "../../config/runtime/node/per-edge.worker.ts";
-import { after, now, objectTimers } from "../../config/runtime/node/timers.worker.ts";
+import { after, bodyTimers, now } from "../../config/runtime/node/timers.worker.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Origin } from "../../config/schema/schema.ts";
@@ -113,7 +113,7 @@ function clientFor(env: Environment, name: string, origin: Origin | undefined, t
     gather: (body) => ({ body: Promise.resolve(body), cancel: () => void body.cancel().catch(() => undefined) }),
     count: (metric) => noteTransition(tally, name, metric),
     // A body needs a timer for each piece, so each exchange has timers that share ticks (config/runtime/timers.ts).
-    send: (request) => originSender(env, name, origin, objectTimers(millis(ORIGIN_LIMITS.directTickMillis)))(request),
+    send: (request) => originSender(env, name, origin, bodyTimers(millis(ORIGIN_LIMITS.directTickMillis)))(request),
   });
   clients.set(name, { origin, client, madeAt: now() });
   return client;

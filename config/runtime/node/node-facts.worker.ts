@@ -7,7 +7,7 @@ import { epochMillis, type Millis, millis } from "../units.ts";
 import type { Environment } from "./environment.worker.ts";
 import type { NodeFacts, NodeTime } from "./node-facts.ts";
 import { configOf, ownRegion } from "./nodes.worker.ts";
-import { after as ownAfter, within } from "./timers.worker.ts";
+import { within } from "./timers.worker.ts";
 
 let isolate: string | undefined;
 
@@ -15,7 +15,7 @@ let isolate: string | undefined;
 export const isolateName = (): string => (isolate ??= crypto.randomUUID());
 
 /** The answer to a request for a node's facts or its time; undefined for any other path. */
-export async function answerFacts(path: string, env: Environment, after = ownAfter): Promise<Response | undefined> {
+export async function answerFacts(path: string, env: Environment, after: After): Promise<Response | undefined> {
   if (path === "/time") return Response.json({ now: epochMillis(Date.now()) } satisfies NodeTime);
   return path === "/facts" ? Response.json(await nodeFacts(env, after)) : undefined;
 }

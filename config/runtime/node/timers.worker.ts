@@ -36,7 +36,7 @@ export const after: After = (delay, act) => ownClock().after(delay, act);
 export const sleep = (delay: number): Promise<void> => new Promise((resolve) => void after(millis(delay), resolve));
 
 /** Timers that share ticks, for a request of a stateless Worker that needs one for each piece of a body. */
-export function objectTimers(tick?: Millis): After {
+export function bodyTimers(tick: Millis): After {
   const clock = ownClock();
   return new Timers({ now: () => clock.now(), start: clock.after, nextEvent: (act) => act() }, tick).after;
 }
