@@ -177,7 +177,7 @@ class RouteReport {
   async #send(region: RegionId, report: ChangeReport): Promise<"confirmed" | "delayed" | "missed"> {
     const { health, now, send } = this.#edge;
     const sentAt = now();
-    const reply = await send(region, report, health.asked(region, sentAt));
+    const reply = await send(region, report, health.notified(region, sentAt));
     if (reply === "lost") health.failed(region, now());
     else health.answered(region, { sentAt, at: now() });
     if (typeof reply === "string") return "missed";

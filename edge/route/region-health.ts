@@ -63,6 +63,18 @@ export class RegionHealth {
     return millis(isSuspect ? EDGE_LIMITS.suspectPatienceMillis : LIMITS.aliveProbeAfterMillis);
   }
 
+  /**
+   * Like `asked`, for a message whose answer shows only that the region is alive. It cannot end the pause of a slow
+   * region, so it does not begin the next one either: a region that gets nothing else would be avoided for ever.
+   */
+  notified(region: RegionId, now: EpochMillis): Millis {
+    const known = this.#of(region);
+    const { pause } = known;
+    const patience = this.asked(region, now);
+    if (pause?.because === "slow") known.pause = pause;
+    return patience;
+  }
+
   /** Records that the region answered, which ends its pause unless the region is still slow. */
   answered(region: RegionId, { sentAt, at, onTheWay }: Heard): void {
     const known = this.#of(region);

@@ -199,6 +199,19 @@ describe("a lost region", () => {
   });
 });
 
+test("a slow region is skipped during its pause, and writes do not prolong that", async () => {
+  const edge = new Edge();
+  const answer = (onTheWay: number) =>
+    edge.health.answered("wnam", { sentAt: edge.now, at: edge.now, onTheWay: millis(onTheWay) });
+  answer(10);
+  answer(5_000);
+  edge.now = addMillis(edge.now, millis(EDGE_LIMITS.verySlowForMillis));
+  answer(5_000);
+  expect([await edge.post("/a"), edge.sent]).toEqual(["invalidation-delayed", "enam apac apac(purge for wnam) | oc"]);
+  edge.now = addMillis(edge.now, millis(EDGE_LIMITS.regionAvoidedMillis));
+  expect([await edge.post("/b"), await edge.post("/c")]).toEqual([undefined, undefined]);
+});
+
 test("a change that a shard of release 0.4.0 drops for its rate is handed to the next region", async () => {
   const edge = new Edge();
   edge.failures = { apac: "invalidation-limited" };
