@@ -146,8 +146,9 @@ export function lessonOf(answer: StoreResponse, visitor: VisitorFacts, policy: P
     return lacksAny(visitor, unless) ? { kind: "private", reason, unless } : { kind: "private", reason };
   }
   const stored = { ...response, terms: decision.terms };
-  // Fields that `Vary` names are remembered apart, so that each request which they send to the origin is counted.
-  const reason = objectionTo(stored, { ...visitor, parameters: [], clientFields: [] }, policy);
+  // A withheld field is remembered by its name (request/withheld.ts), so that each request which it costs is counted.
+  const clientFields = visitor.isForwarded ? visitor.clientFields : [];
+  const reason = objectionTo(stored, { ...visitor, parameters: [], clientFields }, policy);
   return reason === undefined ? { kind: "shareable" } : { kind: "private", reason };
 }
 

@@ -31,6 +31,8 @@ export interface VisitorFacts {
   readonly credentials: readonly string[];
   /** The fields in which Meridian tells the origin about this visitor, beyond the key. They depend on the route alone. */
   readonly clientFields: readonly string[];
+  /** Whether shared fills have these fields too (`forward: "all"`). */
+  readonly isForwarded: boolean;
   /** Its query parameters outside the key, as they are written. */
   readonly parameters: readonly string[];
   /** Another site's page sent it, and the origin decides about CORS. */
@@ -73,6 +75,7 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
     hasOwnCookie,
     credentials,
     clientFields: clientFieldsOf(route),
+    isForwarded: route.forward === "all",
     parameters,
     isCrossOrigin,
     isTrusted:

@@ -62,6 +62,15 @@ describe("the fields that Meridian sets for each client", () => {
       expect(await atOnce(new TwoTiers(route, origin), clients, path)).toEqual(["200 DE", "200 JP", "200 US"]);
     });
 
+    test("a crowd with cookies costs the origin each client's whole request, and no fill", async () => {
+      const world = new TwoTiers(route, origin);
+      await atOnce(
+        world,
+        countries.map((country) => [{ cookie: `seen=${country}` }, { country }] as const),
+      );
+      expect(world.values("cookie")).toEqual(["seen=DE", "seen=JP", "seen=US"]);
+    });
+
     test(`later clients get theirs too, with one request each and the detail ${detail}`, async () => {
       const world = new TwoTiers(route, origin);
       await world.get("/a", {}, "GET", { country: "BR" });
@@ -83,6 +92,9 @@ describe("the fields that Meridian sets for each client", () => {
       varies = true;
       const reload = { "cache-control": "no-cache" };
       expect((await world.get("/a", reload, "GET", { country: "DE" })).text).toBe("DE");
+      const { key } = cacheKey({ url: URL, fields: new Fields() }, routeOf(route));
+      const stored = [world.shard, world.shield].flatMap(({ store }) => store.allAtHand(key));
+      expect(stored.filter(({ response }) => response.fields.has("vary"))).toEqual([]);
     });
   });
 
