@@ -136,8 +136,9 @@ export const routeSchema = z.strictObject({
    */
   notModified: z.enum(["strict", "lenient"]).default("strict"),
   /**
-   * Where a successful unsafe request invalidates responses (RFC 9111 section 4.4, RFC 9875): in its own region and at
-   * the shield, or `everywhere`, as a purge. Clients that may send such requests can then cause purges, within a rate.
+   * Where a successful unsafe request invalidates responses (RFC 9111 section 4.4, RFC 9875): in its client's regions
+   * and at their shields, or `everywhere`, as a purge. Clients that may send such requests can then cause purges, which
+   * are merged beyond a rate.
    * A group becomes a tag, which invalidates on all hosts: if hosts have different owners, prefix each owner's groups.
    * `never`: responses are stored until they expire or are purged, for an API that purges what it changes.
    */

@@ -71,11 +71,7 @@ function conclude(ports: FillPorts, fill: Fill, answer: UpstreamAnswer): FillRes
   // separately.
   if (answer.facts?.answered.by === "none")
     return relay(ports, fill, fetched, { reason: "shield-error", isShareable: true });
-  if (answer.status === 304 && confirm !== undefined) {
-    if (ownBy === undefined) return mergeConfirmation(ports, fill, confirm, fetched);
-    // The origin has confirmed the response for this client alone.
-    return runFill(ports, { ...fill, confirm: undefined });
-  }
+  if (answer.status === 304 && confirm !== undefined) return mergeConfirmation(ports, fill, confirm, fetched);
   if (ownBy !== undefined) return relay(ports, fill, fetched, { reason: ownBy, isShareable: false });
   // mutant: scout-stored
   if (fill.own !== undefined) return relay(ports, fill, fetched, { reason: whyOwn(fill, answer), isShareable: false });
