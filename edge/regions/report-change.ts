@@ -74,7 +74,9 @@ function partsOf({ change, config, route }: MadeChange): Part[] {
   };
   for (const url of change.urls) {
     const readers = [...readingRoutes(config.routes, url)].filter((reader) => reader !== undefined);
-    for (const reader of readers.length > 0 ? readers : [route]) add(reader, [url], []);
+    // Conditions may give a URL routes with and without residency. A bound request's URL then stays in its regions.
+    const bound = route.residency === undefined ? [] : readers.filter(({ residency }) => residency !== undefined);
+    for (const reader of [bound, readers].find(({ length }) => length > 0) ?? [route]) add(reader, [url], []);
   }
   // The response of any route may belong to a group.
   const caching = config.routes.filter(({ mode, wasCached }) => mode === "cache" || wasCached);
@@ -164,7 +166,10 @@ class RouteReport {
     const all = [...this.#edge.choicesFor(reader), ...(Object.keys(config.regions) as RegionId[])];
     const avoided = this.#edge.health.unhealthy(this.#edge.now());
     const isLast = (region: RegionId): number => (missed.includes(region) || avoided.has(region) ? 1 : 0);
-    const regions = [...new Set(all)].sort((one, other) => isLast(one) - isLast(other));
+    const allowed = route.residency && reader.residency;
+    const regions = [...new Set(all)]
+      .filter((region) => allowed?.includes(region) ?? true)
+      .sort((one, other) => isLast(one) - isLast(other));
     // Shards of release 0.4.0 know only the extent.
     const report = { v: 1, ...change, route: route.name, extent: "everywhere", owed: { extent, missed } } as const;
     for (const region of regions.slice(0, EDGE_LIMITS.regionAttempts)) {

@@ -82,7 +82,7 @@ export class ShardCore {
     };
     this.#large = new LargeObjects({ ...this.#ports, ...ways }, this.#judge);
     this.#flights = new Flights({ ...this.#ports, large: this.#large, wholeUpTo: this.#large.wholeUpTo });
-    this.#changes = new Changes(ports);
+    this.#changes = new Changes(ports, ports.config.routes);
     this.#releaser = new Releaser(ports, this.#judge, this.#large);
   }
 

@@ -6,11 +6,12 @@ import { groupsIn } from "../../config/runtime/tag-fields.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
+import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import { widened } from "../../control-plane/purge/widen.ts";
 import type { OwedChange, OwedResponse } from "../../control-plane/purge/wire.ts";
 import type { Fields } from "../http/fields.ts";
 import { invalidatedGroups, invalidatedUrls } from "../http/invalidate.ts";
-import { canonicalUrls, earlierUrls, mayBeStored } from "../request/cache-key.ts";
+import { canonicalUrls, earlierUrls, mayBeStored, readingRoutes } from "../request/cache-key.ts";
 import type { Entry } from "../store/entry.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import type { Change, EdgesBefore } from "../tier/wire.ts";
@@ -103,12 +104,14 @@ const FAILURE_WORDS = { accepted: undefined, deferred: "invalidation-delayed", f
 /** Applies changes at one shard. */
 export class Changes {
   readonly #ports: ChangePorts;
+  readonly #routes: readonly Route[];
   /** By the message without its scopes: the latest one, until it is answered, and the one that waits to be sent. */
   readonly #latest = new Map<string, Promise<HandedOver>>();
   readonly #unsent = new Map<string, Batch>();
 
-  constructor(ports: ChangePorts) {
+  constructor(ports: ChangePorts, routes: readonly Route[]) {
     this.#ports = ports;
+    this.#routes = routes;
   }
 
   /**
@@ -130,7 +133,9 @@ export class Changes {
   #handOver(change: Change, kind: Omit<OwedChange, "v" | "scopes">): Promise<HandedOver> {
     const key = JSON.stringify([kind.by, kind.extent, kind.missed]);
     const batch = this.#unsent.get(key) ?? this.#begin(key, kind);
-    batch.scopes = widened([...batch.scopes, ...scopesOf(change)]);
+    // A route that says `everywhere` has chosen to publish its URLs.
+    const scopes = scopesOf(change).map((scope) => (kind.extent === "region" ? concealed(scope, this.#routes) : scope));
+    batch.scopes = widened([...batch.scopes, ...scopes]);
     return batch.outcome;
   }
 
@@ -157,6 +162,20 @@ const scopesOf = ({ urls, groups }: Change): Scope[] => [
   ...urls.map((url) => ({ kind: "url", url }) as const),
   ...groups.map((tag) => ({ kind: "tag", tag }) as const),
 ];
+
+/**
+ * A purge reaches every region. So a URL with residency is replaced by its longest prefix that the configuration names.
+ */
+function concealed(scope: Scope, routes: readonly Route[]): Scope {
+  if (scope.kind !== "url") return scope;
+  const bound = [...readingRoutes(routes, scope.url)].filter((route) => route?.residency !== undefined);
+  if (bound.length === 0) return scope;
+  const patterns = bound.flatMap((route) => route?.match.paths ?? []);
+  const [root = scope.url, ...deeper] = purgeTarget(scope.url, []).prefixes;
+  const isNamed = (prefix: string): boolean =>
+    patterns.some((paths) => paths.startsWith(prefix.slice(root.length - 1)));
+  return { kind: "prefix", prefix: deeper.findLast(isNamed) ?? root };
+}
 
 // The URLs that a SvelteKit form changes besides its target. A form of `/news` posts to `/news?/save`, and the router
 // then loads `/news/__data.json`, so RFC 9111 section 4.4 alone would show the author the old page. **Decided: other

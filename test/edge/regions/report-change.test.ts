@@ -229,6 +229,13 @@ describe("a request that passes a shard", () => {
     expect(edge.notifiedOf("/people/1")).toEqual(["enam", "wnam", "apac", "oc"]);
   });
 
+  test("names a URL with residency to no other region, even if its own is lost", async () => {
+    const edge = new Edge();
+    edge.lost = ["eeur"];
+    expect((await edge.pass("/account/1", {}))?.at(-1)).toContain("invalidation-failed");
+    expect(new Set(edge.notifiedOf("/account/1"))).toEqual(new Set(["eeur"]));
+  });
+
   test("says if that is delayed", async () => {
     const edge = new Edge();
     edge.lost = ["apac"];

@@ -155,10 +155,13 @@ describe("everywhere", () => {
 
   test("changes that arrive while a message to the hub is under way share the next, and none is dropped", async () => {
     const sent: { readonly scopes: readonly Scope[]; readonly answer: (outcome: HandedOver) => void }[] = [];
-    const changes = new Changes({
-      invalidate: async () => "done",
-      purgeEverywhere: ({ scopes }) => new Promise((answer) => sent.push({ scopes, answer })),
-    });
+    const changes = new Changes(
+      {
+        invalidate: async () => "done",
+        purgeEverywhere: ({ scopes }) => new Promise((answer) => sent.push({ scopes, answer })),
+      },
+      [],
+    );
     const settle = () => new Promise((resolve) => setImmediate(resolve));
     const apply = (index: number) =>
       changes.apply({ ...changeTo(`${SITE}/${index}`), route: "pages", extent: "everywhere" });
@@ -182,6 +185,18 @@ describe("everywhere", () => {
     expect(told(world)).toEqual([[{ kind: "url", url: "http://site.test/a" }]]);
     world.takesPurges = false;
     expect(await post(world, "/a", 200, {})).toContain("detail=invalidation-failed");
+  });
+
+  test.each([
+    [["/account/*"], "/account/"],
+    [["/acc*"], "/"],
+    [undefined, "/"],
+  ])("such a purge names no more of a URL with residency than the paths %j do", async (paths, prefix) => {
+    const bound = { name: "pages", origin: "shop", match: { paths }, residency: ["weur" as const] };
+    const world = new ShardWorld({ ...CONFIG, routes: [bound] });
+    world.hasLostShard = true;
+    await post(world, "/account/alice?card=1", 200, {});
+    expect(told(world)).toEqual([[{ kind: "prefix", prefix: `http://site.test${prefix}` }]]);
   });
 
   test("an unreachable hub does not fail the request, and the response reports it", async () => {
