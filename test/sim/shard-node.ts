@@ -68,6 +68,8 @@ export interface Isolate {
   readonly permits: CopyPermits;
   knowledge: IsolateKnowledge | undefined;
   versions: KnownVersions | undefined;
+  /** When one of its shards last requested a lease and got none. The others then do not wait for one either. */
+  unleasedAt: number;
 }
 
 let isolates = 0;
@@ -81,6 +83,7 @@ export const newIsolate = (capacity: number, lists: ListsPlan = {}): Isolate => 
     permits: new CopyPermits(lists),
     knowledge: undefined,
     versions: undefined,
+    unleasedAt: Number.NEGATIVE_INFINITY,
   };
 };
 
@@ -211,8 +214,6 @@ export class Instance {
   readonly versions: ShardVersions<Handler>;
   readonly shelf: Shelf;
   readonly memory = new ObjectMemory();
-  /** When it last requested a lease and got none. */
-  unleasedAt = Number.NEGATIVE_INFINITY;
   readonly #site: Site;
   readonly #around: ShardSurroundings;
   readonly #isolate: Isolate;
@@ -247,7 +248,7 @@ export class Instance {
         } as const;
         const news = site.within(this.life, "sync", around.sync(region, message), SHARD_LIMITS.syncTimeoutMillis);
         const unleased = (): void => {
-          this.unleasedAt = site.around.scheduler.now;
+          isolate.unleasedAt = site.around.scheduler.now;
         };
         news.then(({ leaseMillis, pending }) => (leaseMillis ?? pending) === undefined && unleased(), unleased);
         return news;
@@ -347,6 +348,10 @@ export class Instance {
       purgeEverywhere: async () => "failed",
     });
     return { core, negotiation };
+  }
+
+  get unleasedAt(): number {
+    return this.#isolate.unleasedAt;
   }
 
   get flights(): number {

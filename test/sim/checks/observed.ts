@@ -6,6 +6,6 @@ import type { Life } from "../links.ts";
 export interface ObservedShard {
   readonly life: Life;
   readonly knowledge: Knowledge;
-  /** The last time at which it requested a lease and got none. */
+  /** The last time at which a shard of its isolate requested a lease and got none. */
   readonly unleasedAt: number;
 }
