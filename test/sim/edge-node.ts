@@ -22,15 +22,17 @@ import type { ChangeChecks } from "./checks/changes.ts";
 import type { CopyChecks } from "./checks/copies.ts";
 import type { ReleaseChecks } from "./checks/releases.ts";
 import type { SharingChecks, Visit } from "./checks/sharing.ts";
+import type { Accepted } from "./codings.ts";
+import { CUSTOMERS, fieldsOf, type Selector } from "./customers.ts";
 import { UnreliableStore } from "./data-centre.ts";
 import { Life } from "./links.ts";
 import { type Origin, urlOf } from "./origin.ts";
 import type { EdgesPlan } from "./plan.ts";
-import { letGo, received } from "./sent.ts";
+import { asWhole, letGo, received } from "./sent.ts";
 import type { ShardNode } from "./shard-node.ts";
-import type { Site } from "./site.ts";
+import type { NodeClock, Site } from "./site.ts";
 import { EdgeVersion } from "./versions.ts";
-import { requestOf, type VisitorKind } from "./visitors.ts";
+import { type HttpRequest, requestOf, type VisitorKind } from "./visitors.ts";
 
 /** A client's request. */
 export interface Wish {
@@ -38,6 +40,9 @@ export interface Wish {
   /** A browser with analytics cookies if absent. */
   readonly visitor?: VisitorKind;
   readonly language: "en" | "de" | undefined;
+  /** See `Step`. */
+  readonly accepts?: Accepted;
+  readonly customer?: number;
   /** The id of a purge that the response must include. */
   readonly minPurge: string | undefined;
   readonly leavesAfter: number | undefined;
@@ -58,6 +63,7 @@ export interface EdgeSurroundings {
   readonly edges?: EdgesPlan | undefined;
   /** See `Plan`. */
   readonly coalesces?: boolean | undefined;
+  readonly selector?: Selector | undefined;
   config(): Config;
   /** Whether versions of the configuration are applied in this run. */
   readonly hasVersions?: boolean;
@@ -83,6 +89,8 @@ export class EdgeNode {
   prefers: RegionId;
   readonly #around: EdgeSurroundings;
   readonly #life: Life;
+  /** One for all requests, so the timers of each hold back the others' readings, too. */
+  readonly #clock: NodeClock;
   readonly #isolates: EdgeIsolate[] = [];
   #started = 0;
   readonly #store: UnreliableStore | undefined;
@@ -96,6 +104,7 @@ export class EdgeNode {
     this.site = site;
     this.#around = around;
     this.#life = new Life(site.region, `edge:${site.region}`);
+    this.#clock = site.clockOf(this.#life);
     this.prefers = site.region;
     this.#chance = site.around.chances.of(`spread ${site.region}`);
     const { chances, scheduler } = site.around;
@@ -116,7 +125,7 @@ export class EdgeNode {
     if (running !== undefined) return running;
     this.#started += 1;
     const name = `isolate ${this.#started}`;
-    const isolate = { name, asker: new RegionAsker(this.site.now), version: new EdgeVersion(this.site, this.#life) };
+    const isolate = { name, asker: new RegionAsker(this.#clock.now), version: new EdgeVersion(this.site, this.#life) };
     this.#isolates[place] = isolate;
     return isolate;
   }
@@ -146,18 +155,18 @@ export class EdgeNode {
   async #serve(isolate: EdgeIsolate, client: Client, wish: Wish, signal: Cancellation): Promise<void> {
     const { asker } = isolate;
     const config = this.#around.hasVersions ? await this.#present(isolate) : this.#around.config();
-    const visit = this.#visitOf(client, wish);
-    const { url, fields } = visit;
-    const arrivedAt = this.site.now();
+    const { url, fields } = this.#requestOf(client, wish);
+    const customer = wish.customer === undefined ? undefined : CUSTOMERS[wish.customer];
+    const arrivedAt = this.#clock.now();
     const admitted = admit({
       method: "GET",
       url,
       fields,
       cf: undefined,
-      assertedAddress: undefined,
+      assertedAddress: customer?.address,
       local: true,
       region: this.prefers,
-      countryOf: () => undefined,
+      countryOf: () => customer?.country,
       config,
     });
     if (admitted.kind === "refused") throw new Error(admitted.detail);
@@ -172,10 +181,13 @@ export class EdgeNode {
       arrivedAt,
       sharing: { referable: true },
     } as const;
+    const { object, visitor: kind = "analytics" } = wish;
+    const { id, askedAt } = client;
+    const visit: Visit = { id, kind, region: this.site.region, object, askedAt, url, fields: asWhole(serving) };
     const served = await asker.ask(serving, {
       ...this.#ports,
       crowds: this.#around.coalesces
-        ? { after: this.site.after(this.#life), waitUntil: () => undefined, signal: () => signal }
+        ? { after: this.#clock.after, waitUntil: () => undefined, signal: () => signal }
         : undefined,
       copies: {
         renew: (to, request) => this.#askForLease(to, request),
@@ -228,12 +240,19 @@ export class EdgeNode {
     }
   }
 
-  #visitOf({ id, askedAt }: Client, { object, visitor: kind = "analytics", language, minPurge }: Wish): Visit {
+  #requestOf({ id }: Client, wish: Wish): HttpRequest {
+    const { object, visitor: kind = "analytics", language, minPurge, accepts, customer } = wish;
+    const { selector } = this.#around;
     const { url, fields } = requestOf(kind, hash32(id), urlOf(object));
     if (language === undefined || kind === "program") fields.delete("accept-language");
     else fields.set("accept-language", language);
     if (minPurge !== undefined) fields.set("meridian-min-purge", minPurge);
-    return { id, kind, region: this.site.region, object, askedAt, url, fields };
+    if (accepts !== undefined) fields.set("accept-encoding", accepts);
+    if (selector === undefined || customer === undefined) return { url, fields };
+    // It would decide about the device.
+    fields.delete("sec-ch-ua-mobile");
+    for (const [name, value] of fieldsOf(customer, selector)) fields.set(name, value);
+    return { url, fields };
   }
 
   /** Follows a referral by `region`, and reports a cacheable response to it, like `edge/serve/serve.worker.ts`. */
@@ -255,7 +274,7 @@ export class EdgeNode {
     if (answer === undefined) return;
     client.status = answer.status;
     sharing.delivered(visit, answer, answer.pieces[0] as Uint8Array);
-    const report = reportOf(serving, answer, this.site.now());
+    const report = reportOf(serving, answer, this.#clock.now());
     if (report !== undefined) await asker.ask(report, this.#ports, region);
   }
 
@@ -306,7 +325,7 @@ export class EdgeNode {
     const other = isSpread ? 1 - shard : shard;
     const request = isSpread ? { ...asked, context: { ...asked.context, askedAs: "replica" as const } } : asked;
     const target = this.#around.shard(region, other).request(request);
-    const requestAt = this.site.now();
+    const requestAt = this.#clock.now();
     const { budgetMillis } = request.context;
     const reached = await this.site.reach(this.#life, "request", target, budgetMillis, letGo, patience);
     if (reached.kind === "late") return reached;
@@ -315,6 +334,6 @@ export class EdgeNode {
     if (answer === undefined) return { kind: "other-release" };
     if (!("status" in answer)) return { kind: "lost" };
     const body = this.site.around.links.carry(from, this.#life, answer.body);
-    return { kind: "answer", answer: received(answer, body, requestAt, this.site.now()) };
+    return { kind: "answer", answer: received(answer, body, requestAt, this.#clock.now()) };
   }
 }

@@ -6,6 +6,7 @@
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
+import { heldClocks, withBusyMachines } from "./busy-machines.ts";
 import { Chance } from "./chance.ts";
 import { crowds, followers, outages } from "./crowds.ts";
 import { edgesOf, withPages } from "./edge-plans.ts";
@@ -16,6 +17,7 @@ import { type Clock, MOST_DRIFT, mixed, type Plan, SAFETY_MILLIS, type Step } fr
 import { idle, ringChanges } from "./ring-changes.ts";
 import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf, several } from "./steps.ts";
 import { changedCopies, lateLeases, slowLeases, storedCopies, unstoredCopies } from "./stored-copies.ts";
+import { customers, withCodings } from "./variants.ts";
 import { versionChanges } from "./version-changes.ts";
 
 export const FAMILIES = [
@@ -53,6 +55,8 @@ export const FAMILIES = [
   "crowds",
   "outages",
   "followers",
+  "customers",
+  "held-clocks",
 ] as const;
 
 /**
@@ -80,6 +84,8 @@ export const FAMILIES = [
  * `long-leases`: an edge gets a long lease right before a purge, while hubs restart or their configuration changes.
  * The families of copies and their leases are described in stored-copies.ts.
  * `followers`: requests wait for each other at a distant edge, while clients change and purge their page.
+ * `customers`: the origin tells clients apart by a field, and their codings differ (variants.ts).
+ * `held-clocks`: late timers hold back the clock of a hub, a shard or an edge during a purge (busy-machines.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
@@ -91,9 +97,10 @@ function familyOf(seed: number): Family {
 
 /** The plan of seed `seed`, of its own family or of `family`. */
 export function planOf(seed: number, family: Family = familyOf(seed)): Plan {
-  if (family === "mixed") return withPages({ ...mixed(seed), ...edgesOf(seed) });
+  if (family === "mixed") return withBusyMachines(withCodings(withPages({ ...mixed(seed), ...edgesOf(seed) })));
   const chance = new Chance(seed);
-  return { ...common(seed, chance), ...edgesOf(seed), ...SITUATIONS[family](chance) };
+  const plan = { ...common(seed, chance), ...edgesOf(seed), ...SITUATIONS[family](chance) };
+  return plan.encodes === undefined ? withCodings(plan) : plan;
 }
 
 /** A run without faults except those that a family adds. */
@@ -122,6 +129,8 @@ type Situation = (chance: Chance) => Partial<Plan>;
 const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
   crowds,
   outages,
+  customers,
+  "held-clocks": (chance) => heldClocks(chance, common(0, chance).links),
   "long-leases": longLeases,
   followers: (chance) => followers(chance, common(0, chance).links),
 

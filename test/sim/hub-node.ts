@@ -2,6 +2,7 @@
 // instance and keeps the disk; a lost disk begins a new incarnation. The log reports every event to the checks when it
 // becomes durable.
 
+import type { After } from "../../config/runtime/timers.ts";
 import { bytes, type EpochMillis, epochMillis, type Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { longLeaseOf } from "../../config/schema/edge-lease.ts";
@@ -223,8 +224,13 @@ export class HubNode {
 
   /** A message to the node, handled by `act`. */
   target<T>(act: (hub: HubCore) => Promise<T>, line?: string): Target<T> {
-    const common = { region: this.site.region, life: () => this.#life, act: () => act(this.core) };
+    const common = { region: this.site.region, life: () => this.#life, act: () => this.#take(act) };
     return line === undefined ? common : { ...common, line };
+  }
+
+  #take<T>(act: (hub: HubCore) => Promise<T>): Promise<T> {
+    const { core } = this;
+    return this.site.take(this.#life as Life, () => act(core));
   }
 
   sync(request: SyncRequest): Target<SyncResponse> {
@@ -240,6 +246,7 @@ export class HubNode {
   #ports(life: Life): HubPorts {
     const { site } = this;
     const { region } = site;
+    const { now, after } = site.clockOf(life);
     const chance = site.around.chances.of(`hub ${region}`);
     return {
       log: this.log,
@@ -266,9 +273,9 @@ export class HubNode {
         },
         dryRun: async () => ({ v: 1, entries: 0, bytes: bytes(0) }),
       },
-      now: site.now,
+      now,
       random: chance.number,
-      timer: (duration) => timer(site.after(life), duration),
+      timer: (duration) => timer(after, duration),
       setAlarm: (at) => this.#setAlarm(at),
       note: ({ by }) => site.around.findings.trace(() => `hub:${region} takes the base of ${by}`),
       sha256: async (text) => text,
@@ -287,7 +294,7 @@ export class HubNode {
       this.#alarm = undefined;
       const { life } = this;
       // A failure caused by a stop is expected.
-      this.#core.alarm().catch((cause) => {
+      this.#take((hub) => hub.alarm()).catch((cause) => {
         if (life?.ended !== true) throw cause;
       });
     };
@@ -296,7 +303,7 @@ export class HubNode {
   }
 }
 
-function timer(after: (delay: number, act: () => void) => () => void, duration: Millis): Timer {
+function timer(after: After, duration: Millis): Timer {
   let off = (): void => undefined;
   const done = new Promise<void>((resolve) => {
     off = after(duration, resolve);

@@ -61,7 +61,7 @@ class World {
       throw cause;
     });
     const around: Surroundings = { scheduler: this.time, links, chances, findings };
-    this.origin = new Origin(KINDS, 0, 0, chances.of("origin"), this.time);
+    this.origin = new Origin({ objects: KINDS, lag: 0, broken: 0 }, chances.of("origin"), this.time);
     const purges = new PurgeChecks(findings, this.time, () => this.origin.versions());
     const hubChecks = new HubChecks(findings, this.time, purges);
     const rules = { servesWhenCutOff: true, otherCache: false };
@@ -91,7 +91,7 @@ class World {
         purgeRecords: 1_000,
         thinks: 20,
         releases,
-        fetches: new FetchChecks(findings, this.time),
+        fetches: new FetchChecks(findings, this.time, this.origin),
         isolate: () => isolate,
         shard,
         sync: (of: RegionId, request: Parameters<HubNode["sync"]>[0]) => (this.hubs.get(of) as HubNode).sync(request),

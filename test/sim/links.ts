@@ -24,6 +24,10 @@ export class Life {
     return this.#ended;
   }
 
+  get isEdge(): boolean {
+    return this.name.startsWith("edge");
+  }
+
   end(): void {
     this.#ended = true;
     for (const listener of [...this.#listeners]) listener();
@@ -217,7 +221,7 @@ export class Links {
 const NEAR_BY = { hub: 1, edge: 1 };
 
 /** Messages from edges have other delays than messages from shards. */
-const pathOf = (from: Life, path: string): string => (from.name.startsWith("edge") ? `edge ${path}` : path);
+const pathOf = (from: Life, path: string): string => (from.isEdge ? `edge ${path}` : path);
 
 const once = (bytes: Uint8Array): ByteSource => {
   let rest: Uint8Array | undefined = bytes.byteLength === 0 ? undefined : bytes;

@@ -14,6 +14,7 @@ export type Read = (fetch: Fetch, request: Fields) => OriginAnswer;
 interface Stored {
   readonly answer: OriginAnswer;
   readonly fetch: Fetch;
+  readonly request: Fields;
   readonly at: number;
 }
 
@@ -31,7 +32,7 @@ export class OriginCache {
     if (fetch.sentAs !== "fill") return this.#next(fetch, request);
     const { now } = this.#scheduler;
     const stored = this.#stored.get(fetch.object);
-    if (stored !== undefined && now - stored.at < lifetimeOf(stored.answer)) {
+    if (stored !== undefined && now - stored.at < lifetimeOf(stored.answer) && isSameVariant(stored, request)) {
       // If a purge matches it, only the requests that already wait may have it.
       fetch.audience = "those-waiting";
       stored.fetch.repeatedAt = fetch.startedAt;
@@ -44,13 +45,18 @@ export class OriginCache {
     for (const name of CONDITIONS) unconditional.delete(name);
     const answer = this.#next(fetch, unconditional);
     if (answer.status === 200 && !answer.breaks && !answer.fields.has("set-cookie") && lifetimeOf(answer) > 0) {
-      this.#stored.set(fetch.object, { answer, fetch, at: now });
+      this.#stored.set(fetch.object, { answer, fetch, request, at: now });
     }
     return answered(answer, request, { "cf-cache-status": "MISS" });
   }
 }
 
 const CONDITIONS = ["if-none-match", "if-modified-since"];
+
+function isSameVariant({ answer, request }: Stored, other: Fields): boolean {
+  const name = answer.fields.get("vary")?.toLowerCase();
+  return name === undefined || request.get(name) === other.get(name);
+}
 
 /** In milliseconds. */
 function lifetimeOf({ fields }: OriginAnswer): number {

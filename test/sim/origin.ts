@@ -5,6 +5,7 @@
 import type { Body, ByteSource } from "../../edge/body/source.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import type { Chance } from "./chance.ts";
+import { isOverQuota, OF_MERIDIAN, type Selector } from "./customers.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { type HttpRequest, hasCookie, unkeyedInputOf } from "./visitors.ts";
 
@@ -15,7 +16,10 @@ export const SITE = "site.test";
  * cannot tell two versions apart; `brief`: fresh for a second, then stale but usable; `varied`: by Accept-Language;
  * `private`: for one client only; `fickle`: every second version is private; `missing`: every second version is a 404;
  * `failing`: sometimes an error; `guest`: the same for all, but it sets a cookie that a request lacks; `members`:
- * private for those who are logged in; `by-cookie`: it depends on the guest cookie, and says so in `Vary`.
+ * private for those who are logged in; `by-cookie`: it depends on the guest cookie, and says so in `Vary`;
+ * `by-customer`: it depends on the plan's `selector`; `public-by-customer`: the same, but public, and without a validator
+ * that tells its variants apart; `metered`: by customer, and one of them gets errors; `throttled`: the same for all, but
+ * one address gets errors that have no `Vary`.
  */
 export type ObjectKind =
   | "tagged"
@@ -28,7 +32,11 @@ export type ObjectKind =
   | "failing"
   | "guest"
   | "members"
-  | "by-cookie";
+  | "by-cookie"
+  | "by-customer"
+  | "public-by-customer"
+  | "metered"
+  | "throttled";
 
 /** One request that reached the origin, or was sent to it. */
 export interface Fetch {
@@ -56,7 +64,8 @@ export interface Content {
   readonly fetch: Fetch;
   readonly object: number;
   readonly version: number;
-  readonly language: string;
+  /** See `Origin.variantFor`. Absent if any request could have got it. */
+  readonly variant?: string;
 }
 
 /** The head of a response, and the chunks of its body. */
@@ -75,13 +84,26 @@ export const urlOf = (object: number): string => `http://${SITE}${pathOf(object)
 /** By path, because the origin sees nothing else. */
 export const objectAt = (path: string): number => Number(path.slice(path.lastIndexOf("/") + 1));
 
+/** The origin's part of a run's plan. */
+export interface OriginPlan {
+  readonly objects: readonly ObjectKind[];
+  /** How long the origin returns old responses after a change. */
+  readonly lag: number;
+  /** The share of the origin's bodies that are truncated. */
+  readonly broken: number;
+  /** The length of every body; any of a few if absent. */
+  readonly size?: number;
+  /** The route's setting; its default if absent. */
+  readonly forward?: "key" | "all";
+  /** By what it tells customers apart. All objects must then be of their kinds. */
+  readonly selector?: Selector;
+}
+
 export class Origin {
   readonly fetches: Fetch[] = [];
-  readonly #objects: readonly ObjectKind[];
   /** The time of each version, by object. */
   readonly #published: number[][];
-  readonly #lag: number;
-  readonly #broken: number;
+  readonly #plan: OriginPlan;
   readonly #chance: Chance;
   readonly #scheduler: Scheduler;
   /** It refuses connections. */
@@ -89,21 +111,37 @@ export class Origin {
   /** It answers with errors. */
   isErring = false;
 
-  constructor(objects: readonly ObjectKind[], lag: number, broken: number, chance: Chance, scheduler: Scheduler) {
-    this.#objects = objects;
-    this.#published = objects.map(() => [0]);
-    this.#lag = lag;
-    this.#broken = broken;
+  constructor(plan: OriginPlan, chance: Chance, scheduler: Scheduler) {
+    this.#plan = plan;
+    this.#published = plan.objects.map(() => [0]);
     this.#chance = chance;
     this.#scheduler = scheduler;
   }
 
   get lags(): boolean {
-    return this.#lag > 0;
+    return this.#plan.lag > 0;
   }
 
   kindOf(object: number): ObjectKind {
-    return this.#objects[object] ?? "tagged";
+    return this.#plan.objects[object] ?? "tagged";
+  }
+
+  /** The request field that selects among the responses of an object, if one does. */
+  selectorOf(object: number): string | undefined {
+    const kind = this.kindOf(object);
+    if (kind === "varied") return "accept-language";
+    return this.#plan.selector?.field;
+  }
+
+  /** The value of that field, for which the response to this request is made. */
+  variantFor(object: number, request: Fields): string {
+    const name = this.selectorOf(object);
+    return (name && request.get(name)) ?? "none";
+  }
+
+  /** What a request contains of its client's input outside the cache key. */
+  inputOf(request: HttpRequest): string {
+    return unkeyedInputOf(request, this.#plan.forward);
   }
 
   /** Whether this request gets another page than an anonymous one. */
@@ -141,7 +179,7 @@ export class Origin {
       id: this.fetches.length,
       object: objectAt(new URL(request.url).pathname),
       client,
-      input: unkeyedInputOf(request),
+      input: this.inputOf(request),
       sentAs,
       startedAt: this.#scheduler.now,
       version: 0,
@@ -156,16 +194,22 @@ export class Origin {
     const { object } = fetch;
     const kind = this.kindOf(object);
     const instants = this.#published[object] ?? [0];
-    const lagging = instants.filter((at) => at <= this.#scheduler.now - this.#lag).length;
+    const lagging = instants.filter((at) => at <= this.#scheduler.now - this.#plan.lag).length;
     const version = Math.max(1, lagging);
     fetch.version = version;
-    const language = kind === "varied" ? (request.get("accept-language") ?? "none") : "none";
-    const tag = `"v${version}-${language}"`;
+    const variant = kind === "throttled" ? undefined : this.variantFor(object, request);
+    const tag = `"v${version}-${variant ?? "none"}"`;
     const isOdd = version % 2 === 1;
     const fields = new Fields();
     fields.set("date", new Date(EPOCH + this.#scheduler.now).toUTCString());
     if (this.isErring || (kind === "failing" && !this.#mended && this.#chance.is(0.4)))
       return this.#error(fetch, fields);
+    const selector = this.selectorOf(object);
+    if (selector !== undefined && (kind === "varied" || this.#plan.selector?.isDeclared)) fields.set("vary", selector);
+    // No other request is known to have the same value of a field that Meridian sets.
+    if (OF_MERIDIAN.some((name) => name === fields.get("vary"))) fetch.audience = "one";
+    const customer = kind === "metered" || kind === "throttled" ? this.variantFor(object, request) : undefined;
+    if (customer !== undefined && isOverQuota(customer)) return this.#error(fetch, fields, customer);
     const status = kind === "missing" && isOdd ? 404 : 200;
     const isPrivate =
       kind === "private" || (kind === "fickle" && isOdd) || (kind === "members" && this.isPersonal(object, request));
@@ -174,52 +218,51 @@ export class Origin {
     fields.set("cache-tag", tagsOf(object).join(","));
     // Text is negotiated, so its response may come from a variant in another coding.
     if (object % 2 === 0) fields.set("content-type", "text/plain");
-    if (kind === "varied") fields.set("vary", "Accept-Language");
     if (kind === "by-cookie") fields.set("vary", "Cookie");
     if (this.setsGuestCookie(object, request)) fields.set("set-cookie", `guest=fetch-${fetch.id}`);
     if (kind === "dated") fields.set("last-modified", new Date(EPOCH - 86_400_000).toUTCString());
-    else fields.set("etag", tag);
+    else if (kind !== "public-by-customer") fields.set("etag", tag);
     if (isConfirmed(request, kind, tag) && status === 200) return { status: 304, fields, pieces: [], breaks: false };
-    return this.#withBody(fetch, { status, fields }, language);
+    return this.#withBody(fetch, { status, fields }, variant);
   }
 
-  #error(fetch: Fetch, fields: Fields): OriginAnswer {
-    const directive = this.#chance.pick(ERROR_DIRECTIVES);
+  /** `variant`: the customer who alone gets this error. */
+  #error(fetch: Fetch, fields: Fields, variant?: string): OriginAnswer {
+    // An origin that declares an error cacheable without `Vary` declares it for everybody.
+    const isUndeclared = variant !== undefined && !fields.has("vary");
+    const directive = this.#chance.pick(isUndeclared ? ERROR_DIRECTIVES.slice(0, -1) : ERROR_DIRECTIVES);
     if (directive !== undefined) fields.set("cache-control", directive);
     if (this.#chance.is(0.25)) fields.set("set-cookie", `incident=fetch-${fetch.id}`);
     if (fetch.audience === "all") fetch.audience = "those-waiting";
-    return this.#withBody(fetch, { status: this.#chance.pick([500, 503, 429]), fields }, "none");
+    // An outage is never one customer's alone.
+    const status = this.#chance.pick(variant === undefined ? [500, 503, 429] : [500, 429]);
+    return this.#withBody(fetch, { status, fields }, variant);
   }
 
-  #withBody(fetch: Fetch, { status, fields }: Pick<OriginAnswer, "status" | "fields">, language: string): OriginAnswer {
+  #withBody(fetch: Fetch, { status, fields }: Pick<OriginAnswer, "status" | "fields">, variant?: string): OriginAnswer {
     const { object, version } = fetch;
-    const size = this.#chance.pick([40, 300, 2_500]);
-    const said = JSON.stringify({ fetch: fetch.id, object, version, language });
+    const size = this.#plan.size ?? this.#chance.pick([40, 300, 2_500]);
+    const said = JSON.stringify({ fetch: fetch.id, object, version, variant });
     const whole = encoder.encode(`${said} `.padEnd(size, "."));
     fields.set("content-length", `${whole.byteLength}`);
     // The body's facts are in one chunk.
     const cut = this.#chance.between(said.length, whole.byteLength - 1);
     const pieces = this.#chance.is(0.5) ? [whole] : [whole.subarray(0, cut), whole.subarray(cut)];
-    return { status, fields, pieces, breaks: !this.#mended && this.#chance.is(this.#broken) };
+    return { status, fields, pieces, breaks: !this.#mended && this.#chance.is(this.#plan.broken) };
   }
 
-  /** Parses the first chunk of a body; undefined if it is not the origin's. */
+  /** Parses the first chunk of a body in any coding; undefined if it is not the origin's. */
   contentOf(bytes: Uint8Array): Content | undefined {
     const text = decoder.decode(bytes);
     const end = text.indexOf("}");
-    if (!text.startsWith('{"fetch"') || end < 0) return undefined;
-    const said = JSON.parse(text.slice(0, end + 1)) as {
-      fetch: number;
-      object: number;
-      version: number;
-      language: string;
-    };
+    if (!text.startsWith('"fetch"', 1) || end < 0) return undefined;
+    const said = JSON.parse(`{${text.slice(1, end + 1)}`) as Omit<Content, "fetch"> & { fetch: number };
     const fetch = this.fetches[said.fetch];
     return fetch === undefined ? undefined : { ...said, fetch };
   }
 }
 
-/** What frameworks and proxies say in their errors. */
+/** What frameworks and proxies say in their errors. Only the last one has a lifetime. */
 const ERROR_DIRECTIVES = [undefined, "max-age=0", "no-store", "private", "max-age=5"] as const;
 
 /** The date at which virtual time begins. */
@@ -234,6 +277,7 @@ function cacheControlOf(kind: ObjectKind, isPrivate: boolean): string {
       return "max-age=1, stale-while-revalidate=5, stale-if-error=60";
     case "tagged":
     case "members":
+    case "public-by-customer":
       return "max-age=600, public, stale-while-revalidate=30, stale-if-error=600";
     case "dated":
       return "max-age=3";

@@ -7,8 +7,9 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import type { Scope, Severity } from "../../control-plane/purge/event.ts";
 import { Chance } from "./chance.ts";
+import type { Accepted } from "./codings.ts";
 import type { StorePlan } from "./data-centre.ts";
-import { type ObjectKind, SITE } from "./origin.ts";
+import { type ObjectKind, type OriginPlan, SITE } from "./origin.ts";
 import { ANONYMOUS, VISITORS, type VisitorKind } from "./visitors.ts";
 
 /** One action on the simulated system, at an instant in milliseconds. */
@@ -20,6 +21,10 @@ export type Step = { readonly at: number } & (
       /** A browser with analytics cookies if absent. */
       readonly visitor?: VisitorKind;
       readonly language: "en" | "de" | undefined;
+      /** A browser's codings if absent. */
+      readonly accepts?: Accepted;
+      /** Its index in `CUSTOMERS`, if the origin tells customers apart. */
+      readonly customer?: number | undefined;
       /** The request requires the newest purge that was reported as accepted. */
       readonly demands: boolean;
       /** The client disconnects after this many milliseconds. */
@@ -65,6 +70,14 @@ export type Step = { readonly at: number } & (
   | { readonly kind: "isolate"; readonly region: RegionId; readonly for: number }
   /** The hub's and the shards' messages inside one region are lost. */
   | { readonly kind: "deafen"; readonly region: RegionId; readonly for: number }
+  /** Each timer on the machine of these nodes is up to `late` milliseconds late. It needs `holdsClocks`. */
+  | {
+      readonly kind: "busy";
+      readonly region: RegionId;
+      readonly node: keyof RegionPlan["clocks"];
+      readonly late: number;
+      readonly for: number;
+    }
   | { readonly kind: "evict-shard"; readonly region: RegionId; readonly shard: number }
   /** A shard starts again in the isolate that shard `to` had at first. The isolate that it leaves remains. */
   | { readonly kind: "move-shard"; readonly region: RegionId; readonly shard: number; readonly to: number }
@@ -111,7 +124,7 @@ export interface RegionPlan {
   readonly clocks: { readonly hub: Clock; readonly shards: Clock; readonly edge: Clock };
 }
 
-export interface Plan {
+export interface Plan extends OriginPlan {
   readonly seed: number;
   readonly regions: readonly RegionPlan[];
   /** Those that are configured at the beginning; all of them if absent. */
@@ -127,6 +140,10 @@ export interface Plan {
   readonly lists?: ListsPlan;
   /** A cookie that is part of the key. */
   readonly keyCookie?: string;
+  /** Whether pending timers hold clocks back, as on the platform (held-clock.ts). */
+  readonly holdsClocks?: boolean;
+  /** Whether shards encode text. Otherwise all their coders are busy. */
+  readonly encodes?: boolean;
   /** The regions in which responses must stay. */
   readonly residency?: readonly RegionId[];
   /** Whether each shard has an isolate of its own; otherwise those of a region share one. */
@@ -143,18 +160,13 @@ export interface Plan {
   readonly purgeRecords: number;
   /** Events that a hub's log keeps at most. */
   readonly logEvents: number;
-  readonly objects: readonly ObjectKind[];
   /** Whether the origin is behind a cache of its own, which no purge reaches. */
   readonly otherCache: boolean;
-  /** How long the origin returns old responses after a change. */
-  readonly lag: number;
   readonly links: LinkPlan;
-  /** The share of the origin's bodies that are truncated. */
-  readonly broken: number;
   /** The origin's longest processing time, in milliseconds. */
   readonly thinks: number;
-  /** An object for which it always takes this long instead. */
-  readonly slowObject?: { readonly object: number; readonly takes: number };
+  /** An object for which it always takes this long instead. `pauses`: before each piece of its body. */
+  readonly slowObject?: { readonly object: number; readonly takes: number; readonly pauses?: number };
   /** How long the safety phase lasts, in milliseconds. */
   readonly lasts: number;
   /** No fault may cause a client to get an error. */

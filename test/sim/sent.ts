@@ -2,6 +2,8 @@
 
 import type { Route } from "../../config/schema/schema.ts";
 import { type Body, discard } from "../../edge/body/source.ts";
+import type { Fields } from "../../edge/http/fields.ts";
+import type { AdmittedRequest } from "../../edge/request/admit.ts";
 import { forwardedFields } from "../../edge/request/forwarded.ts";
 import type { TierResponse, UpstreamAnswer, UpstreamFailure, UpstreamRequest } from "../../edge/tier/tier.ts";
 import type { BehindResponse } from "../../edge/tier/wire.ts";
@@ -33,6 +35,18 @@ export function asSent(request: UpstreamRequest, route: Route): HttpRequest {
   }
   return { url: `http://origin.test${keyed.forwardPath}`, fields };
 }
+
+/** A client's whole request as the origin would receive it from the edge. */
+export const asWhole = ({ admitted, fields, requestId }: AdmittedRequest): Fields =>
+  forwardedFields({
+    request: fields,
+    route: admitted.route,
+    client: { ...admitted.client, host: admitted.host, country: admitted.place.country },
+    requestId,
+    originHost: "origin.test",
+    loop: "meridian",
+    extent: "everything",
+  });
 
 /** A response as the platform delivers it. */
 export function received(

@@ -51,12 +51,13 @@ import type {
 import { platformOptions } from "../../origin/resolve-origin.ts";
 import type { FetchChecks } from "./checks/fetches.ts";
 import type { ReleaseChecks } from "./checks/releases.ts";
+import { BUSY_CODERS, CODERS } from "./codings.ts";
 import { Disk } from "./disk.ts";
 import { Life, type Target } from "./links.ts";
 import { Arriving, type Fetch, type Origin, type OriginAnswer, objectAt, pathOf } from "./origin.ts";
 import type { ListsPlan, Plan } from "./plan.ts";
 import { asSent, letGo, ORIGIN_DOWN, received, type Sent, type ShardAnswer } from "./sent.ts";
-import { copy, type Site } from "./site.ts";
+import { copy, type NodeClock, type Site } from "./site.ts";
 import { readVersion } from "./versions.ts";
 
 /** The state that outlives the instances of a region's shards. */
@@ -96,6 +97,7 @@ export interface ShardSurroundings {
   read(fetch: Fetch, request: Fields, options: ReturnType<typeof platformOptions>): OriginAnswer;
   readonly purgeRecords: number;
   readonly digestScopes?: number | undefined;
+  readonly encodes?: boolean | undefined;
   readonly thinks: number;
   readonly slowObject?: Plan["slowObject"];
   readonly releases: ReleaseChecks;
@@ -196,7 +198,8 @@ export class ShardNode {
   }
 
   #target<T>(act: (instance: Instance) => Promise<T>): Target<T> {
-    return { region: this.site.region, life: () => this.instance.life, act: () => act(this.instance) };
+    const take = (instance: Instance): Promise<T> => this.site.take(instance.life, () => act(instance));
+    return { region: this.site.region, life: () => this.instance.life, act: () => take(this.instance) };
   }
 }
 
@@ -215,6 +218,7 @@ export class Instance {
   readonly shelf: Shelf;
   readonly memory = new ObjectMemory();
   readonly #site: Site;
+  readonly #clock: NodeClock;
   readonly #around: ShardSurroundings;
   readonly #isolate: Isolate;
   readonly #recall: CopyRecall;
@@ -222,11 +226,13 @@ export class Instance {
   readonly #forwarded = new WeakSet<ResponseFacts["answered"]>();
 
   constructor(site: Site, index: number, around: ShardSurroundings, disk: Disk) {
-    const { region, now } = site;
+    const { region } = site;
     const config = around.config();
     this.#site = site;
     this.#around = around;
     this.life = new Life(region, `shard:${region}:${index}`);
+    this.#clock = site.clockOf(this.life);
+    const { now, after } = this.#clock;
     const isolate = around.isolate(region, index);
     this.#isolate = isolate;
     const limits = { records: around.purgeRecords, bytes: PURGE_LIMITS.purgeSetBytes };
@@ -259,7 +265,7 @@ export class Instance {
     this.#recall = new CopyRecall({
       permits: isolate.permits,
       now,
-      after: site.after(this.life),
+      after,
       tellHub: (request) =>
         site.within(this.life, "changed", around.changed(region, request), SHARD_LIMITS.forgetTimeoutMillis),
     });
@@ -285,25 +291,22 @@ export class Instance {
 
   /** What handles requests under one version, like `partsFor` in `edge/shard/shard.worker.ts`. */
   #handler(index: number, config: Config, rules: VersionRules): Handler {
-    const site = this.#site;
     const around = this.#around;
-    const { region, now } = site;
+    const { region } = this.#site;
+    const { now, after } = this.#clock;
     const { entries, permits } = this.#isolate;
     const store = new ShardStore(this.life.name, entries, this.knowledge, this.shelf);
-    const after = site.after(this.life);
     const isReported = (url: string): boolean => {
       if (rules.isReported(url)) return true;
       around.fetches.changed(this, objectAt(new URL(url).pathname));
       return false;
     };
-    // No response is text, so nothing is encoded. The negotiation is still part of the chain, as in production.
     const negotiation = new Negotiation({
       store,
       config,
       knowledge: this.knowledge,
       origin: (request, route) => this.#askOrigin(request, route),
-      encode: () => undefined,
-      decode: () => undefined,
+      ...(around.encodes ? CODERS : BUSY_CODERS),
       now,
       after,
       hold: this.memory.hold,
@@ -340,7 +343,7 @@ export class Instance {
           {
             ring,
             knowledge: this.knowledge,
-            after: site.after(this.life),
+            after,
             notify: (shards, message) => this.#notify(index, shards, message),
           },
           change,
@@ -348,6 +351,12 @@ export class Instance {
       purgeEverywhere: async () => "failed",
     });
     return { core, negotiation };
+  }
+
+  get hasLease(): boolean {
+    const { knowledge } = this.#isolate;
+    const now = this.#site.now();
+    return knowledge !== undefined && knowledge.leaseLeft(now) + knowledge.provisionalLeft(now) > 0;
   }
 
   get unleasedAt(): number {
@@ -430,7 +439,7 @@ export class Instance {
     patience?: Millis,
   ): Promise<ShardReply> {
     const target = this.#around.shard(region, shard).request(request);
-    const requestAt = this.#site.now();
+    const requestAt = this.#clock.now();
     const reached = await this.#site.reach(this.life, "request", target, budget, letGo, patience);
     if (reached.kind === "late") return reached;
     if (reached.kind === "unreachable") return { kind: "lost" };
@@ -438,7 +447,7 @@ export class Instance {
     if (answer === undefined) return { kind: "other-release" };
     if (!("status" in answer)) return { kind: "behind", vector: answer.vector };
     const body = this.#site.around.links.carry(from, this.life, answer.body);
-    return { kind: "answer", answer: received(answer, body, requestAt, this.#site.now()) };
+    return { kind: "answer", answer: received(answer, body, requestAt, this.#clock.now()) };
   }
 
   async #tell({ region, shard }: ShardPlace, news: ApplyRequest): Promise<"applied" | "failed"> {
@@ -455,7 +464,7 @@ export class Instance {
     const chance = chances.of(`origin ${this.life.name}`);
     const fetch = origin.begin(asked.context.requestId, request, asked.isOwn ? "whole" : "fill");
     const check = fetches.began(this, asked, request.fields, fetch);
-    const requestAt = this.#site.now();
+    const requestAt = this.#clock.now();
     return new Promise((resolve) => {
       // An answer after the end of this instance has no receiver.
       this.life.onEnd(() => check.ended());
@@ -470,12 +479,13 @@ export class Instance {
         const answer = this.#around.read(fetch, request.fields, platformOptions({}));
         const { thinks, slowObject } = this.#around;
         const usual = chance.is(0.2) ? chance.between(100, 900) : chance.between(1, thinks);
-        scheduler.at(slowObject?.object === fetch.object ? slowObject.takes : usual, () => {
+        const slow = slowObject?.object === fetch.object ? slowObject : undefined;
+        scheduler.at(slow?.takes ?? usual, () => {
           if (this.life.ended) return;
           check.landed(answer);
-          const body = this.#bodyFrom(answer, fetch, chance.between(1, 200), check.ended);
+          const body = this.#bodyFrom(answer, fetch, slow?.pauses ?? chance.between(1, 200), check.ended);
           const { status, fields } = answer;
-          const responseAt = this.#site.now();
+          const responseAt = this.#clock.now();
           resolve({ kind: "answer", status, fields, body, requestAt, responseAt, timings: { origin: millis(0) } });
         });
       });

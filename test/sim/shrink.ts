@@ -54,7 +54,9 @@ function whatOf(step: Step): string {
     case "request": {
       const demand = step.demands ? ", not from before the last accepted purge" : "";
       const leaves = step.leavesAfter === undefined ? "" : `, and goes away after ${step.leavesAfter} ms`;
-      return `a client (${step.visitor ?? "analytics"}) in ${step.region} asks for object ${step.object} (${step.language ?? "any language"})${demand}${leaves}`;
+      const customer = step.customer === undefined ? undefined : `customer ${step.customer}`;
+      const who = [step.visitor ?? "analytics", customer, step.accepts].filter(Boolean).join("; ");
+      return `a client (${who}) in ${step.region} asks for object ${step.object} (${step.language ?? "any language"})${demand}${leaves}`;
     }
     case "publish":
       return `object ${step.object} changes`;
@@ -81,6 +83,8 @@ function whatOf(step: Step): string {
       return `${step.region} and all others lose each other's messages for ${step.for} ms`;
     case "deafen":
       return `${step.region}'s hub and shards lose each other's messages for ${step.for} ms`;
+    case "busy":
+      return `timers of ${step.region}'s ${step.node} are up to ${step.late} ms late for ${step.for} ms`;
     case "evict-shard":
       return `${step.region}'s shard ${step.shard} is reset`;
     case "move-shard":

@@ -3,11 +3,14 @@
 // timeouts of its fetches in production.
 
 import { LIMITS } from "../../config/limits.ts";
-import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import { RequestClock } from "../../config/runtime/request-clock.ts";
+import { type After, Timers } from "../../config/runtime/timers.ts";
+import { type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Chances } from "./chance.ts";
 import type { Findings } from "./findings.ts";
-import type { Life, Links, Target } from "./links.ts";
+import { HeldClock, type Machine } from "./held-clock.ts";
+import type { Call, Life, Links, Target } from "./links.ts";
 import { EPOCH } from "./origin.ts";
 import type { Clock } from "./plan.ts";
 import type { Scheduler } from "./scheduler.ts";
@@ -18,12 +21,24 @@ export interface Surroundings {
   readonly links: Links;
   readonly chances: Chances;
   readonly findings: Findings;
+  /** See `Plan`. */
+  readonly holdsClocks?: boolean | undefined;
 }
 
-export class Site {
+/** The time of one instance of a node. Its timers do not fire after its end. */
+export interface NodeClock {
+  readonly now: () => EpochMillis;
+  readonly after: After;
+  /** An object awaits this before it takes a message, like `config/runtime/node/node-object.worker.ts`. */
+  readonly caughtUp: () => Promise<void> | undefined;
+}
+
+export class Site implements Machine {
   readonly region: RegionId;
   readonly around: Surroundings;
   readonly #clock: Clock;
+  readonly #ofLives = new WeakMap<Life, NodeClock>();
+  #busy = { until: 0, late: 0 };
 
   constructor(region: RegionId, clock: Clock, around: Surroundings) {
     this.region = region;
@@ -31,34 +46,71 @@ export class Site {
     this.#clock = clock;
   }
 
-  /** The region's own clock. */
+  /** The machine's own clock. Nodes read `clockOf`. */
   readonly now = (): EpochMillis => {
     const { skew, drift } = this.#clock;
     return epochMillis(EPOCH + skew + Math.floor(this.around.scheduler.now * (1 + drift)));
   };
 
-  /** The true time at which this region's clock will show `at`. */
+  /** The true time at which that clock will show `at`. */
   trueTime(at: EpochMillis): number {
     return (at - EPOCH - this.#clock.skew) / (1 + this.#clock.drift);
   }
 
-  /** Timers of one life: they do not fire after its end. */
-  after(life: Life): (delay: number, act: () => void) => () => void {
-    return (delay, act) =>
+  /** For `duration`, each timer is up to `late` milliseconds late. */
+  keepBusy(duration: number, late: number): void {
+    this.#busy = { until: this.around.scheduler.now + duration, late };
+  }
+
+  lateness(): number {
+    const left = this.#busy.until - this.around.scheduler.now;
+    return left <= 0 ? 0 : Math.min(left, this.around.chances.of(`busy ${this.region}`).between(0, this.#busy.late));
+  }
+
+  clockOf(life: Life): NodeClock {
+    const clock = this.#ofLives.get(life) ?? (this.around.holdsClocks ? this.#held(life) : this.#exact(life));
+    this.#ofLives.set(life, clock);
+    return clock;
+  }
+
+  /** `act` as the handler of a message to the object `life`. */
+  take<T>(life: Life, act: () => Promise<T>): Promise<T> {
+    return this.clockOf(life).caughtUp()?.then(act) ?? act();
+  }
+
+  /** A clock that nothing holds back. It needs no ticks, so its runs have far fewer events. */
+  #exact(life: Life): NodeClock {
+    const after: After = (delay, act) =>
       this.around.scheduler.at(delay / (1 + this.#clock.drift), () => {
         if (!life.ended) act();
       });
+    return { now: this.now, after, caughtUp: () => undefined };
   }
 
-  /** A call that rejects after `millis`, or if no node runs there, like a fetch with a timeout. */
-  within<T>(life: Life, path: string, target: Target<T>, millis: number): Promise<T> {
+  #held(life: Life): NodeClock {
+    const native = new HeldClock(this, this.around.scheduler, life);
+    if (life.isEdge) {
+      const clock = new RequestClock(native);
+      return { now: () => clock.now(), after: clock.after, caughtUp: () => undefined };
+    }
+    const timers = new Timers(native);
+    return { now: native.now, after: timers.after, caughtUp: () => timers.caughtUp() };
+  }
+
+  /** The reply to a call of `life`, once that node takes it. */
+  #replyTo<T>(life: Life, { reply }: Call<T>): Call<T>["reply"] {
+    return this.around.holdsClocks ? reply.finally(this.clockOf(life).caughtUp) : reply;
+  }
+
+  /** A call that rejects after `timeout` milliseconds, or if no node runs there, like a fetch with a timeout. */
+  within<T>(life: Life, path: string, target: Target<T>, timeout: number): Promise<T> {
     return new Promise((resolve, reject) => {
       const call = this.around.links.call(life, path, target);
-      const over = this.after(life)(millis, () => {
+      const over = this.clockOf(life).after(millis(timeout), () => {
         call.giveUp();
         reject(new Error(`${path}: no answer`));
       });
-      void call.reply.then((reply) => {
+      void this.#replyTo(life, call).then((reply) => {
         over();
         if (reply.kind === "answer") resolve(reply.value);
         else reject(new Error(`${path}: refused`));
@@ -89,13 +141,13 @@ export class Site {
     const offs: (() => void)[] = [];
     const later = (delay: number): Promise<"time"> =>
       new Promise((resolve) => {
-        offs.push(this.after(life)(delay, () => resolve("time")));
+        offs.push(this.clockOf(life).after(millis(delay), () => resolve("time")));
       });
     const over = <Ended>(ended: Ended): Ended => {
       for (const off of offs) off();
       return ended;
     };
-    const answer = call.reply.then((reply) =>
+    const answer = this.#replyTo(life, call).then((reply) =>
       reply.kind === "answer"
         ? ({ kind: "response", value: reply.value } as const)
         : ({ kind: "unreachable" } as const),

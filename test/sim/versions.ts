@@ -77,7 +77,8 @@ export class EdgeVersion {
 
   /** The configuration for a request that arrives now. `ask`: a shard of the region. */
   async now(compiled: Config, ask: (asked: VersionAsked) => Target<VersionTold | undefined>): Promise<Config> {
-    const { region, now } = this.#site;
+    const { region } = this.#site;
+    const { now } = this.#site.clockOf(this.#life);
     const handledUnder = this.#config?.handledUnder ?? { region, version: COMPILED };
     const sentAt = now();
     if (sentAt - this.#confirmedAt > LIMITS.versionHeldMillis) {

@@ -42,10 +42,14 @@ export const requestOf = (kind: VisitorKind, number: number, url: string): HttpR
   fields: Fields.from(Object.entries(FIELDS[kind](number))),
 });
 
-const UNKEYED = ["cookie", "authorization", "referer", "sec-fetch-mode", "sec-ch-ua"];
+/** A route that forwards all fields trusts the origin's `Vary` for those that are no credentials. */
+const UNKEYED = {
+  key: ["cookie", "authorization", "referer", "sec-fetch-mode", "sec-ch-ua"],
+  all: ["cookie", "authorization"],
+} as const;
 
 /** What a request contains of its client's input outside the cache key; empty if nothing. */
-export const unkeyedInputOf = ({ url, fields }: HttpRequest): string =>
-  [url.split("?")[1] ?? [], ...UNKEYED.map((name) => fields.all(name))].flat().join(" | ");
+export const unkeyedInputOf = ({ url, fields }: HttpRequest, forward: keyof typeof UNKEYED = "key"): string =>
+  [url.split("?")[1] ?? [], ...UNKEYED[forward].map((name) => fields.all(name))].flat().join(" | ");
 
 export const hasCookie = (fields: Fields, name: string): boolean => fields.get("cookie")?.includes(`${name}=`) === true;

@@ -1,7 +1,7 @@
 // The whole CDN on virtual time: regions with their hub, isolate, shards and edge, one origin, clients, and planned
 // faults. A run has three phases: safety, with faults; then all faults end; then liveness, when every client must have
 // been answered, all hubs have the same events, and nothing is pending.
-// Not simulated: half-written appends (an append is one transaction), segments and compression. Imitated, not run: how
+// Not simulated: half-written appends (an append is one transaction) and segments. Imitated, not run: how
 // a call is cancelled, the shard's Durable Object, and the way from an edge straight to the origin.
 
 import { LIMITS } from "../../config/limits.ts";
@@ -23,6 +23,7 @@ import { HubChecks } from "./checks/hubs.ts";
 import { PurgeChecks } from "./checks/purges.ts";
 import { ReleaseChecks } from "./checks/releases.ts";
 import { SharingChecks } from "./checks/sharing.ts";
+import { routeFor } from "./customers.ts";
 import { EdgeNode } from "./edge-node.ts";
 import { type Finding, Findings } from "./findings.ts";
 import { HubNode } from "./hub-node.ts";
@@ -102,7 +103,7 @@ class World {
     this.#findings = new Findings(this.#time, traced);
     const threw = (cause: unknown): void => this.#findings.report("a-node-threw", `${(cause as Error).stack ?? cause}`);
     this.#links = new Links(this.#time, chances, plan.links, threw);
-    this.#origin = new Origin(plan.objects, plan.lag, plan.broken, chances.of("origin"), this.#time);
+    this.#origin = new Origin(plan, chances.of("origin"), this.#time);
     this.#purges = new PurgeChecks(this.#findings, this.#time, () => this.#origin.versions());
     this.#hubs = new HubChecks(this.#findings, this.#time, this.#purges);
     const fromOrigin: Read = (fetch, request) => this.#origin.read(fetch, request);
@@ -112,11 +113,17 @@ class World {
     const servesWhenCutOff = plan.whenCutOff === "serve" && plan.isCutOffCovered !== true;
     const site = { servesWhenCutOff, otherCache: plan.otherCache };
     this.#releases = new ReleaseChecks(this.#findings, this.#time, this.#origin, this.#purges, this.#hubs, site);
-    this.#fetches = new FetchChecks(this.#findings, this.#time);
+    this.#fetches = new FetchChecks(this.#findings, this.#time, this.#origin);
     this.#sharing = new SharingChecks(this.#findings, this.#time, this.#origin, plan);
     this.#changes = new ChangeChecks(this.#findings, this.#time, this.#origin);
     this.#copies = new CopyChecks(this.#findings, this.#origin, plan);
-    const around = { scheduler: this.#time, links: this.#links, chances, findings: this.#findings };
+    const around = {
+      scheduler: this.#time,
+      links: this.#links,
+      chances,
+      findings: this.#findings,
+      holdsClocks: plan.holdsClocks,
+    };
     for (const region of plan.regions) this.#regions.set(region.region, this.#build(region, around));
     for (const { hub } of this.#regions.values()) hub.start();
   }
@@ -194,6 +201,7 @@ class World {
       releases: this.#releases,
       fetches: this.#fetches,
       digestScopes: this.#plan.lists?.digestScopes,
+      encodes: this.#plan.encodes,
       thinks: this.#plan.thinks,
       slowObject: this.#plan.slowObject,
       isolate: (of: RegionId, index: number) => {
@@ -209,6 +217,7 @@ class World {
       edges: this.#plan.edges,
       copies: this.#copies,
       coalesces: this.#plan.coalesces,
+      selector: this.#plan.selector,
       config,
       hasVersions,
       releases: this.#releases,
@@ -272,6 +281,12 @@ class World {
       case "deafen":
         this.#cutFor([`${step.region} hub`], step.for);
         return;
+      case "busy": {
+        const { hub, shards, edge } = this.#region(step.region);
+        const node = { hub, shards: shards[0], edge }[step.node];
+        node?.site.keepBusy(step.for, step.late);
+        return;
+      }
       case "evict-shard":
         this.#evict(this.#region(step.region).shards[step.shard]);
         return;
@@ -345,7 +360,7 @@ class World {
   #drain(region: RegionId, drained: boolean): void {
     const { hub } = this.#region(region);
     const act = async () => hub.core.drain({ v: 1, region, drained, by: "simulator" });
-    this.#links.call(new Life(region, `api:${region}`), "drain", { region, life: () => hub.life, act });
+    this.#links.call(new Life(region, `api:${region}`), "drain", hub.target(act));
   }
 
   #changeShards({ region, weights, via }: Extract<Step, { kind: "shards" }>): void {
@@ -353,15 +368,14 @@ class World {
     const configured = Array.from({ length: this.#planned(region).shards }, () => 1);
     const command = messages.shards.parse({ v: 1, region, weights, configured, by: "simulator" });
     const act = async () => hub.core.changeShards(command);
-    this.#links.call(new Life(via, `api:${via}`), "shards", { region: via, life: () => hub.life, act });
+    this.#links.call(new Life(via, `api:${via}`), "shards", hub.target(act));
   }
 
   #applyVersion({ via, trial, for: lasts = 0, ...step }: Extract<Step, { kind: "version" }>): void {
     const { hub } = this.#region(via);
     const compiled = this.#deployed.get(via) as Config;
     const api = new Life(via, `api:${via}`);
-    const call = (act: () => Promise<void>) =>
-      this.#links.call(api, "versions", { region: via, life: () => hub.life, act });
+    const call = (act: () => Promise<void>) => this.#links.call(api, "versions", hub.target(act));
     const tried = trial && { trial: { region: trial, seconds: seconds(3_600) } };
     call(() => applyVersion(hub.core, compiled, { ...step, ...tried }));
     if (trial === undefined) return;
@@ -385,7 +399,7 @@ class World {
   /** A client of the control API lists the newest purges. */
   #list({ hub, region }: Region): void {
     const act = async () => this.#purges.listed(region, (await hub.core.list({ limit: 50 })).purges);
-    this.#links.call(new Life(region, `api:${region}`), "list", { region, life: () => hub.life, act });
+    this.#links.call(new Life(region, `api:${region}`), "list", hub.target(act));
   }
 
   /** A client of the control API in the hub's own region. */
@@ -414,23 +428,19 @@ class World {
   async #callApi(region: RegionId, act: (core: HubCore) => Promise<PurgeOutcome>): Promise<PurgeOutcome | undefined> {
     const { hub } = this.#region(region);
     const api = new Life(region, `api:${region}`);
-    const call = this.#links.call(api, "purges", {
-      region,
-      life: () => hub.life,
-      act: async () => {
-        const outcome = await act(hub.core);
-        if (outcome.kind === "receipt") {
-          const { id, state } = outcome.receipt;
-          // A new region need not know a hub before that has joined among the others.
-          const before = this.#plan.configured?.length ?? hub.regions.length;
-          this.#purges.reportedAccepted(id, Math.min(before, hub.regions.length));
-          const dot = parseDot(id);
-          if (state === "complete" && dot !== undefined) this.#purges.reportedComplete(dot);
-        }
-        return outcome;
-      },
+    const target = hub.target(async (core) => {
+      const outcome = await act(core);
+      if (outcome.kind === "receipt") {
+        const { id, state } = outcome.receipt;
+        // A new region need not know a hub before that has joined among the others.
+        const before = this.#plan.configured?.length ?? hub.regions.length;
+        this.#purges.reportedAccepted(id, Math.min(before, hub.regions.length));
+        const dot = parseDot(id);
+        if (state === "complete" && dot !== undefined) this.#purges.reportedComplete(dot);
+      }
+      return outcome;
     });
-    const reply = await call.reply;
+    const reply = await this.#links.call(api, "purges", target).reply;
     this.#findings.trace(() => `api:${region} hears ${JSON.stringify(reply).slice(0, 200)}`);
     return reply.kind === "answer" ? reply.value : undefined;
   }
@@ -518,10 +528,9 @@ const withRegions = (plan: Plan, names: readonly RegionId[]): Plan => ({
   regions: plan.regions.filter(({ region }) => names.includes(region)),
 });
 
-function configOf(
-  { regions, shields, whenCutOff, edgeCache, edgeLease = 1, residency, keyCookie, bypassed = [], ringOverlap }: Plan,
-  ring: "whole" | "smaller" = "whole",
-): Config {
+function configOf(plan: Plan, ring: "whole" | "smaller" = "whole"): Config {
+  const { regions, shields, whenCutOff, edgeCache, edgeLease = 1, residency, keyCookie, bypassed = [] } = plan;
+  const { ringOverlap, forward, selector } = plan;
   const weights = (shards: number): number[] =>
     Array.from({ length: shards }, (_, index) => (ring === "smaller" && index > 0 && index === shards - 1 ? 0 : 1));
   // The rules of the key decide which shard owns an object, and ring-changes.ts counts on the default's owners.
@@ -537,6 +546,8 @@ function configOf(
         key: keyCookie === undefined ? key : { ...key, cookies: [keyCookie] },
         ttl: { byStatus: { 404: 5 } },
         whenCutOff,
+        forward,
+        ...routeFor(selector),
         residency: residency && [...residency],
         edgeCache: edgeCache ? "auto" : "never",
         edgeLeaseSeconds: edgeCache ? edgeLease : 1,

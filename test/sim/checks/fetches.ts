@@ -1,4 +1,4 @@
-// Checks shared fills: at most one at a time for an object in one language, except if a matching purge or a change
+// Checks shared fills: at most one at a time for an object in one variant, except if a matching purge or a change
 // that the earlier fetch did not know requires another, if the answers cannot be shared, or if a node without a lease
 // may release only responses requested less than a lease ago. A fetch is in flight until its body is complete: requests
 // until then join it.
@@ -10,7 +10,7 @@ import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Fields } from "../../../edge/http/fields.ts";
 import type { UpstreamRequest } from "../../../edge/tier/tier.ts";
 import type { Findings } from "../findings.ts";
-import { type Fetch, type OriginAnswer, pathOf, tagsOf, urlOf } from "../origin.ts";
+import { type Fetch, type Origin, type OriginAnswer, pathOf, tagsOf, urlOf } from "../origin.ts";
 import { MOST_DRIFT } from "../plan.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { ObservedShard } from "./observed.ts";
@@ -36,6 +36,7 @@ export interface FetchCheck {
 export class FetchChecks {
   readonly #findings: Findings;
   readonly #scheduler: Scheduler;
+  readonly #origin: Origin;
   readonly #underWay = new Map<string, Set<UnderWay>>();
   /** When an instance last heard of a change, by place. */
   readonly #changedAt = new Map<string, number>();
@@ -44,7 +45,8 @@ export class FetchChecks {
   /** Requests that must not be coalesced, by place. This does not change if a purge arrives meanwhile. */
   readonly #alone = new Set<string>();
 
-  constructor(findings: Findings, scheduler: Scheduler) {
+  constructor(findings: Findings, scheduler: Scheduler, origin: Origin) {
+    this.#origin = origin;
     this.#findings = findings;
     this.#scheduler = scheduler;
   }
@@ -60,7 +62,11 @@ export class FetchChecks {
     const reload = request.fields.has("cache-control") ? " for a reload" : "";
     // A fill has only the cookies of its key.
     const cookie = fetch.sentAs === "fill" && sent.has("cookie") ? ` with ${sent.get("cookie")}` : "";
-    const place = `${anyLanguage} in ${language}${version}${reload}${cookie}`;
+    const variant = this.#origin.variantFor(fetch.object, sent);
+    const customer = variant === language || variant === "none" ? "" : ` for ${variant}`;
+    // Codings share a fetch only if its body can be encoded. Crowds count that (crowds.ts).
+    const coding = sent.get("accept-encoding");
+    const place = `${anyLanguage} in ${language} and ${coding}${customer}${version}${reload}${cookie}`;
     const others = this.#underWay.get(place) ?? new Set();
     this.#underWay.set(place, others);
     const { requestId } = request.context;
@@ -91,7 +97,7 @@ export class FetchChecks {
     others.add(own);
     return {
       landed: ({ fields }) => {
-        const isUnshared = fields.has("set-cookie") || /private|no-store/.test(fields.get("cache-control") ?? "");
+        const isUnshared = fetch.audience === "one" || fields.has("set-cookie") || /private|no-store/.test(fields.get("cache-control") ?? "");
         if (isUnshared || fetch.audience !== "all") others.delete(own);
         if (isUnshared && fetch.sentAs === "fill") this.unshared(instance, fetch.object);
       },

@@ -53,7 +53,7 @@ export class HubChecks {
   /** A region's hub reports these purges as applied, so no shard of the region may answer without them. */
   applied(dots: readonly Dot[], shards: readonly { readonly present: ObservedShard | undefined }[]): void {
     for (const { present } of shards) {
-      if (present === undefined || present.knowledge.leaseLeftFor({ whenCutOff: "serve" }) === 0) continue;
+      if (!present?.hasLease) continue;
       const lacked = dots.find((dot) => this.#purges.find(dot) !== undefined && !covers(present.knowledge.vector, dot));
       if (lacked === undefined) continue;
       this.#findings.report("applied-too-early", `${present.life.name} holds a lease without ${formatDot(lacked)}`);

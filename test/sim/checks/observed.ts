@@ -6,6 +6,8 @@ import type { Life } from "../links.ts";
 export interface ObservedShard {
   readonly life: Life;
   readonly knowledge: Knowledge;
+  /** Whether it has a lease of any kind by its machine's clock. Its own may be held back, which delays its messages. */
+  readonly hasLease: boolean;
   /** The last time at which a shard of its isolate requested a lease and got none. */
   readonly unleasedAt: number;
 }

@@ -1,5 +1,6 @@
 // Who gets which response, checked at the client against the origin's log (docs/caching.md). In every run:
 // - a response that was made from one client's unkeyed input goes to no other client;
+// - a client gets the variant that the origin makes for its whole request, also of an error, in a coding that it accepts;
 // - no `Set-Cookie` reaches a second client, and a client gets the guest cookie that the origin would have set;
 // - a private response was made from its client's whole request, and a client for whom the origin has a page of their
 //   own gets no other.
@@ -9,12 +10,13 @@
 
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Fields } from "../../../edge/http/fields.ts";
+import { codingOf } from "../codings.ts";
 import type { Findings } from "../findings.ts";
-import { type Fetch, type Origin, pathOf } from "../origin.ts";
+import { type Content, type Fetch, type Origin, pathOf } from "../origin.ts";
 import type { Scheduler } from "../scheduler.ts";
-import { ANONYMOUS, type HttpRequest, REGULAR, unkeyedInputOf, type VisitorKind } from "../visitors.ts";
+import { ANONYMOUS, type HttpRequest, REGULAR, type VisitorKind } from "../visitors.ts";
 
-/** A client's request. */
+/** A client's request, with the fields that the origin would get from it alone. */
 export interface Visit extends HttpRequest {
   readonly id: string;
   readonly kind: VisitorKind;
@@ -30,7 +32,7 @@ export class SharingChecks {
   readonly #isCalm: boolean;
   /** The client that got each `Set-Cookie`. */
   readonly #cookies = new Map<string, string>();
-  /** When a client first got a shared response, by region, object and language. */
+  /** When a client first got a shared response, by region, object and variant. */
   readonly #sharedAt = new Map<string, number>();
 
   constructor(findings: Findings, scheduler: Scheduler, origin: Origin, { isCalm = false }: { isCalm?: boolean }) {
@@ -42,12 +44,30 @@ export class SharingChecks {
 
   /** A client gets a response, whose body begins with `bytes`. */
   delivered(visit: Visit, { status, fields }: { status: number; fields: Fields }, bytes: Uint8Array): void {
-    const fetch = this.#origin.contentOf(bytes)?.fetch;
+    const content = this.#origin.contentOf(bytes);
+    const fetch = content?.fetch;
+    if (content !== undefined) {
+      this.#checkVariant(visit, content);
+      this.#checkCoding(visit, fields.get("content-encoding") ?? "identity", bytes);
+    }
     this.#checkCookies(visit, status, fields.all("set-cookie"));
     if (fetch !== undefined) this.#checkInput(visit, status, fetch);
     if (!this.#isCalm) return;
     this.#checkOnce(visit);
     this.#checkKept(visit, status, fetch);
+  }
+
+  #checkVariant(visit: Visit, { fetch, variant }: Content): void {
+    const own = this.#origin.variantFor(visit.object, visit.fields);
+    if (variant === undefined || variant === own) return;
+    this.#report("wrong-variant", visit, `gets fetch ${fetch.id}, made for ${variant} instead of ${own}`);
+  }
+
+  #checkCoding(visit: Visit, declared: string, bytes: Uint8Array): void {
+    const accepted = visit.fields.get("accept-encoding") ?? "";
+    const coding = codingOf(bytes);
+    if (coding === declared && (coding === "identity" || accepted.includes(coding))) return;
+    this.#report("wrong-coding", visit, `accepts ${accepted}, and gets ${coding} that is declared as ${declared}`);
   }
 
   #checkCookies(visit: Visit, status: number, cookies: readonly string[]): void {
@@ -62,7 +82,7 @@ export class SharingChecks {
   }
 
   #checkInput(visit: Visit, status: number, fetch: Fetch): void {
-    if (fetch.client === visit.id && fetch.input === unkeyedInputOf(visit)) return;
+    if (fetch.client === visit.id && fetch.input === this.#origin.inputOf(visit)) return;
     if (visit.kind === "regular" && fetch.input === REGULAR) return;
     const detail = `gets fetch ${fetch.id} for ${fetch.client}, made from "${fetch.input}"`;
     const { object, fields } = visit;
@@ -81,7 +101,8 @@ export class SharingChecks {
   /** Calm runs in which the origin fails have no hard purges, and their objects may be served stale throughout. */
   #checkKept(visit: Visit, status: number, fetch: Fetch | undefined): void {
     if (!ANONYMOUS.includes(visit.kind)) return;
-    const place = `${visit.region} ${visit.object} ${visit.fields.get("accept-language")}`;
+    const variant = ["accept-language", "accept-encoding"].map((name) => visit.fields.get(name));
+    const place = `${visit.region} ${visit.object} ${variant}`;
     const sharedAt = this.#sharedAt.get(place);
     if (sharedAt === undefined) {
       if (fetch?.audience === "all") this.#sharedAt.set(place, this.#scheduler.now);

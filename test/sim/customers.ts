@@ -1,0 +1,40 @@
+// Three customers whom an origin tells apart. They differ in everything: API key, tenant, address, country and device.
+// The origin selects its response by one of these. Some are the client's own fields, and Meridian sets the others.
+
+import type { ConfigInput } from "../../config/schema/schema.ts";
+
+/** The first one is over its quota. The first two use the same region. */
+export const CUSTOMERS = [
+  { name: "ada", address: "192.0.2.1", country: "FR", agent: "Mozilla/5.0 (iPhone) Mobile" },
+  { name: "ben", address: "192.0.2.2", country: "DE", agent: "Mozilla/5.0 (iPad)" },
+  { name: "cy", address: "192.0.2.3", country: "US", agent: "Mozilla/5.0 (X11; Linux x86_64)" },
+] as const;
+
+/** The fields by which an origin may select. */
+export const OF_CLIENTS = ["x-api-key", "x-tenant"] as const;
+export const OF_MERIDIAN = ["meridian-country", "x-forwarded-for", "x-country", "x-device", "x-address"] as const;
+
+/** How the origin tells customers apart. */
+export interface Selector {
+  readonly field: (typeof OF_CLIENTS | typeof OF_MERIDIAN)[number];
+  /** Whether its responses name the field in `Vary`. Only a credential, or the address in an error, may do without. */
+  readonly isDeclared: boolean;
+}
+
+/** What the route needs, so that the origin gets the field. */
+export function routeFor(
+  selector: Selector | undefined,
+): Pick<NonNullable<ConfigInput["routes"]>[number], "actions"> {
+  const client = (["country", "device", "address"] as const).find((fact) => selector?.field === `x-${fact}`);
+  return client === undefined ? {} : { actions: { request: { set: { [`X-${client}`]: { client } } } } };
+}
+
+/** The fields that a customer sends besides a visitor's usual ones. */
+export function fieldsOf(customer: number, { field }: Selector): readonly (readonly [string, string])[] {
+  const { name, agent } = CUSTOMERS[customer] ?? CUSTOMERS[0];
+  const own = OF_CLIENTS.filter((one) => one === field).map((one) => [one, name] as const);
+  return field === "x-device" ? [["user-agent", agent]] : own;
+}
+
+/** Whether the value of the selecting field is that of the customer who is over its quota. */
+export const isOverQuota = (value: string): boolean => ["mobile", ...Object.values(CUSTOMERS[0])].includes(value);
