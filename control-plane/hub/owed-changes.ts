@@ -122,7 +122,9 @@ export class OwedChanges {
     const { kind, bucket } = takeFrom(queue.bucket, rate, now);
     if (queue.bucket !== undefined && queue.bucket.at > now)
       this.#save({ ...this.#owed, [name]: { ...queue, bucket } });
-    if (scopes.length === 0 || kind === "refused" || !peers.joining.isDone) return undefined;
+    if (scopes.length === 0 || !peers.joining.isDone) return undefined;
+    // mutant: owed-without-pace
+    if (kind === "refused") return undefined;
     const purge = { kind: "purge", severity: "hard", scopes, by: queue.by, requestDigest: "" } as const;
     const event = ledger.append<PurgeEvent>(purge);
     this.#logged(event);

@@ -125,7 +125,6 @@ export function followers(chance: Chance, links: LinkPlan): Partial<Plan> {
   return {
     coalesces: true,
     edges: { isolates: 1, churn: 0, store: undefined },
-    // Only this region is told of the changes.
     shields: [NEAR],
     objects,
     edgeCache: true,

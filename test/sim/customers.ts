@@ -3,7 +3,7 @@
 
 import type { ConfigInput } from "../../config/schema/schema.ts";
 
-/** The first one is over its quota. The first two use the same region. */
+/** The first two use the same region. */
 export const CUSTOMERS = [
   { name: "ada", address: "192.0.2.1", country: "FR", agent: "Mozilla/5.0 (iPhone) Mobile" },
   { name: "ben", address: "192.0.2.2", country: "DE", agent: "Mozilla/5.0 (iPad)" },
@@ -22,9 +22,7 @@ export interface Selector {
 }
 
 /** What the route needs, so that the origin gets the field. */
-export function routeFor(
-  selector: Selector | undefined,
-): Pick<NonNullable<ConfigInput["routes"]>[number], "actions"> {
+export function routeFor(selector: Selector | undefined): Pick<NonNullable<ConfigInput["routes"]>[number], "actions"> {
   const client = (["country", "device", "address"] as const).find((fact) => selector?.field === `x-${fact}`);
   return client === undefined ? {} : { actions: { request: { set: { [`X-${client}`]: { client } } } } };
 }
@@ -36,5 +34,10 @@ export function fieldsOf(customer: number, { field }: Selector): readonly (reado
   return field === "x-device" ? [["user-agent", agent]] : own;
 }
 
-/** Whether the value of the selecting field is that of the customer who is over its quota. */
-export const isOverQuota = (value: string): boolean => ["mobile", ...Object.values(CUSTOMERS[0])].includes(value);
+/** Where a customer is. Tenants come through one gateway, so only their field tells them apart. */
+export const placeOf = (customer: number, { field }: Selector): { address: string; country: string } =>
+  CUSTOMERS[field === "x-tenant" ? 0 : customer] ?? CUSTOMERS[0];
+
+/** Whether the value of the selecting field is that of the first customer, or of nobody. Both are over their quota. */
+export const isOverQuota = (value: string): boolean =>
+  ["none", "mobile", ...Object.values(CUSTOMERS[0])].includes(value);

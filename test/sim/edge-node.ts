@@ -6,28 +6,30 @@ import { hash32 } from "../../config/runtime/hash.ts";
 import type { Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { longLeaseOf } from "../../config/schema/edge-lease.ts";
-import type { Config } from "../../config/schema/schema.ts";
+import type { Config, Origin as OriginConfig } from "../../config/schema/schema.ts";
 import { Cancellation } from "../../edge/body/in-flight.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
-import { RegionAsker, type RegionPorts } from "../../edge/regions/ask-regions.ts";
-import { type AdmittedRequest, admit } from "../../edge/request/admit.ts";
+import { RegionAsker, type RegionPorts, type ReportPorts } from "../../edge/regions/ask-regions.ts";
+import type { ReportOutcome } from "../../edge/regions/report-change.ts";
+import { type Admitted, type AdmittedRequest, type Arrival, admit } from "../../edge/request/admit.ts";
 import type { ShardPlace } from "../../edge/ring/known-rings.ts";
+import { shieldRegions } from "../../edge/route/shields.ts";
 import { reportOf } from "../../edge/sharing/referral.ts";
 import type { RegionReply, TierRequest, UpstreamAnswer } from "../../edge/tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse, VersionAsked } from "../../edge/tier/wire.ts";
-import { changeOf } from "../../edge/upstream/invalidation.ts";
+import { type ChangeReport, changeOf } from "../../edge/upstream/invalidation.ts";
 import type { Chance } from "./chance.ts";
 import type { ChangeChecks } from "./checks/changes.ts";
 import type { CopyChecks } from "./checks/copies.ts";
 import type { ReleaseChecks } from "./checks/releases.ts";
 import type { SharingChecks, Visit } from "./checks/sharing.ts";
 import type { Accepted } from "./codings.ts";
-import { CUSTOMERS, fieldsOf, type Selector } from "./customers.ts";
+import { fieldsOf, placeOf, type Selector } from "./customers.ts";
 import { UnreliableStore } from "./data-centre.ts";
 import { Life } from "./links.ts";
-import { type Origin, urlOf } from "./origin.ts";
-import type { EdgesPlan } from "./plan.ts";
+import { FORMS, type Origin, urlOf } from "./origin.ts";
+import type { EdgesPlan, Step } from "./plan.ts";
 import { asWhole, letGo, received } from "./sent.ts";
 import type { ShardNode } from "./shard-node.ts";
 import type { NodeClock, Site } from "./site.ts";
@@ -63,6 +65,7 @@ export interface EdgeSurroundings {
   readonly edges?: EdgesPlan | undefined;
   /** See `Plan`. */
   readonly coalesces?: boolean | undefined;
+  readonly keepsWrites?: boolean | undefined;
   readonly selector?: Selector | undefined;
   config(): Config;
   /** Whether versions of the configuration are applied in this run. */
@@ -81,6 +84,8 @@ interface EdgeIsolate {
   readonly asker: RegionAsker;
   readonly version: EdgeVersion;
 }
+
+const NOWHERE = { address: undefined, country: undefined };
 
 export class EdgeNode {
   readonly site: Site;
@@ -156,20 +161,8 @@ export class EdgeNode {
     const { asker } = isolate;
     const config = this.#around.hasVersions ? await this.#present(isolate) : this.#around.config();
     const { url, fields } = this.#requestOf(client, wish);
-    const customer = wish.customer === undefined ? undefined : CUSTOMERS[wish.customer];
     const arrivedAt = this.#clock.now();
-    const admitted = admit({
-      method: "GET",
-      url,
-      fields,
-      cf: undefined,
-      assertedAddress: customer?.address,
-      local: true,
-      region: this.prefers,
-      countryOf: () => customer?.country,
-      config,
-    });
-    if (admitted.kind === "refused") throw new Error(admitted.detail);
+    const admitted = this.#admit({ method: "GET", url, fields, config }, wish.customer);
     // The origin's own response, which is never old.
     if (admitted.passage === "direct") client.outcome = "answered";
     if (admitted.passage === "direct") return;
@@ -209,7 +202,12 @@ export class EdgeNode {
       this.#around.releases.delivered(client.id, answer, releasedAt, bytes, admitted.demanded);
       this.#around.copies.delivered(client.id, answer);
       const longLease = answer.facts?.answered.by === "edge" ? longLeaseOf(admitted.route) : undefined;
-      this.#around.changes.delivered(served.region, client.askedAt, bytes, longLease);
+      this.#around.changes.delivered(
+        { dataCentre: this.site.region, region: served.region },
+        client.askedAt,
+        bytes,
+        longLease,
+      );
       this.#around.sharing.delivered(visit, answer, bytes);
     };
     client.status = answer.status;
@@ -238,6 +236,16 @@ export class EdgeNode {
       if (client.outcome === "waiting") client.outcome = "broken";
       client.detail = String(cause);
     }
+  }
+
+  #admit(request: Pick<Arrival, "method" | "url" | "fields" | "config">, customer?: number): Admitted {
+    const { selector } = this.#around;
+    const { address, country } =
+      customer === undefined || selector === undefined ? NOWHERE : placeOf(customer, selector);
+    const place = { cf: undefined, assertedAddress: address, countryOf: () => country };
+    const admitted = admit({ ...request, ...place, local: true, region: this.prefers });
+    if (admitted.kind === "refused") throw new Error(admitted.detail);
+    return admitted;
   }
 
   #requestOf({ id }: Client, wish: Wish): HttpRequest {
@@ -283,33 +291,57 @@ export class EdgeNode {
     return version.now(this.#around.config(), ask);
   }
 
-  /**
-   * A client changes an object with an unsafe method: `carryOut` does so at the origin, and returns the new version.
-   * The edge reports that to a shard, like `edge/serve/direct.worker.ts`, if the response may be stored.
-   */
-  async change(object: number, shard: number, carryOut: () => number): Promise<void> {
-    const { region } = this.site;
+  /** A client changes an object with an unsafe method. The checks learn what its response promises. */
+  async write({ object, shard, isForm }: Omit<Step & { kind: "change" }, "at" | "kind" | "region">): Promise<void> {
+    const { changes, origin, keepsWrites } = this.#around;
+    const { region: dataCentre } = this.site;
     const isolate = this.#anyIsolate();
     const config = this.#around.hasVersions ? await this.#present(isolate) : this.#around.config();
-    const version = carryOut();
-    const url = urlOf(object);
-    const change = changeOf("PUT", url, { status: 200, fields: new Fields() }, config.routes);
-    if (change === undefined) {
-      if (isolate.version.isTold) this.#around.changes.confirmed(region, object, version);
-      return;
+    const home = this.prefers;
+    const fields = new Fields();
+    const url = isForm ? new URL(`${FORMS}${object}`, urlOf(object)).href : urlOf(object);
+    const admitted = this.#admit({ method: "POST", url, fields, config });
+    const serving = { admitted, method: "POST", fields, requestId: "write", arrivedAt: this.#clock.now() };
+    const rest: Promise<unknown>[] = [];
+    const failures: (string | undefined)[] = [];
+    const written = { object, version: isForm ? 0 : origin.publish(object) };
+    const ports: ReportPorts = {
+      waitUntil: (work) => void rest.push(work),
+      send: async (to, report, patience) => {
+        const reply = await this.#report(to.region === dataCentre ? { ...to, shard } : to, report, patience);
+        const failure = typeof reply === "string" ? reply : reply.failure;
+        failures.push(report.owed === undefined ? failure : "handed over");
+        const isShield = to.region === shieldRegions(config.origins.shop as OriginConfig, config)[0];
+        if (report.owed === undefined && failure === undefined && isShield) changes.confirmed(to, written);
+        const isTaken = failure === "invalidation-delayed" || (report.owed !== undefined && failure === undefined);
+        if (isTaken) changes.delayed(written);
+        return reply;
+      },
+    };
+    let isDelayed: boolean;
+    if (isForm) {
+      const reply = await isolate.asker.ask(serving, { ...this.#ports, changes: ports });
+      if (reply.kind !== "answer") return;
+      written.version = Number(reply.answer.fields.get("x-version"));
+      isDelayed = /invalidation-/.test(`${reply.answer.facts?.cacheStatus}`);
+    } else {
+      const change = changeOf("PUT", url, { status: 200, fields }, config.routes);
+      const failure = change && (await isolate.asker.reportChange(serving, { change, extent: "region" }, ports));
+      isDelayed = change === undefined ? !isolate.version.isTold : failure !== undefined;
     }
-    const target = this.#around.shard(region, shard).change(change);
-    const reached = await this.site.reach(
-      this.#life,
-      "forget",
-      target,
-      EDGE_LIMITS.changeReportMillis,
-      () => undefined,
-    );
-    isolate.asker.forgetCopies([region], { urls: [url], groups: [] });
-    if (reached.kind === "response" && reached.value === "done") {
-      this.#around.changes.confirmed(region, object, version);
-    }
+    this.site.around.findings.trace(() => `the write of v${written.version} ends${isDelayed ? " with a delay" : ""}`);
+    if (isDelayed) return;
+    changes.confirmed({ region: home }, written);
+    await Promise.all(rest);
+    if (keepsWrites && failures.every((failure) => failure === undefined)) changes.confirmed({ dataCentre }, written);
+  }
+
+  async #report({ region, shard }: ShardPlace, report: ChangeReport, patience: Millis): Promise<ReportOutcome> {
+    const target = this.#around.shard(region, shard).change(report);
+    const budget = EDGE_LIMITS.changeReportMillis;
+    const reached = await this.site.reach(this.#life, "forget", target, budget, () => undefined, patience);
+    if (reached.kind === "response") return reached.value;
+    return reached.kind === "unreachable" ? "lost" : "failed";
   }
 
   async #askForLease({ region, shard }: ShardPlace, request: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined> {

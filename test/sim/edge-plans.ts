@@ -39,7 +39,7 @@ export function withPages(plan: Plan): Plan {
   if (!plan.edgeCache) return plan;
   const chance = new Chance(plan.seed + PAGES);
   const names = plan.regions.map(({ region }) => region);
-  const changesIn = plan.lag === 0 && !plan.otherCache && plan.shields.length === 1 ? plan.shields[0] : undefined;
+  const hasChanges = plan.lag === 0 && !plan.otherCache;
   const purges = plan.steps.filter((step) => step.kind === "purge");
   const steps = purges.slice(0, 2).flatMap(({ at, object = 0 }): Step[] => {
     const region = chance.pick(names);
@@ -60,7 +60,7 @@ export function withPages(plan: Plan): Plan {
     return [
       ...[at - chance.between(1_500, 3_500), at - 600, afterwards].flatMap(burst),
       ...(chance.is(0.3) ? [{ ...detour, at: Math.max(0, at + chance.between(-1_500, 500)) }] : []),
-      ...(region === changesIn ? [{ at: afterwards, kind: "change", region, object, shard: 0 } as const] : []),
+      ...(hasChanges ? [{ at: afterwards, kind: "change", region, object, shard: 0 } as const] : []),
     ];
   });
   return { ...plan, steps: inOrder([...plan.steps, ...steps]) };

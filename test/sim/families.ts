@@ -19,6 +19,7 @@ import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf
 import { changedCopies, lateLeases, slowLeases, storedCopies, unstoredCopies } from "./stored-copies.ts";
 import { customers, withCodings } from "./variants.ts";
 import { versionChanges } from "./version-changes.ts";
+import { awayWrites, replacedShards } from "./writes.ts";
 
 export const FAMILIES = [
   "mixed",
@@ -57,6 +58,8 @@ export const FAMILIES = [
   "followers",
   "customers",
   "held-clocks",
+  "away-writes",
+  "replaced-shards",
 ] as const;
 
 /**
@@ -86,6 +89,7 @@ export const FAMILIES = [
  * `followers`: requests wait for each other at a distant edge, while clients change and purge their page.
  * `customers`: the origin tells clients apart by a field, and their codings differ (variants.ts).
  * `held-clocks`: late timers hold back the clock of a hub, a shard or an edge during a purge (busy-machines.ts).
+ * `away-writes`, `replaced-shards`: a client writes while a region is away, or a shard runs twice (writes.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
@@ -130,6 +134,8 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
   crowds,
   outages,
   customers,
+  "away-writes": awayWrites,
+  "replaced-shards": (chance) => replacedShards(chance, common(0, chance).links),
   "held-clocks": (chance) => heldClocks(chance, common(0, chance).links),
   "long-leases": longLeases,
   followers: (chance) => followers(chance, common(0, chance).links),

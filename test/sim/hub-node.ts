@@ -18,6 +18,8 @@ import type {
   ApplyResponse,
   ChangedRequest,
   ChangedResponse,
+  OwedChange,
+  OwedResponse,
   SyncRequest,
   SyncResponse,
 } from "../../control-plane/purge/wire.ts";
@@ -241,6 +243,11 @@ export class HubNode {
   changed(request: ChangedRequest): Target<ChangedResponse> {
     const message = messages.changed.parse(copy(request));
     return this.target(async (hub) => copy(await hub.changeLog.record(message)), `${this.site.region} hub`);
+  }
+
+  owed(request: OwedChange): Target<OwedResponse> {
+    const message = messages.owed.parse(copy(request));
+    return this.target(async (hub) => copy(await hub.owedChanges.take(message)), `${this.site.region} hub`);
   }
 
   #ports(life: Life): HubPorts {

@@ -95,6 +95,7 @@ class World {
         isolate: () => isolate,
         shard,
         sync: (of: RegionId, request: Parameters<HubNode["sync"]>[0]) => (this.hubs.get(of) as HubNode).sync(request),
+        owed: (of: RegionId, request: Parameters<HubNode["owed"]>[0]) => (this.hubs.get(of) as HubNode).owed(request),
         changed: (of: RegionId, request: Parameters<HubNode["changed"]>[0]) =>
           (this.hubs.get(of) as HubNode).changed(request),
       };
@@ -155,7 +156,7 @@ test("no node sends, waits or writes without requests, however long, and the nex
   await world.traffic();
   for (const region of REGIONS) world.purge(region);
   await world.traffic();
-  for (const edge of world.edges.values()) void edge.change(0, 0, () => 1);
+  for (const edge of world.edges.values()) void edge.write({ object: 0, shard: 0 });
   await world.pass(SETTLING);
   const { memory, store, confirmed } = world.copies.counts;
   expect([memory, store, confirmed]).not.toContain(0);

@@ -80,7 +80,10 @@ export class Links {
     this.#threw = threw;
   }
 
-  /** Cuts a link, `from>to` or a line inside a region, until the returned function is called. */
+  /**
+   * Cuts a link until the returned function is called: `from>to`, a line inside a region, or a region's name for all
+   * calls to and from its hub and shards.
+   */
   cut(link: string): () => void {
     this.#cut.set(link, (this.#cut.get(link) ?? 0) + 1);
     return () => this.#cut.set(link, (this.#cut.get(link) ?? 1) - 1);
@@ -110,6 +113,7 @@ export class Links {
         const sent = this.#deliver(line, target.region, from.region, pathOf(from, path), heard, "once");
         if (!sent && answer.kind === "answer") dropped(answer.value);
       };
+      if (this.#isCut(target.region) || (!from.isEdge && this.#isCut(from.region))) return;
       const line = target.line ?? `${from.region}>${target.region}`;
       this.#deliver(
         line,

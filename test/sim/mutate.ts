@@ -51,7 +51,7 @@ function spanOf(code: string, part: Change["part"], { name, at }: Tag): Span {
   }
   const to = ending(code, at, ";");
   if (part === "statement") return { from: at, to: to + 1 };
-  const head = /^return |^[^;(){}]*? = /.exec(
+  const head = /^return |^[^;(){}]*? =\s+/.exec(
     code.slice(at, to).replace(/^(const|let) \{[^}]*\}/, (text) => "_".repeat(text.length)),
   );
   if (head === null) throw new Error(`mutant ${name}: its tag is not on a value`);

@@ -80,6 +80,8 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 export const pathOf = (object: number): string => `/${object % 2 === 0 ? "a" : "b"}/${object}`;
+/** A form below this path changes the object of its number. */
+export const FORMS = "/forms/";
 export const urlOf = (object: number): string => `http://${SITE}${pathOf(object)}`;
 /** By path, because the origin sees nothing else. */
 export const objectAt = (path: string): number => Number(path.slice(path.lastIndexOf("/") + 1));
@@ -155,8 +157,16 @@ export class Origin {
     return this.kindOf(object) === "guest" && !hasCookie(request, "guest");
   }
 
-  publish(object: number): void {
-    this.#published[object]?.push(this.#scheduler.now);
+  /** Returns the new version. */
+  publish(object: number): number {
+    return this.#published[object]?.push(this.#scheduler.now) ?? 0;
+  }
+
+  /** Carries out a form, and redirects to the object that it has changed. */
+  post(object: number): Pick<OriginAnswer, "status" | "fields"> {
+    const fields = Fields.from([["location", urlOf(object)]]);
+    fields.set("x-version", `${this.publish(object)}`);
+    return { status: 303, fields };
   }
 
   /** The newest version of each object. */

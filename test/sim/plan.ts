@@ -31,8 +31,17 @@ export type Step = { readonly at: number } & (
       readonly leavesAfter: number | undefined;
     }
   | { readonly kind: "publish"; readonly object: number }
-  /** A client changes the object with an unsafe method. The region's edge reports that to one of its shards. */
-  | { readonly kind: "change"; readonly region: RegionId; readonly object: number; readonly shard: number }
+  /**
+   * A client changes the object with an unsafe method. In its own region, the edge reports that to `shard`. `isForm`: it
+   * posts a form, whose response names the object (see `formsIn`).
+   */
+  | {
+      readonly kind: "change";
+      readonly region: RegionId;
+      readonly object: number;
+      readonly shard: number;
+      readonly isForm?: boolean;
+    }
   /**
    * A version of the configuration is applied by the hub of `via`: these objects bypass the cache. `trial`: at first in
    * that region alone.
@@ -68,6 +77,8 @@ export type Step = { readonly at: number } & (
   | { readonly kind: "list"; readonly region: RegionId }
   | { readonly kind: "cut"; readonly from: RegionId; readonly to: RegionId; readonly for: number }
   | { readonly kind: "isolate"; readonly region: RegionId; readonly for: number }
+  /** Nobody reaches the region's hub and shards. The data centre of its clients still reaches other regions. */
+  | { readonly kind: "stop"; readonly region: RegionId; readonly for: number }
   /** The hub's and the shards' messages inside one region are lost. */
   | { readonly kind: "deafen"; readonly region: RegionId; readonly for: number }
   /** Each timer on the machine of these nodes is up to `late` milliseconds late. It needs `holdsClocks`. */
@@ -81,6 +92,14 @@ export type Step = { readonly at: number } & (
   | { readonly kind: "evict-shard"; readonly region: RegionId; readonly shard: number }
   /** A shard starts again in the isolate that shard `to` had at first. The isolate that it leaves remains. */
   | { readonly kind: "move-shard"; readonly region: RegionId; readonly shard: number; readonly to: number }
+  /** The same, while the earlier instance runs on for a while, unless it uses its disk. */
+  | {
+      readonly kind: "replace-shard";
+      readonly region: RegionId;
+      readonly shard: number;
+      readonly to: number;
+      readonly for: number;
+    }
   /** The data centre of a region's clients prefers another region for a while. */
   | { readonly kind: "detour"; readonly region: RegionId; readonly to: RegionId; readonly for: number }
   | { readonly kind: "lose-isolate"; readonly region: RegionId }
@@ -144,6 +163,8 @@ export interface Plan extends OriginPlan {
   readonly holdsClocks?: boolean;
   /** Whether shards encode text. Otherwise all their coders are busy. */
   readonly encodes?: boolean;
+  /** Forms have a route with residency in this region, so they pass a shard. */
+  readonly formsIn?: RegionId;
   /** The regions in which responses must stay. */
   readonly residency?: readonly RegionId[];
   /** Whether each shard has an isolate of its own; otherwise those of a region share one. */
@@ -179,6 +200,10 @@ export interface Plan extends OriginPlan {
   readonly coalesces?: boolean;
   /** The most origin requests in the safety phase: in all, or without those that edges send themselves. */
   readonly mostFetches?: { readonly all?: number; readonly byShards?: number };
+  /** The most purges that hubs may log, including those for changes. */
+  readonly mostPurges?: number;
+  /** At most one region is away after a write, so no region may answer its client with an older version. */
+  readonly keepsWrites?: boolean;
   readonly steps: readonly Step[];
 }
 

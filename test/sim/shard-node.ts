@@ -14,6 +14,8 @@ import type {
   ApplyResponse,
   ChangedRequest,
   ChangedResponse,
+  OwedChange,
+  OwedResponse,
   SyncRequest,
   SyncResponse,
 } from "../../control-plane/purge/wire.ts";
@@ -48,6 +50,7 @@ import type {
   VersionAsked,
   VersionTold,
 } from "../../edge/tier/wire.ts";
+import type { ChangeReply, ChangeReport } from "../../edge/upstream/invalidation.ts";
 import { platformOptions } from "../../origin/resolve-origin.ts";
 import type { FetchChecks } from "./checks/fetches.ts";
 import type { ReleaseChecks } from "./checks/releases.ts";
@@ -106,6 +109,7 @@ export interface ShardSurroundings {
   shard(region: RegionId, index: number): ShardNode;
   sync(region: RegionId, request: SyncRequest): Target<SyncResponse>;
   changed(region: RegionId, request: ChangedRequest): Target<ChangedResponse>;
+  owed(region: RegionId, request: OwedChange): Target<OwedResponse>;
 }
 
 export class ShardNode {
@@ -134,8 +138,24 @@ export class ShardNode {
       isolate.entries.deleteWhere(`shard:${this.site.region}:${this.index}`, () => true);
     }
     this.#isolate = isolate;
-    this.#instance ??= new Instance(this.site, this.index, this.#around, this.#disk);
+    this.#instance ??= this.#start();
     return this.#instance;
+  }
+
+  /** The platform resets a replaced instance at its next access to the disk, and that access has no effect. */
+  #start(): Instance {
+    let instance: Instance | undefined;
+    const disk = new Proxy(this.#disk, {
+      get: (own, name: keyof Disk) => {
+        const isReplaced = instance !== undefined && instance !== this.#instance;
+        if (isReplaced) instance?.reset();
+        const used = isReplaced ? new Disk(this.site.around.chances.of("no disk")) : own;
+        const member = used[name];
+        return typeof member === "function" ? member.bind(used) : member;
+      },
+    });
+    instance = new Instance(this.site, this.index, this.#around, disk);
+    return instance;
   }
 
   /** The current instance, if there is one. */
@@ -143,13 +163,11 @@ export class ShardNode {
     return this.#instance;
   }
 
-  /** Resets the object: its memory is lost, including all requests in progress. */
-  evict(): void {
+  /** The next message starts another instance. Returns the earlier one, which runs on until it is reset. */
+  replace(): Instance | undefined {
     const instance = this.#instance;
     this.#instance = undefined;
-    instance?.life.end();
-    // As the shell does once the object has a new instance.
-    instance?.memory.reset();
+    return instance;
   }
 
   request(request: TierRequest): Target<Sent> {
@@ -184,10 +202,11 @@ export class ShardNode {
   }
 
   /** An edge reports a change. */
-  change(change: Change): Target<"done" | "failed"> {
-    return this.#target(async ({ core }) => {
-      const failure = await core.change(change, "pages", "region");
-      return failure === undefined ? "done" : "failed";
+  change(report: ChangeReport): Target<ChangeReply> {
+    const { urls, site, groups, route, extent, owed } = copy(report);
+    return this.#target(async ({ core, knowledge }) => {
+      const failure = await core.change({ urls, site, groups }, route, extent, owed);
+      return copy({ v: 1, failure, drained: owed === undefined ? knowledge.drained : undefined });
     });
   }
 
@@ -348,15 +367,32 @@ export class Instance {
           },
           change,
         ),
-      purgeEverywhere: async () => "failed",
+      region,
+      purgeEverywhere: (owed) =>
+        this.#site.within(this.life, "owed", around.owed(region, owed), SHARD_LIMITS.invalidationTimeoutMillis).then(
+          ({ state }) => state,
+          () => "failed",
+        ),
     });
     return { core, negotiation };
+  }
+
+  /** Its memory is lost, including all requests in progress. */
+  reset(): void {
+    if (this.life.ended) return;
+    this.life.end();
+    // As the shell does once the object has a new instance.
+    this.memory.reset();
   }
 
   get hasLease(): boolean {
     const { knowledge } = this.#isolate;
     const now = this.#site.now();
     return knowledge !== undefined && knowledge.leaseLeft(now) + knowledge.provisionalLeft(now) > 0;
+  }
+
+  get lag(): number {
+    return this.#site.now() - this.#clock.now();
   }
 
   get unleasedAt(): number {
@@ -368,13 +404,14 @@ export class Instance {
   }
 
   async handle(request: TierRequest): Promise<ShardAnswer> {
+    const known = { changes: this.knowledge.changes };
     const core = this.#around.version === undefined ? this.core : (await this.versions.for(request))?.parts.core;
     if (core === undefined) return undefined;
     const { releases, fetches } = this.#around;
     const arrival = releases.arrived(this, request);
     const object = objectAt(new URL(request.context.url).pathname);
     const left = fetches.waits(this, object, request.context.requestId);
-    const answer = await core.handle(request);
+    const answer = await core.handle(request, undefined, known);
     left();
     if (this.knowledge.leaseLeft > 0) this.#recall.resume();
     if (this.shelf.isDue) this.shelf.write();
@@ -458,6 +495,7 @@ export class Instance {
 
   /** Stands for the origin's client: every request ends with a response or a failure. */
   #askOrigin(asked: UpstreamRequest, route: Route): Promise<UpstreamResult> {
+    if (asked.method === "POST") return this.#post(asked);
     const request = asSent(asked, route);
     const { origin, fetches } = this.#around;
     const { scheduler, chances } = this.#site.around;
@@ -490,6 +528,12 @@ export class Instance {
         });
       });
     });
+  }
+
+  async #post({ keyed }: UpstreamRequest): Promise<UpstreamResult> {
+    const at = this.#clock.now();
+    const answer = this.#around.origin.post(objectAt(keyed.forwardPath));
+    return { kind: "answer", ...answer, body: { kind: "none" }, requestAt: at, responseAt: at, timings: {} };
   }
 
   #bodyFrom(answer: ReturnType<Origin["read"]>, fetch: Fetch, pause: number, ended: () => void): Body {

@@ -61,7 +61,7 @@ function whatOf(step: Step): string {
     case "publish":
       return `object ${step.object} changes`;
     case "change":
-      return `a client in ${step.region} changes object ${step.object}, which shard ${step.shard} is told`;
+      return `a client in ${step.region} changes object ${step.object}, ${step.isForm ? "by a form" : `which shard ${step.shard} is told`}`;
     case "version": {
       const where =
         step.trial === undefined ? "" : `, at first in ${step.trial} alone, where it fails after ${step.for} ms`;
@@ -87,6 +87,10 @@ function whatOf(step: Step): string {
       return `timers of ${step.region}'s ${step.node} are up to ${step.late} ms late for ${step.for} ms`;
     case "evict-shard":
       return `${step.region}'s shard ${step.shard} is reset`;
+    case "stop":
+      return `nobody reaches ${step.region} for ${step.for} ms`;
+    case "replace-shard":
+      return `${step.region}'s shard ${step.shard} starts in isolate ${step.to}, and runs twice for ${step.for} ms`;
     case "move-shard":
       return `${step.region}'s shard ${step.shard} moves to isolate ${step.to}`;
     case "detour":

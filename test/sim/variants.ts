@@ -28,10 +28,11 @@ export function customers(chance: Chance): Partial<Plan> {
   const everybody = [...CUSTOMERS.keys()];
   const customers = origin.objects.includes("public-by-customer") ? [...everybody, undefined] : everybody;
   const crowd = (at: number, within: number): Step[] =>
-    Array.from({ length: 10 }, () => ({
-      ...asks(at + chance.between(0, within), chance.pick([NEAR, FAR])),
+    Array.from({ length: 10 }, (_, index) => ({
+      // The customer who is over its quota leads.
+      ...asks(index === 0 ? at - 1 : at + chance.between(0, within), chance.pick([NEAR, FAR])),
       visitor,
-      customer: chance.pick(customers),
+      customer: index === 0 ? 0 : chance.pick(customers),
       accepts: chance.pick(codings),
     }));
   const purge = { ...purges(BEGINS, NEAR, chance), severity: chance.pick(["hard", "soft"] as const) };
@@ -41,7 +42,8 @@ export function customers(chance: Chance): Partial<Plan> {
     forward: routeFor(origin.selector).actions === undefined ? chance.pick(["all", "all", "key"]) : "all",
     encodes: true,
     size: chance.pick([300, 2_500]),
-    slowObject: { object: 0, takes: chance.pick([60, 400]) },
+    slowObject: { object: 0, takes: chance.pick([60, 400]), pauses: chance.pick([1, 150]) },
+    ...(chance.is(0.5) && { coalesces: true, edges: { isolates: 1, churn: 0 } }),
     answersAll: true,
     steps: inOrder([...[2_000, 5_000, BEGINS + 3_000].flatMap((at) => crowd(at, chance.pick([5, 300, 1_000]))), purge]),
   };

@@ -28,11 +28,11 @@ import { EdgeNode } from "./edge-node.ts";
 import { type Finding, Findings } from "./findings.ts";
 import { HubNode } from "./hub-node.ts";
 import { Life, Links } from "./links.ts";
-import { Origin } from "./origin.ts";
+import { FORMS, Origin } from "./origin.ts";
 import { OriginCache, type Read } from "./origin-cache.ts";
 import type { Clock, Plan, RegionPlan, Step } from "./plan.ts";
 import { VirtualTime } from "./scheduler.ts";
-import { type Isolate, newIsolate, ShardNode, type ShardSurroundings } from "./shard-node.ts";
+import { type Instance, type Isolate, newIsolate, ShardNode, type ShardSurroundings } from "./shard-node.ts";
 import { Site, type Surroundings } from "./site.ts";
 import { applyVersion, bypassing } from "./versions.ts";
 
@@ -136,6 +136,8 @@ class World {
     this.#checkFetches();
     this.#mend();
     await this.#time.run(this.#time.now + SETTLING_MILLIS, between);
+    // A change that only a lost disk had is not covered by the guarantee.
+    if (!steps.some(({ kind }) => kind === "lose-disk" || kind === "configure")) this.#changes.settled();
     // The first may find that hubs have not heard each other for long; it has them do so. Edges hear only by the
     // answers to it that a region is not drained any more, and what goes there then is its first.
     for (const _ of steps.some(({ kind }) => kind === "drain") ? [1, 2] : [1]) {
@@ -210,6 +212,7 @@ class World {
       },
       shard,
       sync: (of: RegionId, request: Parameters<HubNode["sync"]>[0]) => this.#region(of).hub.sync(request),
+      owed: (of: RegionId, request: Parameters<HubNode["owed"]>[0]) => this.#region(of).hub.owed(request),
       changed: (of: RegionId, request: Parameters<HubNode["changed"]>[0]) => this.#region(of).hub.changed(request),
     };
     const edge = new EdgeNode(site(clocks.edge), {
@@ -218,6 +221,7 @@ class World {
       copies: this.#copies,
       coalesces: this.#plan.coalesces,
       selector: this.#plan.selector,
+      keepsWrites: this.#plan.keepsWrites,
       config,
       hasVersions,
       releases: this.#releases,
@@ -251,10 +255,7 @@ class World {
         this.#origin.publish(step.object);
         return;
       case "change":
-        void this.#region(step.region).edge.change(step.object, step.shard, () => {
-          this.#origin.publish(step.object);
-          return this.#origin.versions()[step.object] as number;
-        });
+        void this.#region(step.region).edge.write(step);
         return;
       case "version":
         this.#applyVersion(step);
@@ -278,6 +279,9 @@ class World {
         this.#cutFor(links, step.for);
         return;
       }
+      case "stop":
+        this.#cutFor([step.region], step.for);
+        return;
       case "deafen":
         this.#cutFor([`${step.region} hub`], step.for);
         return;
@@ -294,6 +298,13 @@ class World {
         this.#evict(this.#region(step.region).shards[step.shard]);
         this.#region(step.region).moved.set(step.shard, step.to);
         return;
+      case "replace-shard": {
+        const { shards, moved } = this.#region(step.region);
+        const instance = shards[step.shard]?.replace();
+        moved.set(step.shard, step.to);
+        this.#time.at(step.for, () => this.#reset(instance));
+        return;
+      }
       case "detour": {
         const { edge } = this.#region(step.region);
         edge.prefers = step.to;
@@ -385,8 +396,12 @@ class World {
   #planned = (region: RegionId): RegionPlan => this.#plan.regions.find((one) => one.region === region) as RegionPlan;
 
   #evict(shard: ShardNode | undefined): void {
-    if ((shard?.present?.flights ?? 0) > 0) this.#resetBusy = true;
-    shard?.evict();
+    this.#reset(shard?.replace());
+  }
+
+  #reset(instance: Instance | undefined): void {
+    if ((instance?.flights ?? 0) > 0) this.#resetBusy = true;
+    instance?.reset();
   }
 
   #cutFor(links: readonly string[], duration: number): void {
@@ -514,6 +529,8 @@ class World {
         if (present !== undefined && present.flights > 0) report("flights-left-behind", present.life.name);
       }
     }
+    const purges = [...this.#purges.all()].length;
+    if (purges > (this.#plan.mostPurges ?? purges)) report("too-many-purges", `${purges}`);
     const shards = regions.flatMap((region) => region.shards);
     this.#hubs.atRest(
       regions.map(({ hub }) => hub),
@@ -530,7 +547,7 @@ const withRegions = (plan: Plan, names: readonly RegionId[]): Plan => ({
 
 function configOf(plan: Plan, ring: "whole" | "smaller" = "whole"): Config {
   const { regions, shields, whenCutOff, edgeCache, edgeLease = 1, residency, keyCookie, bypassed = [] } = plan;
-  const { ringOverlap, forward, selector } = plan;
+  const { ringOverlap, forward, selector, formsIn } = plan;
   const weights = (shards: number): number[] =>
     Array.from({ length: shards }, (_, index) => (ring === "smaller" && index > 0 && index === shards - 1 ? 0 : 1));
   // The rules of the key decide which shard owns an object, and ring-changes.ts counts on the default's owners.
@@ -540,6 +557,7 @@ function configOf(plan: Plan, ring: "whole" | "smaller" = "whole"): Config {
     regions: Object.fromEntries(regions.map(({ region, shards }) => [region, { shards: weights(shards) }])),
     routes: [
       ...bypassing(bypassed),
+      ...(formsIn ? [{ name: "forms", match: { paths: [`${FORMS}*`] }, origin: "shop", residency: [formsIn] }] : []),
       {
         name: "pages",
         origin: "shop",

@@ -1,5 +1,9 @@
-// Checks changes by unsafe methods: once a region has confirmed one, it answers no later request with an older version.
-// Under a long lease an edge may, until that ends.
+// Checks that a client reads its own write (docs/consistency.md):
+// - once a region and its shields have confirmed a change, the region answers no later request with an older version.
+//   Under a long lease an edge may, until that ends;
+// - unless the response names a delay, that holds for the client's home region, whether or not it was asked;
+// - once all reports are confirmed, it holds for the region that takes over, too;
+// - a delayed change holds in every region when the faults have ended and the hubs are idle.
 
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Findings } from "../findings.ts";
@@ -7,18 +11,30 @@ import { type Origin, pathOf } from "../origin.ts";
 import { MOST_DRIFT } from "../plan.ts";
 import type { Scheduler } from "../scheduler.ts";
 
-interface Change {
-  readonly region: RegionId;
+/** The version of an object that a write has made. */
+export interface Written {
   readonly object: number;
   readonly version: number;
-  readonly confirmedAt: number;
+}
+
+/** Who reads a response: a client of `dataCentre`, from `region`. */
+export interface Reader {
+  readonly dataCentre: RegionId;
+  readonly region: RegionId;
+}
+
+/** These readers get nothing older than a write, from an instant on. */
+interface Assurance extends Written {
+  readonly to: Partial<Reader>;
+  readonly since: number;
 }
 
 export class ChangeChecks {
   readonly #findings: Findings;
   readonly #scheduler: Scheduler;
   readonly #origin: Origin;
-  readonly #confirmed: Change[] = [];
+  readonly #assured: Assurance[] = [];
+  #delayed: Written[] = [];
 
   constructor(findings: Findings, scheduler: Scheduler, origin: Origin) {
     this.#findings = findings;
@@ -26,30 +42,42 @@ export class ChangeChecks {
     this.#origin = origin;
   }
 
-  /** The region has confirmed that it has invalidated everything from before `version`. */
-  confirmed(region: RegionId, object: number, version: number): void {
-    this.#confirmed.push({ region, object, version, confirmedAt: this.#scheduler.now });
+  /** From now on, these readers must get nothing older. */
+  confirmed(to: Partial<Reader>, written: Written): void {
+    this.#assured.push({ ...written, to, since: this.#scheduler.now });
+  }
+
+  /** A hub has taken a change that some region has missed. */
+  delayed(written: Written): void {
+    this.#delayed.push(written);
+  }
+
+  /** The hubs have had the time to purge all delayed changes. */
+  settled(): void {
+    for (const written of this.#delayed) this.confirmed({}, written);
+    this.#delayed = [];
   }
 
   /**
-   * A client that sent its request at `askedAt` gets these first bytes from `region`. `longLease`: in milliseconds, if
-   * an edge has answered on a route with one.
+   * A client that sent its request at `askedAt` gets these first bytes. `longLease`: in milliseconds, if an edge has
+   * answered on a route with one.
    */
-  delivered(region: RegionId, askedAt: number, bytes: Uint8Array, longLease = 0): void {
+  delivered({ dataCentre, region }: Reader, askedAt: number, bytes: Uint8Array, longLease = 0): void {
     const content = this.#origin.contentOf(bytes);
     if (content === undefined) return;
-    const change = this.#confirmed.find(
-      (one) =>
-        one.region === region &&
-        one.object === content.object &&
-        one.confirmedAt + longLease * (1 + 2 * MOST_DRIFT) < askedAt &&
-        one.version > content.version,
+    const change = this.#assured.find(
+      ({ to, object, version, since }) =>
+        (to.region ?? region) === region &&
+        (to.dataCentre ?? dataCentre) === dataCentre &&
+        object === content.object &&
+        since + longLease * (1 + 2 * MOST_DRIFT) < askedAt &&
+        version > content.version,
     );
     if (change === undefined) return;
     this.#findings.report(
       "old-after-change",
       `${region} answers a request of ${askedAt} with ${pathOf(content.object)} v${content.version} of fetch ` +
-        `${content.fetch.id}, although the change to v${change.version} was confirmed at ${change.confirmedAt}`,
+        `${content.fetch.id}, although the change to v${change.version} was confirmed at ${change.since}`,
     );
   }
 }

@@ -18,6 +18,8 @@ import type { ObservedShard } from "./observed.ts";
 interface UnderWay {
   readonly fetch: Fetch;
   readonly vector: Vector;
+  /** The true time that its shard's clock showed when it began. A clock that is held back makes it look older. */
+  readonly datedAt: number;
   /** It is a client's whole request, or the last answer was private. */
   readonly isAlone: boolean;
 }
@@ -80,7 +82,7 @@ export class FetchChecks {
     if (!isAlone && !isLate && !isReplaced) {
       for (const other of others) {
         if (other.isAlone || this.#isOutdated(instance, other.vector, fetch.object)) continue;
-        if (this.#isTooOld(instance, other.fetch)) continue;
+        if (this.#isTooOld(instance, other)) continue;
         const changedAt = this.#changedAt.get(anyLanguage) ?? Number.NEGATIVE_INFINITY;
         if (other.fetch.startedAt <= changedAt + LOOKING_MILLIS) continue;
         this.#findings.report(
@@ -93,11 +95,14 @@ export class FetchChecks {
       () =>
         `${place}: fetch ${fetch.id} leaves for ${request.context.requestId} as ${fetch.sentAs}${isAlone ? " alone" : ""}, by ${JSON.stringify(request.vector)}`,
     );
-    const own: UnderWay = { fetch, vector: request.vector, isAlone };
+    const own: UnderWay = { fetch, vector: request.vector, datedAt: fetch.startedAt - instance.lag, isAlone };
     others.add(own);
     return {
       landed: ({ fields }) => {
-        const isUnshared = fetch.audience === "one" || fields.has("set-cookie") || /private|no-store/.test(fields.get("cache-control") ?? "");
+        const isUnshared =
+          fetch.audience === "one" ||
+          fields.has("set-cookie") ||
+          /private|no-store/.test(fields.get("cache-control") ?? "");
         if (isUnshared || fetch.audience !== "all") others.delete(own);
         if (isUnshared && fetch.sentAs === "fill") this.unshared(instance, fetch.object);
       },
@@ -129,9 +134,9 @@ export class FetchChecks {
   }
 
   /** Whether a node discards a fetch of that age because it has no lease, or had none meanwhile. */
-  #isTooOld({ knowledge, unleasedAt }: ObservedShard, { startedAt }: Fetch): boolean {
-    const isUnleased = knowledge.leaseLeft === 0 || unleasedAt > startedAt;
-    return isUnleased && this.#scheduler.now - startedAt > LIMITS.leaseMillis * (1 - 2 * MOST_DRIFT);
+  #isTooOld({ knowledge, unleasedAt }: ObservedShard, { datedAt }: UnderWay): boolean {
+    const isUnleased = knowledge.leaseLeft === 0 || unleasedAt > datedAt;
+    return isUnleased && this.#scheduler.now - datedAt > LIMITS.leaseMillis * (1 - 2 * MOST_DRIFT);
   }
 
   /** Whether the node knows a matching purge that `vector` does not cover. */

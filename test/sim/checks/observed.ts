@@ -8,6 +8,8 @@ export interface ObservedShard {
   readonly knowledge: Knowledge;
   /** Whether it has a lease of any kind by its machine's clock. Its own may be held back, which delays its messages. */
   readonly hasLease: boolean;
+  /** By how many milliseconds a late timer holds its clock back. */
+  readonly lag: number;
   /** The last time at which a shard of its isolate requested a lease and got none. */
   readonly unleasedAt: number;
 }
