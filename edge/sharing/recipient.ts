@@ -64,6 +64,9 @@ export function mayAnswer(
   // An origin that is down must not get a request from each visitor who has a cookie or a credential.
   const isDown = pairing !== "same-variant" && isOutage(response.status);
   if (visitor.isTrusted || isDown) return "yes";
+  // A fill is anonymous, and an API may limit anonymous callers long before those with a key.
+  // mutant: anonymous-errors-for-key-holders
+  if (response.status === 429 && visitor.unkeyed === "credentials") return "authorization";
   // mutant: vary-cookie-ignored
   if (visitor.hasOwnCookie && names.includes("cookie")) return "cookie";
   // mutant: vary-on-credentials-ignored

@@ -240,6 +240,12 @@ describe("an error", () => {
     );
   });
 
+  test.each([{}, ALL])("of the quota for anonymous callers reaches no key holder, on the route %j", async (route) => {
+    const world = new TwoTiers(route, (seen) => (seen.fields.get("x-api-key") === "good" ? {} : { status: 429 }));
+    const clients = ["spent", "good", "good"].map((key) => [{ "x-api-key": key }] as const);
+    expect(await atOnce(world, clients)).toEqual(["429", "200", "200"]);
+  });
+
   test.each([
     [503, {}, ALL, "x-tenant", 1],
     [500, {}, ALL, "x-tenant", 2],
