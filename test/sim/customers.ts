@@ -38,6 +38,5 @@ export function fieldsOf(customer: number, { field }: Selector): readonly (reado
 export const placeOf = (customer: number, { field }: Selector): { address: string; country: string } =>
   CUSTOMERS[field === "x-tenant" ? 0 : customer] ?? CUSTOMERS[0];
 
-/** Whether the value of the selecting field is that of the first customer, or of nobody. Both are over their quota. */
-export const isOverQuota = (value: string): boolean =>
-  ["none", "mobile", ...Object.values(CUSTOMERS[0])].includes(value);
+/** Whether the value of the selecting field is that of the first customer, who is over its quota. */
+export const isOverQuota = (value: string): boolean => ["mobile", ...Object.values(CUSTOMERS[0])].includes(value);

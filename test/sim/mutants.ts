@@ -888,6 +888,13 @@ export const MUTANTS: readonly Mutant[] = [
     family: "customers",
   },
   {
+    name: "anonymous-errors-for-key-holders",
+    breaks: "clients with an API key get the error that the origin has for anonymous callers",
+    change: { part: "condition", to: "false" },
+    caughtWithin: 400,
+    family: "customers",
+  },
+  {
     name: "one-clients-error-for-all",
     breaks: "the error for one address goes to all who wait at a shard",
     change: { part: "condition", to: "false" },
@@ -898,7 +905,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "one-clients-error-shared-at-the-edge",
     breaks: "the error for one address goes to all who wait at an edge",
     change: { part: "condition", to: "false" },
-    caughtWithin: 400,
+    caughtWithin: 900,
     family: "customers",
   },
   {

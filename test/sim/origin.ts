@@ -18,7 +18,7 @@ export const SITE = "site.test";
  * `failing`: sometimes an error; `guest`: the same for all, but it sets a cookie that a request lacks; `members`:
  * private for those who are logged in; `by-cookie`: it depends on the guest cookie, and says so in `Vary`;
  * `by-customer`: it depends on the plan's `selector`; `public-by-customer`: the same, but public, and without a validator
- * that tells its variants apart; `metered`: by customer, and one of them gets errors; `throttled`: the same for all, but
+ * that tells its variants apart; `metered`: by customer, and one of them and anonymous callers get errors; `throttled`: the same for all, but
  * one address gets errors that have no `Vary`.
  */
 export type ObjectKind =
@@ -219,7 +219,8 @@ export class Origin {
     // No other request is known to have the same value of a field that Meridian sets.
     if (OF_MERIDIAN.some((name) => name === fields.get("vary"))) fetch.audience = "one";
     const customer = kind === "metered" || kind === "throttled" ? this.variantFor(object, request) : undefined;
-    if (customer !== undefined && isOverQuota(customer)) return this.#error(fetch, fields, customer);
+    const isAnonymous = kind === "metered" && customer === "none";
+    if (customer !== undefined && (isAnonymous || isOverQuota(customer))) return this.#error(fetch, fields, customer);
     const status = kind === "missing" && isOdd ? 404 : 200;
     const isPrivate =
       kind === "private" || (kind === "fickle" && isOdd) || (kind === "members" && this.isPersonal(object, request));
@@ -244,8 +245,9 @@ export class Origin {
     if (directive !== undefined) fields.set("cache-control", directive);
     if (this.#chance.is(0.25)) fields.set("set-cookie", `incident=fetch-${fetch.id}`);
     if (fetch.audience === "all") fetch.audience = "those-waiting";
-    // An outage is never one customer's alone.
-    const status = this.#chance.pick(variant === undefined ? [500, 503, 429] : [500, 429]);
+    // An outage is never one customer's alone. A 500 for an anonymous request, without `Vary`, looks like one.
+    const ofCustomer = isUndeclared && variant === "none" ? [429] : [500, 429];
+    const status = this.#chance.pick(variant === undefined ? [500, 503, 429] : ofCustomer);
     return this.#withBody(fetch, { status, fields }, variant);
   }
 

@@ -10,6 +10,7 @@ import { asks, BEGINS, FAR, inOrder, NEAR, purges } from "./steps.ts";
 /** How the origin tells customers apart, and what it then does. */
 function originOf(chance: Chance): Required<Pick<Plan, "objects" | "selector">> {
   if (chance.is(0.2)) return { objects: ["throttled"], selector: { field: "x-forwarded-for", isDeclared: false } };
+  if (chance.is(0.2)) return { objects: ["metered"], selector: { field: "x-api-key", isDeclared: chance.is(0.5) } };
   const field = chance.pick([...OF_CLIENTS, ...OF_CLIENTS, ...OF_MERIDIAN]);
   const kind = chance.pick(["by-customer", "public-by-customer", "metered"] as const);
   const isDeclared = field !== "x-api-key" || kind === "public-by-customer" || chance.is(0.5);

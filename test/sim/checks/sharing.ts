@@ -11,6 +11,7 @@
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Fields } from "../../../edge/http/fields.ts";
 import { codingOf } from "../codings.ts";
+import { OF_MERIDIAN } from "../customers.ts";
 import type { Findings } from "../findings.ts";
 import { type Content, type Fetch, type Origin, pathOf } from "../origin.ts";
 import type { Scheduler } from "../scheduler.ts";
@@ -47,7 +48,7 @@ export class SharingChecks {
     const content = this.#origin.contentOf(bytes);
     const fetch = content?.fetch;
     if (content !== undefined) {
-      this.#checkVariant(visit, content);
+      this.#checkVariant(visit, status, content);
       this.#checkCoding(visit, fields.get("content-encoding") ?? "identity", bytes);
     }
     this.#checkCookies(visit, status, fields.all("set-cookie"));
@@ -57,9 +58,12 @@ export class SharingChecks {
     this.#checkKept(visit, status, fetch);
   }
 
-  #checkVariant(visit: Visit, { fetch, variant }: Content): void {
+  #checkVariant(visit: Visit, status: number, { fetch, variant }: Content): void {
     const own = this.#origin.variantFor(visit.object, visit.fields);
     if (variant === undefined || variant === own) return;
+    // A fill that lacked a field of Meridian's is not repeated for its own client if it fails.
+    const isOfMeridian = OF_MERIDIAN.some((name) => name === this.#origin.selectorOf(visit.object));
+    if (status >= 429 && fetch.client === visit.id && isOfMeridian) return;
     this.#report("wrong-variant", visit, `gets fetch ${fetch.id}, made for ${variant} instead of ${own}`);
   }
 
