@@ -8,9 +8,9 @@ import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { edgeConfig } from "../regions/edge-version.worker.ts";
 import { ringOf } from "../ring/ring.ts";
 import { shieldRegions } from "../route/shields.ts";
+import { edgeConfig } from "../version/edge-version.worker.ts";
 import { giveTurn, type TurnAsked, type TurnGiven } from "./turns.ts";
 
 /**

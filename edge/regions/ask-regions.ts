@@ -10,6 +10,12 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import type { VersionId } from "../../config/version/version.ts";
 import { discard } from "../body/source.ts";
+import { type ChangeReport, changeOf, extentOf } from "../changes/invalidation.ts";
+import { type ChangeFailure, type MadeChange, type ReportOutcome, reportChange } from "../changes/report-change.ts";
+import { type CrowdPorts, Crowds, type Leading } from "../coalescing/crowds.ts";
+import { type CopyRequest, mayUseCopies } from "../copies/copy.ts";
+import { CopyLookup, type LookupPorts } from "../copies/copy-lookup.ts";
+import { EdgeCache } from "../copies/edge-cache.ts";
 import { cacheStatusMember } from "../http/cache-status.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { EDGE_LIMITS } from "../limits.ts";
@@ -25,13 +31,7 @@ import { RoundTrips } from "../route/round-trips.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import { type CacheKey, type RegionReply, type TierRequest, timeOnTheWay, type UpstreamAnswer } from "../tier/tier.ts";
 import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, RequestContext } from "../tier/wire.ts";
-import { type ChangeReport, changeOf, extentOf } from "../upstream/invalidation.ts";
-import { type CopyRequest, mayUseCopies } from "./copies/copy.ts";
-import { CopyLookup, type LookupPorts } from "./copies/copy-lookup.ts";
-import { EdgeCache } from "./copies/edge-cache.ts";
-import { type CrowdPorts, Crowds, type Leading } from "./crowds/crowds.ts";
-import { REGION_FAILURES, type RegionsReply } from "./region-failures.ts";
-import { type ChangeFailure, type MadeChange, type ReportOutcome, reportChange } from "./report-change.ts";
+import { REGION_FAILURES, type RegionsReply } from "../upstream/region-failures.ts";
 
 /** What an edge needs to report changes by unsafe methods. */
 export interface ReportPorts {

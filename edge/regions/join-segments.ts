@@ -8,8 +8,8 @@ import type { AdmittedRequest } from "../request/admit.ts";
 import { type HeadAnswer, isHeadAnswer } from "../segments/head.ts";
 import { type EdgeSegmentPorts, LargeResponse } from "../segments/large-response.ts";
 import { NearSegments } from "../segments/near-segments.ts";
+import type { RegionsReply } from "../upstream/region-failures.ts";
 import { contextOf, type EdgePorts } from "./ask-regions.ts";
-import type { RegionsReply } from "./region-failures.ts";
 
 export interface JoinPorts {
   readonly now: () => EpochMillis;

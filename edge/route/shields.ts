@@ -12,7 +12,7 @@ const LEAST_SHIELDS = 2;
 
 /**
  * The shields through which region `own` may fill, in their order. **Decided**: these are few, and never depend on which
- * regions are lost, because a change by an unsafe method must reach all of them (regions/report-change.ts). If they are
+ * regions are lost, because a change by an unsafe method must reach all of them (changes/report-change.ts). If they are
  * lost, the region contacts the origin itself.
  */
 export function shieldsBefore(

@@ -1,6 +1,6 @@
 // Sends a request in which no cache takes part from the edge straight to its origin: an upload, a bypassed page, an
 // event stream. A shard in between would add its distance, and be billed for as long as the request lasts. What the
-// request changed is reported to shards before the response is released (regions/report-change.ts). **Decided: each
+// request changed is reported to shards before the response is released (changes/report-change.ts). **Decided: each
 // isolate has a gate and a breaker of its own for these requests.** Requests of a Worker cannot wait for each other, so
 // the gate has no queue: it only bounds the isolate. The origin's `maxConcurrent` limits what shields send.
 

@@ -30,8 +30,8 @@ import { originSender } from "../../origin/fetch.worker.ts";
 import { withKnownHost } from "../../origin/own-host.worker.ts";
 import { resolveOrigin } from "../../origin/resolve-origin.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { edgeConfig, renewVersion } from "../regions/edge-version.worker.ts";
 import { CHECK_FIELDS } from "../upstream/ask-origin.worker.ts";
+import { edgeConfig, renewVersion } from "../version/edge-version.worker.ts";
 import { probeClock } from "./clock-probe.worker.ts";
 
 /** A URL with the settings of its origin. */

@@ -1,6 +1,6 @@
 // A client's request at the edge: it is admitted, sent to the owner of its key in the best region (or the next, if that
 // region is lost), and its response is explained. The route's own actions run before and after (docs/routes.md). The
-// edge stores only copies, under a lease (regions/copies/). Its memory of lost and drained regions is a hint: if
+// edge stores only copies, under a lease (copies/). Its memory of lost and drained regions is a hint: if
 // it is wrong, responses take longer but still arrive.
 
 import { LIMITS } from "../../config/limits.ts";
@@ -28,8 +28,6 @@ import { isSafe } from "../http/invalidate.ts";
 import { problem } from "../http/problem.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { type AnsweredRequest, record } from "../observe/record.worker.ts";
-import { edgeConfig, hasChanged, isReplaced, renewVersion } from "../regions/edge-version.worker.ts";
-import { REGION_FAILURES } from "../regions/region-failures.ts";
 import { askRegions, learnDrained } from "../regions/regions.worker.ts";
 import {
   type AdmittedRequest,
@@ -48,6 +46,8 @@ import { referred, reportOf } from "../sharing/referral.ts";
 import { headersOf, streamOf } from "../tier/message.worker.ts";
 import type { TierResponse } from "../tier/tier.ts";
 import type { Answered, ResponseFacts } from "../tier/wire.ts";
+import { REGION_FAILURES } from "../upstream/region-failures.ts";
+import { edgeConfig, hasChanged, isReplaced, renewVersion } from "../version/edge-version.worker.ts";
 import { answerFields } from "./answer.ts";
 import { connect } from "./connection.worker.ts";
 import { askDirectly } from "./direct.worker.ts";

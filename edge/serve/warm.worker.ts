@@ -12,11 +12,11 @@ import { bytes, millis } from "../../config/runtime/units.ts";
 import type { Chunks, Warmed, WarmQuery } from "../../config/runtime/warming.ts";
 import type { Body } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
-import { edgeConfig } from "../regions/edge-version.worker.ts";
 import { askRegions } from "../regions/regions.worker.ts";
 import { type Admitted, admit } from "../request/admit.ts";
 import { withoutRemoved } from "../request/field-rules.ts";
 import { newRequestId } from "../request/request-id.worker.ts";
+import { edgeConfig } from "../version/edge-version.worker.ts";
 import {
   type BrowserVariants,
   browserVariants,

@@ -20,10 +20,10 @@ import {
 } from "../../config/version/version.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
-import { type KnownVersions, versionsInUse, type WholeVersion } from "../regions/known-versions.ts";
 import { mayBeStored } from "../request/cache-key.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { VersionAsked, VersionTold } from "../tier/wire.ts";
+import { type KnownVersions, versionsInUse, type WholeVersion } from "../version/known-versions.ts";
 import { ANY_LEASE, type Knowledge } from "./purges/purge-knowledge.ts";
 import { exclusionsOf, mayHold } from "./residency.ts";
 

@@ -10,6 +10,13 @@ import type { Config } from "../../config/schema/schema.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { bodyFrom } from "../body/spool.ts";
+import {
+  type ChangeExtent,
+  type ChangePorts,
+  type ChangeReport,
+  Changes,
+  matchesGroup,
+} from "../changes/invalidation.ts";
 import type { Outcome } from "../http/cache-status.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { SHARD_LIMITS } from "../limits.ts";
@@ -21,13 +28,6 @@ import { factsOf } from "../store/release.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { KeyedRequest, TierRequest, TierResponse, UpstreamAnswer } from "../tier/tier.ts";
 import type { BehindResponse, Change, LeaseAsked, LeaseGrant, ResponseOutline } from "../tier/wire.ts";
-import {
-  type ChangeExtent,
-  type ChangePorts,
-  type ChangeReport,
-  Changes,
-  matchesGroup,
-} from "../upstream/invalidation.ts";
 import { normaliseAnswers } from "../upstream/origin-answer.ts";
 import { pass } from "../upstream/passed-request.ts";
 import type { CopyPorts } from "./answer/copy-grant.ts";

@@ -32,10 +32,14 @@ import type { CancelSignal } from "../../origin/ports.ts";
 import type { TurnAsked } from "../action/turns.ts";
 import { TurnsShell } from "../action/turns.worker.ts";
 import type { Hold } from "../body/flight-memory.ts";
+import type { CopyPermits } from "../changes/copy-permits.ts";
+import { CopyRecall } from "../changes/copy-recall.ts";
+import { forgetInRegion, type Notified, type RegionShards } from "../changes/forget-in-region.ts";
+import type { ChangeReply, ChangeReport } from "../changes/invalidation.ts";
+import { notifyShards, submitOwed } from "../changes/send-change.worker.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { learnWatch } from "../observe/tail.worker.ts";
 import { addCounts, addSentAlong, announce, collected, shardTally } from "../observe/tally.worker.ts";
-import { fetchVersion } from "../regions/fetch-version.worker.ts";
 import { OwnRing } from "../ring/own-ring.ts";
 import { takesHead } from "../segments/head.ts";
 import type { EntryStore } from "../store/entries.ts";
@@ -45,7 +49,7 @@ import { ofOtherRelease, readTierRequest, toNodeResponse } from "../tier/message
 import type { ShardReply, TierRequest } from "../tier/tier.ts";
 import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, EdgesBefore } from "../tier/wire.ts";
 import { askShard } from "../upstream/ask-shard.worker.ts";
-import type { ChangeReply, ChangeReport } from "../upstream/invalidation.ts";
+import { fetchVersion } from "../version/fetch-version.worker.ts";
 import {
   countFolds,
   dropIfMoved,
@@ -56,12 +60,8 @@ import {
   predictor,
 } from "./isolate.worker.ts";
 import { askHub, tellHub } from "./purges/ask-hub.worker.ts";
-import type { CopyPermits } from "./purges/copy-permits.ts";
-import { CopyRecall } from "./purges/copy-recall.ts";
 import { Knowledge } from "./purges/purge-knowledge.ts";
-import { forgetInRegion, type Notified, type RegionShards } from "./request/forget-in-region.ts";
 import { underOwnRoute } from "./request/own-route.ts";
-import { notifyShards, submitOwed } from "./request/send-change.worker.ts";
 import { ShardCore } from "./shard.ts";
 import { ShardVersions, type VersionRules } from "./shard-versions.ts";
 import { deleteShelf, ShelfShell } from "./shelf/shelf.worker.ts";

@@ -187,7 +187,7 @@ export interface CopyGrant {
   readonly stamp: CopyStamp;
 }
 
-/** Permits the edge to give a response to other requests with the same question (regions/crowds/likeness.ts). */
+/** Permits the edge to give a response to other requests with the same question (coalescing/likeness.ts). */
 export interface ShareGrant {
   /** Request fields that selected it, sorted. */
   readonly vary: readonly string[];

@@ -3,12 +3,12 @@
 // that writes and then reads never gets the old response.
 
 import type { Route } from "../../config/schema/schema.ts";
+import { type ChangeExtent, changeOf, extentOf } from "../changes/invalidation.ts";
 import type { Outcome } from "../http/cache-status.ts";
 import { originIfMatch } from "../http/compression.ts";
 import { Fields } from "../http/fields.ts";
 import type { TierRequest, Upstream, UpstreamAnswer, UpstreamFailure, UpstreamRequest } from "../tier/tier.ts";
 import type { Change } from "../tier/wire.ts";
-import { type ChangeExtent, changeOf, extentOf } from "./invalidation.ts";
 
 export interface PassPorts {
   readonly routes: readonly Route[];

@@ -36,6 +36,7 @@ import type {
   SyncRequest,
   SyncResponse,
 } from "../../control-plane/purge/wire.ts";
+import type { ChangeReply, ChangeReport } from "../../edge/changes/invalidation.ts";
 import type { Inspection } from "../../edge/shard/inspect.ts";
 import type {
   BehindResponse,
@@ -44,7 +45,6 @@ import type {
   RequestContext,
   ResponseFacts,
 } from "../../edge/tier/wire.ts";
-import type { ChangeReply, ChangeReport } from "../../edge/upstream/invalidation.ts";
 import { ACCESS_FORMATS, type AccessMessages, grant, request, requested } from "./access-formats.ts";
 import type { Format } from "./format.ts";
 import { measurements, position, sample, tailFilter, tailLine, tops, watch } from "./meter-formats.ts";

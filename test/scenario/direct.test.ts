@@ -91,7 +91,7 @@ describe("a client that writes", () => {
     expect((await visit("/page", "x".repeat(100_000))).text).toBe("took 100000");
     const notified = await recorded();
     expect(notified[0]).toBe("shard:enam:0 /forget");
-    // Shards that have just started may be notified twice (edge/shard/request/forget-in-region.ts).
+    // Shards that have just started may be notified twice (edge/changes/forget-in-region.ts).
     expect([...new Set(notified.slice(1))].sort()).toEqual(["shard:weur:0 /forget", "shard:weur:1 /forget"]);
     const after = await visit("/page");
     expect(after.text).toBe(`version ${version}`);

@@ -21,17 +21,17 @@ import type {
 } from "../../control-plane/purge/wire.ts";
 import { ObjectMemory } from "../../edge/body/flight-memory.ts";
 import type { Body } from "../../edge/body/source.ts";
+import { CopyPermits } from "../../edge/changes/copy-permits.ts";
+import { CopyRecall } from "../../edge/changes/copy-recall.ts";
+import { forgetInRegion, type Notified } from "../../edge/changes/forget-in-region.ts";
+import type { ChangeReply, ChangeReport } from "../../edge/changes/invalidation.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../edge/limits.ts";
-import { KnownVersions } from "../../edge/regions/known-versions.ts";
 import type { ShardPlace } from "../../edge/ring/known-rings.ts";
 import { OwnRing } from "../../edge/ring/own-ring.ts";
 import { Negotiation } from "../../edge/shard/coding/negotiation.ts";
-import { CopyPermits } from "../../edge/shard/purges/copy-permits.ts";
-import { CopyRecall } from "../../edge/shard/purges/copy-recall.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
-import { forgetInRegion, type Notified } from "../../edge/shard/request/forget-in-region.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
 import { ShardVersions, type VersionRules } from "../../edge/shard/shard-versions.ts";
 import { Frequencies } from "../../edge/shard/shelf/frequencies.ts";
@@ -50,7 +50,7 @@ import type {
   VersionAsked,
   VersionTold,
 } from "../../edge/tier/wire.ts";
-import type { ChangeReply, ChangeReport } from "../../edge/upstream/invalidation.ts";
+import { KnownVersions } from "../../edge/version/known-versions.ts";
 import { platformOptions } from "../../origin/resolve-origin.ts";
 import type { FetchChecks } from "./checks/fetches.ts";
 import type { ReleaseChecks } from "./checks/releases.ts";

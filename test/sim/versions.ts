@@ -1,6 +1,6 @@
 // Versions of the configuration in the simulation. A version lets some objects bypass the cache. Hubs log and spread it
 // by the production code, and shards handle requests by `edge/shard/shard-versions.ts`. What an edge does is imitated
-// from `edge/regions/edge-version.worker.ts`.
+// from `edge/version/edge-version.worker.ts`.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
@@ -14,8 +14,8 @@ import {
 import { COMPILED, type VersionContent, type VersionId } from "../../config/version/version.ts";
 import type { HubCore } from "../../control-plane/hub/hub.ts";
 import { SHARD_LIMITS } from "../../edge/limits.ts";
-import type { WholeVersion } from "../../edge/regions/known-versions.ts";
 import type { VersionAsked, VersionTold } from "../../edge/tier/wire.ts";
+import type { WholeVersion } from "../../edge/version/known-versions.ts";
 import type { Life, Target } from "./links.ts";
 import { pathOf } from "./origin.ts";
 import type { Site } from "./site.ts";

@@ -1,11 +1,12 @@
 // What a shard lets an edge keep: copies of its fresh hits. A copy is stamped with the purges and changes that it has
-// survived here, so the edge only has to judge it by later ones (regions/copies/edge-lease.ts). An edge that has the
+// survived here, so the edge only has to judge it by later ones (copies/edge-lease.ts). An edge that has the
 // entry already gets that stamp without the bytes. **Decided**: fills are not copied. Many objects are requested once.
 
 import { shortHash } from "../../../config/runtime/hash.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { join } from "../../../control-plane/purge/vector.ts";
 import { NO_BODY } from "../../body/source.ts";
+import type { CopyPermits } from "../../changes/copy-permits.ts";
 import { Fields } from "../../http/fields.ts";
 import { isOriginError } from "../../http/store.ts";
 import { versionOf } from "../../http/validate.ts";
@@ -14,7 +15,6 @@ import { type Entry, isHead } from "../../store/entry.ts";
 import type { TierResponse } from "../../tier/tier.ts";
 import type { CopyGrant } from "../../tier/wire.ts";
 import { wholeStatus } from "../../upstream/shadow.ts";
-import type { CopyPermits } from "../purges/copy-permits.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";

@@ -1,5 +1,5 @@
 // Which responses an edge may give to the other requests that wait there with the same question
-// (regions/crowds/likeness.ts): those that this shard would have given to each of them. That is a response from an entry
+// (coalescing/likeness.ts): those that this shard would have given to each of them. That is a response from an entry
 // or from a shared flight, if it suits such visitors whatever is known of its URL. A client's own response never is.
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";

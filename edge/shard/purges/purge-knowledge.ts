@@ -176,6 +176,11 @@ export class Knowledge {
     return this.isPending(route) ? { kind: "pending" } : this.#stateFor(route);
   }
 
+  /** Gets the hub's news, unless a lease has just brought them. Whether the hub has heard other hubs does not matter. */
+  refresh(): Promise<LeaseState> {
+    return this.consult(EMPTY_VECTOR, ANY_LEASE);
+  }
+
   /** Like `consult`, but waits for a lease that is pending, at most `syncTimeoutMillis` more. */
   async ensure(vector: Vector, route?: LeaseUse): Promise<LeaseState> {
     const state = await this.consult(vector, route);

@@ -10,12 +10,12 @@ import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
-import { KnownVersions } from "../../../edge/regions/known-versions.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
 import { IsolateKnowledge } from "../../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../../edge/shard/purges/purge-knowledge.ts";
 import { ShardVersions, type VersionRules } from "../../../edge/shard/shard-versions.ts";
 import type { TierRequest } from "../../../edge/tier/tier.ts";
+import { KnownVersions } from "../../../edge/version/known-versions.ts";
 
 type Routes = NonNullable<ConfigInput["routes"]>;
 const origins = { shop: { url: "https://shop.example" } };

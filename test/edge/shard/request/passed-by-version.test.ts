@@ -11,8 +11,8 @@ import {
   settingsText,
   withSettings,
 } from "../../../../config/version/settings.ts";
+import { changeOf } from "../../../../edge/changes/invalidation.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
-import { changeOf } from "../../../../edge/upstream/invalidation.ts";
 
 const PAGES = { name: "pages", origin: "shop" };
 const ACCOUNT = { name: "account", match: { paths: ["/me/*"] }, origin: "shop", mode: "bypass" as const };

@@ -2,15 +2,15 @@
 // is judged like a copy in memory, and nothing depends on a deletion. The store cannot list a key's variants. So a
 // request first reads the record for its coding, which is the copy or names the other fields that select one.
 
-import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
-import { COMPILED } from "../../../config/version/version.ts";
-import { isCredential } from "../../http/credentials.ts";
-import { Fields } from "../../http/fields.ts";
-import { ttlOf } from "../../http/terms.ts";
-import { EDGE_LIMITS } from "../../limits.ts";
-import { keyCookieField } from "../../request/keyed-fields.ts";
-import type { DataCentreStore } from "../../store/data-centre-store.ts";
-import type { CopyGrant } from "../../tier/wire.ts";
+import { type EpochMillis, millis } from "../../config/runtime/units.ts";
+import { COMPILED } from "../../config/version/version.ts";
+import { isCredential } from "../http/credentials.ts";
+import { Fields } from "../http/fields.ts";
+import { ttlOf } from "../http/terms.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import { keyCookieField } from "../request/keyed-fields.ts";
+import type { DataCentreStore } from "../store/data-centre-store.ts";
+import type { CopyGrant } from "../tier/wire.ts";
 import { type Copy, type CopyRequest, copyOf, variantOf } from "./copy.ts";
 
 /** The head of a record. Only edges of one deployment read it, so it has no version. */

@@ -2,14 +2,14 @@
 // purge is complete while an edge still uses an older copy. This file is about what copies are good for.
 
 import { describe, expect, test } from "vitest";
-import { LIMITS } from "../../../../config/limits.ts";
-import { epochMillis, millis } from "../../../../config/runtime/units.ts";
-import { PURGE_LIMITS } from "../../../../control-plane/purge/limits.ts";
-import { formatDot } from "../../../../control-plane/purge/vector.ts";
-import { EDGE_LIMITS, SHARD_LIMITS } from "../../../../edge/limits.ts";
-import { EdgeLease } from "../../../../edge/regions/copies/edge-lease.ts";
-import type { LeaseGrant } from "../../../../edge/tier/wire.ts";
-import { EdgeWorld, FRESH } from "../../../fixtures/edge-world.ts";
+import { LIMITS } from "../../../config/limits.ts";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
+import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
+import { formatDot } from "../../../control-plane/purge/vector.ts";
+import { EdgeLease } from "../../../edge/copies/edge-lease.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
+import type { LeaseGrant } from "../../../edge/tier/wire.ts";
+import { EdgeWorld, FRESH } from "../../fixtures/edge-world.ts";
 
 const LEASE = SHARD_LIMITS.sentValidMillis;
 

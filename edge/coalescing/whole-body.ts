@@ -2,9 +2,9 @@
 // are shared at an edge.** The platform may end the request that reads a stream at any time, and the clients of all
 // others would get half a body. A slow body is not held back: its readers get it from the shard, which owns the fill.
 
-import type { After } from "../../../config/runtime/timers.ts";
-import type { Millis } from "../../../config/runtime/units.ts";
-import type { Body, ByteSource } from "../../body/source.ts";
+import type { After } from "../../config/runtime/timers.ts";
+import type { Millis } from "../../config/runtime/units.ts";
+import type { Body, ByteSource } from "../body/source.ts";
 
 type Stream = Body & { readonly kind: "stream" };
 

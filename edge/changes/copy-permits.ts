@@ -3,14 +3,14 @@
 // nothing. An isolate that cannot know, because a shard has come from another one or the list was too long, recalls
 // everything at its next change, once.
 
-import { setLatest } from "../../../config/runtime/set-latest.ts";
-import { groupsIn } from "../../../config/runtime/tag-fields.ts";
-import type { EpochMillis } from "../../../config/runtime/units.ts";
-import type { Changed } from "../../../control-plane/purge/changes.ts";
-import { scopeHash } from "../../../control-plane/purge/digest.ts";
-import { SHARD_LIMITS } from "../../limits.ts";
-import type { Entry } from "../../store/entry.ts";
-import type { Change } from "../../tier/wire.ts";
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import { groupsIn } from "../../config/runtime/tag-fields.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { Changed } from "../../control-plane/purge/changes.ts";
+import { scopeHash } from "../../control-plane/purge/digest.ts";
+import { SHARD_LIMITS } from "../limits.ts";
+import type { Entry } from "../store/entry.ts";
+import type { Change } from "../tier/wire.ts";
 
 /** What has changed while it may have had copies, up to a moment of this isolate. */
 export interface Recall {

@@ -1,10 +1,10 @@
 // A change by an unsafe method reaches every shard that may store what it changed, or is reported as a failure.
 
 import { expect, test } from "vitest";
-import { LIMITS } from "../../../../config/limits.ts";
-import { millis } from "../../../../config/runtime/units.ts";
-import { forgetInRegion, type Notified } from "../../../../edge/shard/request/forget-in-region.ts";
-import { changeTo } from "../../../../edge/upstream/invalidation.ts";
+import { LIMITS } from "../../../config/limits.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import { forgetInRegion, type Notified } from "../../../edge/changes/forget-in-region.ts";
+import { changeTo } from "../../../edge/changes/invalidation.ts";
 
 const CHANGE = changeTo("http://site.test/a");
 const NO_EDGES = { copied: false, leasedFor: millis(0) };
@@ -20,7 +20,7 @@ async function notified(
   const result = await forgetInRegion(
     {
       ring,
-      knowledge: { consult: async () => ({ kind: "leased" }), newsAge: millis(newsAge) },
+      knowledge: { refresh: async () => undefined, newsAge: millis(newsAge) },
       after: () => () => undefined,
       notify: async (shards): Promise<Notified> => {
         rounds.push(shards);

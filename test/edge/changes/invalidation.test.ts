@@ -4,8 +4,8 @@
 import { describe, expect, test } from "vitest";
 import { routeSchema } from "../../../config/schema/schema.ts";
 import type { Scope } from "../../../control-plane/purge/event.ts";
+import { Changes, changeOf, changeTo, type HandedOver } from "../../../edge/changes/invalidation.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { Changes, changeOf, changeTo, type HandedOver } from "../../../edge/upstream/invalidation.ts";
 import { CONFIG, ShardWorld, statusOf } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=60" };

@@ -1,17 +1,17 @@
 // Requests of one edge isolate that wait for each other, in front of a real shard.
 
 import { afterEach, describe, expect, test } from "vitest";
-import { LIMITS } from "../../../../config/limits.ts";
-import type { After } from "../../../../config/runtime/timers.ts";
-import { epochMillis } from "../../../../config/runtime/units.ts";
-import { flightMemory } from "../../../../edge/body/flight-memory.ts";
-import { Cancellation } from "../../../../edge/body/in-flight.ts";
-import { EDGE_LIMITS, SHARD_LIMITS } from "../../../../edge/limits.ts";
-import type { RegionsReply } from "../../../../edge/regions/region-failures.ts";
-import type { UpstreamAnswer } from "../../../../edge/tier/tier.ts";
-import { navigationFields, withCookie } from "../../../fixtures/browser-fields.ts";
-import { EdgeWorld, FRESH, PAGE } from "../../../fixtures/edge-world.ts";
-import { textOf } from "../../../fixtures/shard-world.ts";
+import { LIMITS } from "../../../config/limits.ts";
+import type { After } from "../../../config/runtime/timers.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import { flightMemory } from "../../../edge/body/flight-memory.ts";
+import { Cancellation } from "../../../edge/body/in-flight.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
+import type { UpstreamAnswer } from "../../../edge/tier/tier.ts";
+import type { RegionsReply } from "../../../edge/upstream/region-failures.ts";
+import { navigationFields, withCookie } from "../../fixtures/browser-fields.ts";
+import { EdgeWorld, FRESH, PAGE } from "../../fixtures/edge-world.ts";
+import { textOf } from "../../fixtures/shard-world.ts";
 
 type Fields = Record<string, string>;
 

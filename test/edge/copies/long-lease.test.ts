@@ -1,10 +1,10 @@
 // A route with `edgeLeaseSeconds`, at an edge in front of a shard of production code, with a controlled clock.
 
 import { expect, test } from "vitest";
-import { LIMITS } from "../../../../config/limits.ts";
-import { epochMillis, millis } from "../../../../config/runtime/units.ts";
-import { SHARD_LIMITS } from "../../../../edge/limits.ts";
-import { EdgeWorld } from "../../../fixtures/edge-world.ts";
+import { LIMITS } from "../../../config/limits.ts";
+import { epochMillis, millis } from "../../../config/runtime/units.ts";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
+import { EdgeWorld } from "../../fixtures/edge-world.ts";
 
 const LOST = "refused: regions-lost";
 

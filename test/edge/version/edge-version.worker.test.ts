@@ -6,7 +6,7 @@ import type { Environment } from "../../../config/runtime/node/environment.worke
 import { compiledText } from "../../../config/version/compiled.ts";
 import { settingsText } from "../../../config/version/settings.ts";
 import { COMPILED } from "../../../config/version/version.ts";
-import { edgeConfig, hasChanged, heardOfVersion, renewVersion } from "../../../edge/regions/edge-version.worker.ts";
+import { edgeConfig, hasChanged, heardOfVersion, renewVersion } from "../../../edge/version/edge-version.worker.ts";
 
 const origins = { shop: { url: "https://shop.example" } };
 const routes = [{ name: "pages", origin: "shop" }];

@@ -2,10 +2,10 @@
 // collected while its client reads it, so that its first byte does not wait for its last. Longer ones need a loan in
 // both directions (body/body-loans.ts): a slow client would otherwise keep a copy in memory long after its eviction.
 
-import { type Borrower, bodyLoans, collecting, type Loan, type Sending, sending } from "../../body/body-loans.ts";
-import { lengthOf, sourceOf } from "../../body/body-parts.ts";
-import type { Body, ByteSource } from "../../body/source.ts";
-import { EDGE_LIMITS } from "../../limits.ts";
+import { type Borrower, bodyLoans, collecting, type Loan, type Sending, sending } from "../body/body-loans.ts";
+import { lengthOf, sourceOf } from "../body/body-parts.ts";
+import type { Body, ByteSource } from "../body/source.ts";
+import { EDGE_LIMITS } from "../limits.ts";
 
 type Keep = (bytes: Uint8Array) => void;
 

@@ -13,26 +13,26 @@
 //
 // These are hints. A wrong one costs time or requests, and never lets a response reach the wrong client.
 
-import { LIMITS } from "../../../config/limits.ts";
-import { hash32 } from "../../../config/runtime/hash.ts";
-import { setLatest } from "../../../config/runtime/set-latest.ts";
-import type { After } from "../../../config/runtime/timers.ts";
-import { addMillis, type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { CancelSignal } from "../../../origin/ports.ts";
-import { type Borrower, bodyLoans, type Loan } from "../../body/body-loans.ts";
-import { type FlightMemory, flightMemory } from "../../body/flight-memory.ts";
-import { Cancellation } from "../../body/in-flight.ts";
-import { discard } from "../../body/source.ts";
-import { varyOf } from "../../http/vary.ts";
-import { EDGE_LIMITS } from "../../limits.ts";
-import type { AdmittedRequest } from "../../request/admit.ts";
-import { learnable } from "../../request/withheld.ts";
-import { reportOf } from "../../sharing/referral.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
+import { LIMITS } from "../../config/limits.ts";
+import { hash32 } from "../../config/runtime/hash.ts";
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import type { After } from "../../config/runtime/timers.ts";
+import { addMillis, type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { CancelSignal } from "../../origin/ports.ts";
+import { type Borrower, bodyLoans, type Loan } from "../body/body-loans.ts";
+import { type FlightMemory, flightMemory } from "../body/flight-memory.ts";
+import { Cancellation } from "../body/in-flight.ts";
+import { discard } from "../body/source.ts";
 import { hasRoomFor, sentBody } from "../copies/copied-body.ts";
 import { type CopyRequest, variantOf } from "../copies/copy.ts";
-import { REGION_FAILURES, type RegionsReply } from "../region-failures.ts";
+import { varyOf } from "../http/vary.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import type { AdmittedRequest } from "../request/admit.ts";
+import { learnable } from "../request/withheld.ts";
+import { reportOf } from "../sharing/referral.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+import { REGION_FAILURES, type RegionsReply } from "../upstream/region-failures.ts";
 import { arrivedInTime, collapsed, mayTake, questionOf, releasableUntil, type SharedAnswer } from "./likeness.ts";
 import { Line, type Place, type Waiting } from "./line.ts";
 import { gathered } from "./whole-body.ts";

@@ -14,7 +14,7 @@ import { readingRoutes } from "../request/cache-key.ts";
 import type { RegionHealth } from "../route/region-health.ts";
 import { shieldsBefore } from "../route/shields.ts";
 import type { Change } from "../tier/wire.ts";
-import type { ChangeExtent, ChangeReply, ChangeReport } from "../upstream/invalidation.ts";
+import type { ChangeExtent, ChangeReply, ChangeReport } from "./invalidation.ts";
 
 /** A change, and the request that made it. */
 export interface MadeChange {

@@ -1,20 +1,20 @@
 // A response that an edge keeps, and the request for which it looks for one.
 
-import type { EpochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { ChangeCount } from "../../../control-plane/purge/changes.ts";
-import { scopeHashesOf } from "../../../control-plane/purge/digest.ts";
-import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
-import type { Fields } from "../../http/fields.ts";
-import { tagsOf } from "../../http/tags.ts";
-import type { StoredResponse } from "../../http/terms.ts";
-import { variantKey } from "../../http/vary.ts";
-import type { Admitted, AdmittedRequest } from "../../request/admit.ts";
-import { withoutCredentials } from "../../request/keyed-fields.ts";
-import type { VisitorFacts } from "../../sharing/visitor.ts";
-import type { Entry } from "../../store/entry.ts";
-import type { CacheKey } from "../../tier/tier.ts";
-import type { CopyGrant } from "../../tier/wire.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { ChangeCount } from "../../control-plane/purge/changes.ts";
+import { scopeHashesOf } from "../../control-plane/purge/digest.ts";
+import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
+import type { Fields } from "../http/fields.ts";
+import { tagsOf } from "../http/tags.ts";
+import type { StoredResponse } from "../http/terms.ts";
+import { variantKey } from "../http/vary.ts";
+import type { Admitted, AdmittedRequest } from "../request/admit.ts";
+import { withoutCredentials } from "../request/keyed-fields.ts";
+import type { VisitorFacts } from "../sharing/visitor.ts";
+import type { Entry } from "../store/entry.ts";
+import type { CacheKey } from "../tier/tier.ts";
+import type { CopyGrant } from "../tier/wire.ts";
 
 /** `seen` and `changes` are its stamp. The head of a large object has `segments`, and an empty body. */
 export interface Copy extends Entry, Pick<CopyGrant, "id" | "vary"> {

@@ -3,14 +3,14 @@
 // whoever made it and however long ago. While copies answer all requests, the lease is renewed in the background.
 // A grant may include a long lease, which only routes with `edgeLeaseSeconds` use.
 
-import { addMillis, type EpochMillis, epochMillis, type Millis } from "../../../config/runtime/units.ts";
-import { longLeaseOf } from "../../../config/schema/edge-lease.ts";
-import type { Route } from "../../../config/schema/schema.ts";
-import { includesChanges, mayHaveChanged, type RegionChanges } from "../../../control-plane/purge/changes.ts";
-import { mayBePurged, type PurgeDigest } from "../../../control-plane/purge/digest.ts";
-import { coversAll } from "../../../control-plane/purge/vector.ts";
-import { SHARD_LIMITS } from "../../limits.ts";
-import type { CopyStamp, LeaseAsked, LeaseGrant } from "../../tier/wire.ts";
+import { addMillis, type EpochMillis, epochMillis, type Millis } from "../../config/runtime/units.ts";
+import { longLeaseOf } from "../../config/schema/edge-lease.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import { includesChanges, mayHaveChanged, type RegionChanges } from "../../control-plane/purge/changes.ts";
+import { mayBePurged, type PurgeDigest } from "../../control-plane/purge/digest.ts";
+import { coversAll } from "../../control-plane/purge/vector.ts";
+import { SHARD_LIMITS } from "../limits.ts";
+import type { CopyStamp, LeaseAsked, LeaseGrant } from "../tier/wire.ts";
 import type { Copy } from "./copy.ts";
 
 /** What leases have brought. */

@@ -5,13 +5,13 @@ import { addMillis, epochMillis, millis } from "../../../config/runtime/units.ts
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { type ConfigInput, configSchema } from "../../../config/schema/schema.ts";
 import { NO_BODY } from "../../../edge/body/source.ts";
+import { type ChangeExtent, type ChangeReport, changeOf } from "../../../edge/changes/invalidation.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { RegionAsker, type ReportPorts } from "../../../edge/regions/ask-regions.ts";
 import { type AdmittedRequest, admit } from "../../../edge/request/admit.ts";
 import { RegionHealth } from "../../../edge/route/region-health.ts";
 import type { ResponseFacts } from "../../../edge/tier/wire.ts";
-import { type ChangeExtent, type ChangeReport, changeOf } from "../../../edge/upstream/invalidation.ts";
 
 const SITE = "http://site.test";
 const INPUT = {

@@ -3,12 +3,11 @@
 // miss new shards. So it asks its hub first. If the hub's last answer is older than a lease after that, or came too
 // late to notify all shards that it names, this is a failure, and the change is sent as a purge.
 
-import { LIMITS } from "../../../config/limits.ts";
-import type { After } from "../../../config/runtime/timers.ts";
-import { type Millis, millis } from "../../../config/runtime/units.ts";
-import type { OwnRing } from "../../ring/own-ring.ts";
-import type { Change, EdgesBefore } from "../../tier/wire.ts";
-import { ANY_LEASE, type Knowledge } from "../purges/purge-knowledge.ts";
+import { LIMITS } from "../../config/limits.ts";
+import type { After } from "../../config/runtime/timers.ts";
+import { type Millis, millis } from "../../config/runtime/units.ts";
+import type { OwnRing } from "../ring/own-ring.ts";
+import type { Change, EdgesBefore } from "../tier/wire.ts";
 
 /** Whether all shards have confirmed a change, and what edges may still do with responses from before. */
 export interface Notified {
@@ -18,7 +17,8 @@ export interface Notified {
 
 export interface RegionShards {
   readonly ring: Pick<OwnRing, "shards" | "isChanging">;
-  readonly knowledge: Pick<Knowledge, "consult" | "newsAge">;
+  /** `refresh` asks the hub for the ring, unless a lease of any kind has just brought it. */
+  readonly knowledge: { refresh(): Promise<unknown>; readonly newsAge: Millis };
   readonly after: After;
   /** Notifies shards by index, the own one included. Never rejects. */
   readonly notify: (shards: readonly number[], change: Change) => Promise<Notified>;
@@ -34,8 +34,7 @@ export async function forgetInRegion(
     notified = ring.shards;
     return notify([...new Array(notified).keys()], change);
   };
-  // The hub's answer has the ring. Whether it has heard other hubs does not matter here.
-  await knowledge.consult({}, ANY_LEASE);
+  await knowledge.refresh();
   const rounds = [await notifyAll()];
   // mutant: changes-sent-once
   if (ring.isChanging || rounds.some(wasRead)) rounds.push(await notifyAll());

@@ -4,17 +4,17 @@
 // response may be shared at all (shard/answer/share-grant.ts). Invariant: a request takes only what the shard would
 // have sent to it.
 
-import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { COLLAPSED_AT_EDGE } from "../../http/cache-status.ts";
-import { loopOf } from "../../http/forwardable.ts";
-import { candidateNames, variantKey } from "../../http/vary.ts";
-import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
-import type { AdmittedRequest } from "../../request/admit.ts";
-import { type Mismatch, mayAnswer } from "../../sharing/recipient.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
-import { lastOf, type ResponseFacts, type ShareGrant } from "../../tier/wire.ts";
+import { type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { type CopyRequest, selectingFields } from "../copies/copy.ts";
+import { COLLAPSED_AT_EDGE } from "../http/cache-status.ts";
+import { loopOf } from "../http/forwardable.ts";
+import { candidateNames, variantKey } from "../http/vary.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
+import type { AdmittedRequest } from "../request/admit.ts";
+import { type Mismatch, mayAnswer } from "../sharing/recipient.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+import { lastOf, type ResponseFacts, type ShareGrant } from "../tier/wire.ts";
 
 /** A response that waiting requests may take. It is plain data, because a stream belongs to the request that has it. */
 export interface SharedAnswer {

@@ -1,10 +1,10 @@
 // One request's use of copies. It looks into memory, then into the data centre's store. A copy that may not answer by
 // itself is held, so that its shard can confirm it.
 
-import type { EpochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
-import type { RequestContext } from "../../tier/wire.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { RequestContext } from "../tier/wire.ts";
 import { hasRoomFor, whileConfirming } from "./copied-body.ts";
 import type { Copy, CopyRequest } from "./copy.ts";
 import type { CopyPorts, EdgeCache, FoundCopy } from "./edge-cache.ts";

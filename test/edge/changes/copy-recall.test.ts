@@ -1,9 +1,9 @@
 // Changes by unsafe methods and reloads, and the copies that edges have of what they change.
 
 import { describe, expect, test } from "vitest";
-import { PURGE_LIMITS } from "../../../../control-plane/purge/limits.ts";
-import { SHARD_LIMITS } from "../../../../edge/limits.ts";
-import { EdgeWorld, FRESH } from "../../../fixtures/edge-world.ts";
+import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
+import { EdgeWorld, FRESH } from "../../fixtures/edge-world.ts";
 
 const LEASE = SHARD_LIMITS.sentValidMillis;
 const OTHER = { urls: ["http://site.test/other"] };

@@ -3,28 +3,28 @@
 // and it is fresh. Otherwise its shard is asked to confirm it. The shard decides what may be copied
 // (shard/answer/copy-grant.ts); the HTTP code of all tiers decides whether a copy answers a request.
 
-import { hash32 } from "../../../config/runtime/hash.ts";
-import { setLatest } from "../../../config/runtime/set-latest.ts";
-import { bytes, type EpochMillis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { coversAll } from "../../../control-plane/purge/vector.ts";
-import { sourceOf } from "../../body/body-parts.ts";
-import { NO_BODY } from "../../body/source.ts";
-import { cacheStatusMember } from "../../http/cache-status.ts";
-import { decideReuse } from "../../http/reuse.ts";
-import { policyOf, ttlOf } from "../../http/terms.ts";
-import { EDGE_LIMITS } from "../../limits.ts";
-import { isOwnPage, suits } from "../../sharing/decision.ts";
-import { isUnvetted } from "../../sharing/recipient.ts";
-import type { DataCentreStore } from "../../store/data-centre-store.ts";
-import { EntryStore } from "../../store/entries.ts";
-import { answerFrom } from "../../store/release.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
-import type { CopyGrant, ResponseFacts } from "../../tier/wire.ts";
+import { hash32 } from "../../config/runtime/hash.ts";
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import { bytes, type EpochMillis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { coversAll } from "../../control-plane/purge/vector.ts";
+import { sourceOf } from "../body/body-parts.ts";
+import { NO_BODY } from "../body/source.ts";
+import { cacheStatusMember } from "../http/cache-status.ts";
+import { decideReuse } from "../http/reuse.ts";
+import { policyOf, ttlOf } from "../http/terms.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import { isOwnPage, suits } from "../sharing/decision.ts";
+import { isUnvetted } from "../sharing/recipient.ts";
+import type { DataCentreStore } from "../store/data-centre-store.ts";
+import { EntryStore } from "../store/entries.ts";
+import { answerFrom } from "../store/release.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { CopyGrant, ResponseFacts } from "../tier/wire.ts";
 import { copiedBody, sentBody } from "./copied-body.ts";
 import { type Copy, type CopyRequest, copyOf, variantOf } from "./copy.ts";
 import { EdgeLease } from "./edge-lease.ts";
-import { deleteShared, readShared, segmentsName, writeShared } from "./shared-copies.ts";
+import { deleteShared, readShared, segmentsName, writeShared } from "./stored-copies.ts";
 
 /** What one request may use besides the isolate's memory. */
 export interface CopyPorts {
