@@ -4,8 +4,8 @@
 
 import type { After } from "../config/runtime/timers.ts";
 import { millis } from "../config/runtime/units.ts";
-import { joined } from "./chunks.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
+import { type ReadAhead, readAhead } from "./read-ahead.ts";
 
 /** The part of the platform's reader that is used for bodies. */
 export interface BytesReader {
@@ -26,36 +26,26 @@ export const isShort = (length: number | undefined): length is number =>
  */
 export async function readEarly(source: ReadableStream<Uint8Array>, length: number, after: After): Promise<EarlyBody> {
   const reader = source.getReader({ mode: "byob" });
-  const late = Promise.withResolvers<"late">();
-  const stopTimer = after(millis(ORIGIN_LIMITS.earlyBodyMillis), () => late.resolve("late"));
-  const reads: ReturnType<BytesReader["read"]>[] = [];
-  const chunks: Uint8Array[] = [];
-  let received = 0;
-  while (received < length) {
-    const next = reader.read(new Uint8Array(length - received));
-    reads.push(next);
-    const read = await Promise.race([next, late.promise]).catch(() => "late" as const);
-    if (read === "late" || read.done || read.value === undefined) {
-      stopTimer();
-      return resumed(reads, reader, after);
-    }
-    chunks.push(read.value);
-    received += read.value.byteLength;
-  }
-  stopTimer();
-  return joined(chunks, length);
+  const read = async (size: number): Promise<Uint8Array | undefined> => {
+    const { done, value } = await reader.read(new Uint8Array(length - size));
+    return done ? undefined : value;
+  };
+  // The last byte completes the body, so its end is not awaited.
+  const ahead = await readAhead(read, length - 1, { waitFor: millis(ORIGIN_LIMITS.earlyBodyMillis), after });
+  return ahead.stoppedBy === "size" ? ahead.bytes : resumed(ahead.taken, reader, after);
 }
 
 /**
  * What was read, then the rest. Requests attach to a body in the turn in which its header arrives, so an end or an
  * error that is known already comes one turn later.
  */
-const resumed = (reads: ReturnType<BytesReader["read"]>[], reader: BytesReader, after: After): BytesReader => ({
+const resumed = (reads: ReadAhead["taken"], reader: BytesReader, after: After): BytesReader => ({
   async read(room) {
     const next = reads.shift();
     if (next === undefined) return reader.read(room);
     if (reads.length === 0) await new Promise<void>((resolve) => after(millis(0), resolve));
-    return next;
+    const value = await next;
+    return value === undefined ? { done: true, value } : { done: false, value };
   },
   cancel: (reason) => reader.cancel(reason),
 });

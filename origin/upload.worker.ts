@@ -8,6 +8,7 @@ import type { After } from "../config/runtime/timers.ts";
 import { epochMillis, millis } from "../config/runtime/units.ts";
 import { Pace } from "./pace.ts";
 import type { Gathering, UploadState } from "./ports.ts";
+import { type Patience, type ReadAhead, readAhead } from "./read-ahead.ts";
 
 export interface WatchedUpload {
   readonly body: ReadableStream<Uint8Array>;
@@ -87,52 +88,34 @@ export function watchUpload(
   return { body: length === undefined ? body : body.pipeThrough(new FixedLengthStream(length)), state: stateNow };
 }
 
-// Reads the beginning of an upload before it takes a turn at its origin, so that a slow client occupies none. Small
-// chunks are joined into one, because thousands of them would cost many times their bytes. Limited by
-// `LIMITS.uploadHeadBytes`.
-
-/** Reads the beginning of `source`. The resulting body is complete, with the beginning as one chunk. */
+/**
+ * Reads the first `LIMITS.uploadHeadBytes` of an upload before it takes a turn at its origin, so that a slow client
+ * occupies none. The resulting body is complete, with the beginning as one chunk.
+ */
 export function gatherUpload(source: ReadableStream<Uint8Array>): Gathering<ReadableStream<Uint8Array>> {
   const reader = source.getReader();
-  let head = new Uint8Array(1024);
-  let size = 0;
-  const add = (piece: Uint8Array) => {
-    if (size + piece.byteLength > head.byteLength) {
-      const larger = new Uint8Array(Math.max(size + piece.byteLength, 2 * head.byteLength));
-      larger.set(head.subarray(0, size));
-      head = larger;
-    }
-    head.set(piece, size);
-    size += piece.byteLength;
+  const ahead = readUploadAhead(reader, LIMITS.uploadHeadBytes - 1);
+  return {
+    body: ahead.then(({ stoppedBy, rejoined }) => (stoppedBy === "failure" ? undefined : rejoined())),
+    cancel: () => void reader.cancel(new Error("the upload was given up")).catch(() => undefined),
   };
-  const gather = async () => {
-    try {
-      while (size < LIMITS.uploadHeadBytes) {
-        const { done, value } = await reader.read();
-        if (done) break;
-        add(value);
-      }
-    } catch {
-      return undefined;
-    }
-    return new ReadableStream<Uint8Array>(
-      {
-        async pull(controller) {
-          if (size > 0) {
-            controller.enqueue(head.slice(0, size));
-            head = new Uint8Array(0);
-            size = 0;
-            return;
-          }
-          const { done, value } = await reader.read();
-          if (done) controller.close();
-          else controller.enqueue(value);
-        },
-        cancel: (reason) => reader.cancel(reason),
-      },
-      { highWaterMark: 0 },
-    );
+}
+
+/** `readAhead` for a client's stream. `rejoined` returns the stream from its first byte, without empty chunks. */
+export async function readUploadAhead(
+  reader: ReadableStreamDefaultReader<Uint8Array>,
+  most: number,
+  patience?: Patience,
+): Promise<Omit<ReadAhead, "taken"> & { rejoined(): ReadableStream<Uint8Array> }> {
+  const read = async (): Promise<Uint8Array | undefined> => (await reader.read()).value;
+  const { taken, ...ahead } = await readAhead(read, most, patience);
+  const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
+    let chunk: Uint8Array | undefined;
+    do chunk = await (taken.shift() ?? read());
+    while (chunk?.byteLength === 0);
+    if (chunk === undefined) controller.close();
+    else controller.enqueue(chunk);
   };
-  const cancel = () => void reader.cancel(new Error("the upload was given up")).catch(() => undefined);
-  return { body: gather(), cancel };
+  const cancel = (reason: unknown) => reader.cancel(reason);
+  return { ...ahead, rejoined: () => new ReadableStream({ pull, cancel }, { highWaterMark: 0 }) };
 }

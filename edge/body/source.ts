@@ -1,4 +1,4 @@
-// A body that is stored or streaming, and how to read or discard it.
+// A body that is stored or streaming, and how to read, watch or discard it.
 
 import type { ByteRange } from "../http/range.ts";
 
@@ -29,3 +29,28 @@ export function discard(body: Body): void {
 }
 
 export const NO_BODY: Body = { kind: "none" };
+
+/** The same source; calls `onEnd` once when it has ended, failed or been cancelled. */
+export function watched(source: ByteSource, onEnd: () => void): ByteSource {
+  let isNotified = false;
+  const notify = () => {
+    if (!isNotified) onEnd();
+    isNotified = true;
+  };
+  return {
+    async read() {
+      try {
+        const chunk = await source.read();
+        if (chunk === undefined) notify();
+        return chunk;
+      } catch (cause) {
+        notify();
+        throw cause;
+      }
+    },
+    cancel() {
+      source.cancel();
+      notify();
+    },
+  };
+}

@@ -4,7 +4,8 @@
 
 import type { After } from "../../config/runtime/timers.ts";
 import type { Millis } from "../../config/runtime/units.ts";
-import type { Body, ByteSource } from "../body/source.ts";
+import { readAhead } from "../../origin/read-ahead.ts";
+import type { Body } from "../body/source.ts";
 
 type Stream = Body & { readonly kind: "stream" };
 
@@ -14,40 +15,9 @@ type Stream = Body & { readonly kind: "stream" };
  */
 export async function gathered(body: Stream, most: number, patience: Millis, after: After): Promise<Body> {
   const source = body.open();
-  const chunks: Uint8Array[] = [];
-  const late = Promise.withResolvers<"stopped">();
-  const stopTimer = after(patience, () => late.resolve("stopped"));
-  let length = 0;
-  let reading: Promise<Uint8Array | undefined> | undefined;
-  while (length <= most) {
-    reading = source.read();
-    // A failure is reported to the reader of the stream, who gets this promise.
-    const chunk = await Promise.race([reading.catch(() => "stopped" as const), late.promise]);
-    if (chunk === undefined && length === (body.length ?? length)) {
-      stopTimer();
-      return { kind: "bytes", bytes: joined(chunks, length) };
-    }
-    if (chunk === undefined || chunk === "stopped") break;
-    reading = undefined;
-    chunks.push(chunk);
-    length += chunk.byteLength;
-  }
-  stopTimer();
-  const read: ByteSource["read"] = async () => {
-    if (chunks.length > 0) return chunks.shift();
-    const next = reading ?? source.read();
-    reading = undefined;
-    return next;
-  };
-  return { kind: "stream", length: body.length, open: () => ({ read, cancel: () => source.cancel() }) };
-}
-
-function joined(chunks: readonly Uint8Array[], length: number): Uint8Array {
-  const bytes = new Uint8Array(length);
-  let filled = 0;
-  for (const chunk of chunks) {
-    bytes.set(chunk, filled);
-    filled += chunk.byteLength;
-  }
-  return bytes;
+  const { length } = body;
+  const { stoppedBy, bytes, taken } = await readAhead(() => source.read(), most, { waitFor: patience, after });
+  if (stoppedBy === "end" && bytes.byteLength === (length ?? bytes.byteLength)) return { kind: "bytes", bytes };
+  const read = () => taken.shift() ?? source.read();
+  return { kind: "stream", length, open: () => ({ read, cancel: () => source.cancel() }) };
 }

@@ -2,9 +2,10 @@
 // collected while its client reads it, so that its first byte does not wait for its last. Longer ones need a loan in
 // both directions (body/body-loans.ts): a slow client would otherwise keep a copy in memory long after its eviction.
 
+import { readAhead } from "../../origin/read-ahead.ts";
 import { type Borrower, bodyLoans, collecting, type Loan, type Sending, sending } from "../body/body-loans.ts";
 import { lengthOf, sourceOf } from "../body/body-parts.ts";
-import type { Body, ByteSource } from "../body/source.ts";
+import type { Body } from "../body/source.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 type Keep = (bytes: Uint8Array) => void;
@@ -22,31 +23,20 @@ export async function copiedBody(body: Body, borrower: Borrower, keep: Keep): Pr
   if (body.kind !== "stream" || body.length === undefined || body.length > EDGE_LIMITS.copyBytes) return body;
   const { length } = body;
   if (isShort(length)) {
-    const bytes = await readWhole(body.open(), length);
-    if (bytes !== undefined) keep(bytes);
-    return bytes && { kind: "bytes", bytes };
+    const source = body.open();
+    const { stoppedBy, bytes } = await readAhead(() => source.read(), length);
+    if (stoppedBy === "end" && bytes.byteLength === length) {
+      keep(bytes);
+      return { kind: "bytes", bytes };
+    }
+    // The region was lost during the transfer. The caller tries again, or asks the next region.
+    source.cancel();
+    return undefined;
   }
   const size = { byteLength: length };
   if (!bodyLoans.hasRoom(size, borrower.now())) return body;
   const loan = bodyLoans.lend(size, new Uint8Array(length), borrower);
   return { kind: "stream", length, open: () => collecting(body.open(), loan, keep) };
-}
-
-async function readWhole(source: ByteSource, length: number): Promise<Uint8Array | undefined> {
-  const bytes = new Uint8Array(length);
-  let filled = 0;
-  try {
-    for (let piece = await source.read(); piece !== undefined; piece = await source.read()) {
-      // Throws for a body that is longer than announced.
-      bytes.set(piece, filled);
-      filled += piece.byteLength;
-    }
-  } catch {
-    // The region was lost during the transfer. The caller tries again, or asks the next region.
-    source.cancel();
-    return undefined;
-  }
-  return filled === length ? bytes : undefined;
 }
 
 /** Whether a request may use a copy with these bytes. */

@@ -15,8 +15,9 @@ import { lengthOf } from "../../body/body-parts.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import { InFlight } from "../../body/in-flight.ts";
 import { pump } from "../../body/pump.ts";
-import type { Body } from "../../body/source.ts";
+import { type Body, watched } from "../../body/source.ts";
 import { Spool } from "../../body/spool.ts";
+import { gathered } from "../../coalescing/whole-body.ts";
 import { acceptedForm, chosenCoding } from "../../http/accept-encoding.ts";
 import {
   confirmedFields,
@@ -42,7 +43,6 @@ import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../tier
 import { forOrigin } from "../../upstream/passed-request.ts";
 import { withheldOf } from "../fill/selection.ts";
 import { flightKeyOf } from "../request/shard-request.ts";
-import { peek, watched } from "./plain-body.ts";
 import { answerFromSibling, type CodingRequest, inCoding, inForm, type SiblingPorts, siblingOf } from "./siblings.ts";
 
 export interface NegotiationPorts extends SiblingPorts {
@@ -238,10 +238,10 @@ export class Negotiation {
     const plain = { kind: "plain", answer } as const;
     if (body.kind === "bytes" || !encodable || coding === undefined || length !== undefined)
       return { ...plain, body, encodable };
-    const peeked = await peek(body.open(), this.#ports.after);
-    return peeked.kind === "long"
-      ? { ...plain, body: { kind: "stream", length, open: () => peeked.source }, encodable }
-      : { ...plain, body: { kind: "bytes", bytes: peeked.bytes }, encodable: false };
+    // A body of unknown length is worth encoding unless it soon ends below the least length.
+    const patience = millis(SHARD_LIMITS.compressPeekMillis);
+    const peeked = await gathered(body, EDGE_LIMITS.compressFromBytes - 1, patience, this.#ports.after);
+    return { ...plain, body: peeked, encodable: peeked.kind === "stream" };
   }
 
   #inCoding({ coding }: CodingRequest, { answer, encodable, body }: Plain): UpstreamAnswer {
