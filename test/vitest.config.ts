@@ -40,6 +40,7 @@ export default defineConfig({
   test: {
     // Includes the core that vitest would reserve for itself, which needs almost none of it.
     maxWorkers: "100%",
+    globalSetup: ["test/fixtures/bundle-once.node.ts"],
     silent: "passed-only",
     // Its advice is to give up the isolation that is chosen above.
     experimental: { diagnostics: false },

@@ -74,6 +74,8 @@ export interface LaunchOptions {
   readonly geoDatabase?: string;
   /** Another script for the regions, for tests of the launcher itself. */
   readonly workerEntry?: string;
+  /** Replaces the bundler, for tests that share one bundle among many runs. */
+  readonly bundle?: (entry: string, configFile: string | undefined) => Promise<string>;
   readonly onEvent?: (event: LaunchEvent) => void;
 }
 
@@ -117,7 +119,7 @@ async function start(plan: Plan): Promise<Cluster> {
   const [token] = await Promise.all([plan.folder.token(), plan.folder.clusterKey()]);
   const unreachable = checkOrigins(othersOrigins(plan));
   const [script, findAddress] = await Promise.all([
-    bundleProject(plan.options.workerEntry ?? LOCAL_ENTRY, plan.options.configFile),
+    (plan.options.bundle ?? bundleProject)(plan.options.workerEntry ?? LOCAL_ENTRY, plan.options.configFile),
     openGeoDatabase(plan.geoDatabase).catch((error: Error) => {
       throw new CannotLaunch(2, `${plan.geoDatabase} is not an address database: ${error.message}`);
     }),
