@@ -1,5 +1,6 @@
 // The shares of an isolate's memory.
 
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { sharesOf } from "../../../config/runtime/memory-budget.ts";
@@ -28,9 +29,17 @@ test.each([least, 64, LIMITS.memoryMiB.default, most])(
   },
 );
 
-test("by default, entries have 40 MiB, flights 16 and encoders 8", () => {
-  const shares = { entries: 40 * MiB, flights: 16 * MiB, encoders: 8 * MiB };
-  expect(sharesOf(LIMITS.memoryMiB.default)).toMatchObject(shares);
+const textOf = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
+
+test("the shares of the default are those of the table that explains them", () => {
+  const rows = textOf("config/runtime/memory-budget.ts").matchAll(/^\/\/ \| (\w+) +\| +(\d+) \|/gm);
+  const table = Object.fromEntries([...rows].map(([, share, size]) => [share, Number(size) * MiB]));
+  expect(sharesOf(LIMITS.memoryMiB.default)).toEqual(table);
+});
+
+test("stored responses get what the manual promises", () => {
+  const [usual, small] = [LIMITS.memoryMiB.default, 64].map((memoryMiB) => sharesOf(memoryMiB).entries / MiB);
+  expect(textOf("docs/settings.md")).toContain(`${usual} MiB are for stored responses; of 64, ${small} MiB`);
 });
 
 test("the largest budget is less than 85 percent of what the platform allows", () => {
@@ -45,8 +54,8 @@ test("in the smallest budget, the largest entry fits, and an encoder", () => {
 
 test("a budget of nothing, or above these bounds, is refused, with the reason", () => {
   expect([errorsWith(least), errorsWith(most)]).toEqual([[], []]);
-  expect([errorsWith(0), errorsWith(most + 1)]).toEqual([
-    [{ path: "memoryMiB", detail: expect.stringContaining("must be 48 or more: 32 are for purges") }],
-    [{ path: "memoryMiB", detail: expect.stringContaining("must be 100 or less: the platform resets an isolate") }],
-  ]);
+  const fixed = Object.values(LIMITS.memoryFixed).reduce((total, share) => total + share) / MiB;
+  const refused = (reason: string) => [{ path: "memoryMiB", detail: expect.stringContaining(reason) }];
+  expect(errorsWith(0)).toEqual(refused(`must be ${least} or more: ${fixed} are for purges`));
+  expect(errorsWith(most + 1)).toEqual(refused(`must be ${most} or less: the platform resets an isolate`));
 });

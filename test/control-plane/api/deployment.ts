@@ -220,11 +220,12 @@ export class Deployment {
     took: millis(5),
   });
   /** Tokens created at run time and the audit log, which all hubs share. */
-  readonly registry = new SharedRegistry(() => this.time);
+  readonly registry: SharedRegistry;
   readonly #deadlines = new Map<AbortSignal, { readonly end: AbortController; readonly after: number }>();
   readonly #app: ReturnType<typeof controlApp>;
 
-  private constructor(tokens: readonly TokenRecord[], changes: Partial<ControlPorts>) {
+  private constructor(tokens: readonly TokenRecord[], changes: Partial<ControlPorts>, registry?: SharedRegistry) {
+    this.registry = registry ?? new SharedRegistry(() => this.time);
     for (const region of REGIONS_OF_TEST) {
       this.hubs.set(region, new FakeHub(region, this));
       this.meters.set(region, new FakeMeter(this));
@@ -274,14 +275,15 @@ export class Deployment {
     });
   }
 
-  static async start(changes: Partial<ControlPorts> = {}): Promise<Deployment> {
+  /** With the `registry` of another deployment, it is another isolate of that one, or its next version. */
+  static async start(changes: Partial<ControlPorts> = {}, registry?: SharedRegistry): Promise<Deployment> {
     const tokens: TokenRecord[] = [];
     for (const scope of ACCESS_SCOPES) {
       tokens.push({ name: scope, sha256: await sha256(TOKENS[scope]), scopes: [scope] });
     }
     const hosts = ["shop.example", "*.shop.example"];
     tokens.push({ name: "shop", sha256: await sha256(TOKENS.shop), scopes: ["purge"], hosts });
-    return new Deployment(tokens, changes);
+    return new Deployment(tokens, changes, registry);
   }
 
   /**

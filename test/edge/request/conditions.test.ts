@@ -44,7 +44,7 @@ describe("a condition", () => {
 });
 
 describe("a share of the visitors", () => {
-  const VISITORS = Array.from({ length: 4_000 }, (_, index) => `visitor-${index}`);
+  const VISITORS = Array.from({ length: 20_000 }, (_, index) => `visitor-${index}`);
   const inShare = (share: object) =>
     VISITORS.filter((visitor) =>
       holds({ share: { test: "checkout", cookie: "uid", ...share } }, { cookie: `uid=${visitor}` }),
@@ -52,16 +52,17 @@ describe("a share of the visitors", () => {
 
   test("is as large as configured, and shares side by side have no visitor in common", () => {
     const [a, b] = [inShare({ to: 10 }), inShare({ from: 10, to: 40 })];
-    expect(a.length / VISITORS.length).toBeCloseTo(0.1, 1);
-    expect(b.length / VISITORS.length).toBeCloseTo(0.3, 1);
-    expect(a.filter((visitor) => b.includes(visitor))).toEqual([]);
+    // Within half a percentage point.
+    expect(a.length / VISITORS.length).toBeCloseTo(0.1, 2);
+    expect(b.length / VISITORS.length).toBeCloseTo(0.3, 2);
+    expect(new Set([...a, ...b]).size).toBe(a.length + b.length);
     expect(inShare({})).toHaveLength(VISITORS.length);
   });
 
   test("keeps its visitors when it grows, and another test divides them anew", () => {
     const [small, large, other] = [inShare({ to: 10 }), inShare({ to: 20 }), inShare({ test: "search", to: 10 })];
     expect(small.every((visitor) => large.includes(visitor))).toBe(true);
-    expect(other.filter((visitor) => small.includes(visitor)).length / other.length).toBeLessThan(0.3);
+    expect(other.filter((visitor) => small.includes(visitor)).length / other.length).toBeLessThan(0.12);
   });
 
   test("excludes requests without the cookie", () => {

@@ -45,9 +45,8 @@ test("a token works at once, and is refused everywhere a second after it is revo
   const secret = await created(world, {});
   expect(await statusFor(world, secret)).toBe(200);
   // Through another isolate of the API, whose list is up to a second old.
-  const elsewhere = await Deployment.start();
+  const elsewhere = await Deployment.start({}, world.registry);
   elsewhere.time = world.time;
-  Object.assign(elsewhere, { registry: world.registry });
   expect(await statusFor(elsewhere, secret)).toBe(200);
   const { answer } = await post(world, "/v1/tokens/ci/revoke", {});
   expect(Date.parse(answer.refusedEverywhereBy as string)).toBe(world.time + API_LIMITS.tokenListMillis);
@@ -164,9 +163,10 @@ test("nobody can take the name of one of the deployment's own tokens, or one tha
   // A deploy may add a name that was taken at run time: from then on it is the deployment's.
   const secret = await created(world, { name: "reader" });
   const event = world.registry.ledger.tokens[0] as unknown as TokenEvent;
-  const redeployed = await Deployment.start({ tokens: [{ name: event.name, sha256: "", scopes: ["purge"] }] });
-  Object.assign(redeployed, { registry: world.registry });
-  expect(await statusFor(redeployed, secret)).toBe(401);
+  const redeployed = (name: string) =>
+    Deployment.start({ tokens: [{ name, sha256: "", scopes: ["purge"] }] }, world.registry);
+  expect(await statusFor(await redeployed("another"), secret)).toBe(200);
+  expect(await statusFor(await redeployed(event.name), secret)).toBe(401);
 });
 
 test("a token limited to a prefix can purge there, also through an alias of its host, and nowhere else", async () => {
