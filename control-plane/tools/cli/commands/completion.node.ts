@@ -198,6 +198,9 @@ compdef _meridian meridian`;
 
 const fish = (commands: readonly CompletableCommand[]): string => {
   const paths = commands.map(({ path }) => quoted(path)).join(" ");
+  const beforeValues = commands.flatMap(({ path, options }) =>
+    options.flatMap(({ names, takesValue }) => (takesValue ? names.map((name) => quoted(`${path} ${name}`)) : [])),
+  );
   const at = (path: string): string => `complete -c meridian -n ${quoted(`__meridian_at "${path}"`)}`;
   const values = (completable: Completable): string =>
     completable === "files" ? " -rF" : completable === undefined ? "" : ` -a ${quoted(completable.join(" "))}`;
@@ -211,9 +214,11 @@ const fish = (commands: readonly CompletableCommand[]): string => {
   ]);
   return `function __meridian_at
   set -l path ""
+  set -l before ""
   for word in (commandline -opc)[2..]
-    set -l next (string trim "$path $word")
-    contains -- $next ${paths}; and set path $next
+    set -l next (string trim -- "$path $word")
+    contains -- $next ${paths}; and not contains -- "$path $before" ${beforeValues.join(" ")}; and set path $next
+    set before $word
   end
   test "$path" = "$argv[1]"
 end

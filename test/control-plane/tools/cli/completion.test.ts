@@ -1,7 +1,7 @@
-// The completion scripts: bash's is executed by bash, with the words of a command line. The others are checked for
-// every command.
+// The completion scripts: bash's is executed by bash, with the words of a command line. So is fish's, if fish is
+// installed. Those of zsh and fish are checked for every command.
 
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -60,6 +60,18 @@ it("bash completes every command and every option of the program", () => {
   }
   expect(commands.length).toBeGreaterThan(30);
   expect(completeInBash(["meridian "])[0]).toEqual([...program.commands.map((command) => command.name()), "help"]);
+});
+
+// Skipped where fish is not installed.
+it.skipIf(spawnSync("fish", ["--version"]).error).each([
+  ["meridian purge list --state par", "partial"],
+  ["meridian --version pu", "purge"],
+  // The value of an option is no command.
+  ["meridian purge --tag list --wait ap", "applied"],
+])("fish completes %j", (line, expected) => {
+  const script = `${completionScript("fish", completableCommands(program), "/m.mjs")}\ncomplete -C '${line}'`;
+  const offered = execFileSync("fish", ["--no-config", "-c", script], { encoding: "utf8" });
+  expect(offered.match(/^\S+/gm)).toEqual([expected]);
 });
 
 describe.each(["zsh", "fish"] as const)("the script for %s", (shell) => {
