@@ -121,6 +121,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   meridian: ["config/own-worker/", "config/meridian."],
   zod: ["config/", "control-plane/"],
   aws4fetch: ["origin/"],
+  ws: ["origin/example/"],
   jose: ["config/"],
   "structured-headers": ["config/", "edge/", "control-plane/tools/latency/"],
   undici: [
