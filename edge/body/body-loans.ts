@@ -1,9 +1,9 @@
-// The memory of large bodies that an edge holds for its clients: those that it sends from a copy or a record, and those
-// that it collects for one. Clients choose how slowly they read, so the sum is limited. Without a loan, the body streams
-// from its shard instead. The platform ends a request whose client has gone without running its code. So a loan that is
-// not used expires, and the bytes are reachable only through the loan.
+// The memory of bodies that an edge holds: those that it sends from a copy or a record or collects for one, contents
+// that it reads for cache keys, and records on their way. Clients choose how slowly they read and send, so each sum is
+// limited. The platform ends a request whose client has gone without running its code. So a loan that is not used
+// expires, and the value that it keeps is reachable only through the loan.
 
-import type { EpochMillis } from "../../config/runtime/units.ts";
+import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { flightMemory, type Hold } from "./flight-memory.ts";
 import type { ByteSource } from "./source.ts";
@@ -12,6 +12,13 @@ import type { ByteSource } from "./source.ts";
 export interface Loan<Value> {
   /** Renews the loan. Undefined once it has ended or expired. */
   use(): Value | undefined;
+  end(): void;
+}
+
+/** A loan that keeps no value and cannot be renewed. */
+export interface Reservation {
+  /** Returns what is not needed. */
+  shrink(size: number): void;
   end(): void;
 }
 
@@ -30,6 +37,8 @@ interface Lent {
 }
 
 export class BodyLoans {
+  readonly #most: number;
+  readonly #lasts: Millis;
   readonly #hold: Hold;
   /** By the time of their last use. */
   readonly #lent = new Map<number, Lent>();
@@ -37,26 +46,46 @@ export class BodyLoans {
   #size = 0;
   #lastId = 0;
 
-  /** `hold` counts the loans in the isolate's budget. */
-  constructor(hold: Hold) {
+  /** At most `most` bytes; a loan expires `lasts` after its last use. `hold` counts them in the isolate's budget. */
+  constructor(most: number, lasts: Millis, hold: Hold) {
+    this.#most = most;
+    this.#lasts = lasts;
     this.#hold = hold;
   }
 
   /** Whether there is memory for these bytes. */
   hasRoom(bytes: Lent["bytes"], now: EpochMillis): boolean {
     for (const [id, { usedAt }] of this.#lent) {
-      if (Math.abs(now - usedAt) < EDGE_LIMITS.bodyLoanMillis) break;
+      if (Math.abs(now - usedAt) < this.#lasts) break;
       this.#end(id);
     }
-    return this.#borrowers.has(bytes) || this.#size + bytes.byteLength <= EDGE_LIMITS.bodyLoansBytes;
+    return this.#borrowers.has(bytes) || this.#size + bytes.byteLength <= this.#most;
   }
 
   /** Keeps `value`, which refers to `bytes`. Call `hasRoom` first. */
   lend<Value>(bytes: Lent["bytes"], value: Value, borrower: Borrower): Loan<Value> {
+    return this.#loanOf(this.#begin({ bytes, value, usedAt: borrower.now() }), borrower);
+  }
+
+  /** Memory for `size` bytes that the caller holds; undefined if there is not enough. */
+  reserve(size: number, now: EpochMillis): Reservation | undefined {
+    const bytes = { byteLength: size };
+    if (!this.hasRoom(bytes, now)) return undefined;
+    const id = this.#begin({ bytes, value: undefined, usedAt: now });
+    const shrink = (to: number): void => {
+      if (!this.#lent.has(id)) return;
+      this.#count(bytes, -1);
+      bytes.byteLength = to;
+      this.#count(bytes, 1);
+    };
+    return { shrink, end: () => this.#end(id) };
+  }
+
+  #begin(lent: Lent): number {
     this.#lastId += 1;
-    this.#lent.set(this.#lastId, { bytes, value, usedAt: borrower.now() });
-    this.#count(bytes, 1);
-    return this.#loanOf(this.#lastId, borrower);
+    this.#lent.set(this.#lastId, lent);
+    this.#count(lent.bytes, 1);
+    return this.#lastId;
   }
 
   /** Its functions must not be made where they could refer to the value. */
@@ -90,8 +119,12 @@ export class BodyLoans {
   }
 }
 
-/** All loans of this isolate. */
-export const bodyLoans = new BodyLoans(flightMemory.hold);
+/** This isolate's loans for large responses. Without one, a body streams from its shard instead. */
+export const bodyLoans = new BodyLoans(
+  EDGE_LIMITS.bodyLoansBytes,
+  millis(EDGE_LIMITS.bodyLoanMillis),
+  flightMemory.hold,
+);
 
 /** Bytes on their way to a client: the `rest` of a chunk, and then those of `source`. */
 export interface Sending {

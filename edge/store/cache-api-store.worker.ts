@@ -10,8 +10,8 @@ import type { Environment } from "../../config/runtime/node/environment.worker.t
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { type EpochMillis, MiB, type Millis, millis } from "../../config/runtime/units.ts";
+import { BodyLoans } from "../body/body-loans.ts";
 import { flightMemory } from "../body/flight-memory.ts";
-import { HeldContents } from "../body/held-contents.ts";
 import { waitFor } from "../body/in-flight.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { DataCentreStore, StoreRecord } from "./data-centre-store.ts";
@@ -37,15 +37,15 @@ export interface StoreIsolate {
   readonly after: After;
   readonly health: StoreHealth;
   /** The memory of records on their way. Writes have their own, so that they cannot keep clients from reading. */
-  readonly reading: HeldContents;
-  readonly writing: HeldContents;
+  readonly reading: BodyLoans;
+  readonly writing: BodyLoans;
 }
 
 /** The platform does not promise to return a `Content-Length`. */
 const SIZE_FIELD = "meridian-record-bytes";
 
-const transitMemory = (): HeldContents =>
-  new HeldContents(EDGE_LIMITS.storeTransitBytes, millis(2 * EDGE_LIMITS.storeWriteMillis), flightMemory.hold);
+const transitMemory = (): BodyLoans =>
+  new BodyLoans(EDGE_LIMITS.storeTransitBytes, millis(2 * EDGE_LIMITS.storeWriteMillis), flightMemory.hold);
 
 const isolate: StoreIsolate = {
   open: () => caches.open("meridian-store"),

@@ -1,14 +1,14 @@
 // Large bodies at the edge take bounded memory, however slowly clients read and however they leave.
 
 import { describe, expect, it } from "vitest";
-import { epochMillis, MiB } from "../../../config/runtime/units.ts";
+import { epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { BodyLoans, collecting, sending } from "../../../edge/body/body-loans.ts";
 import type { ByteSource } from "../../../edge/body/source.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 
 function isolate() {
   const state = { time: 0, held: 0, running: 0 };
-  const loans = new BodyLoans((bytes) => {
+  const loans = new BodyLoans(EDGE_LIMITS.bodyLoansBytes, millis(EDGE_LIMITS.bodyLoanMillis), (bytes) => {
     state.held += bytes;
   });
   const now = () => epochMillis(state.time);
@@ -101,5 +101,39 @@ describe("a body that is collected", () => {
     state.time += EDGE_LIMITS.bodyLoanMillis;
     send(new Uint8Array(1))?.cancel();
     expect([state.held, await read(), kept]).toEqual([0, Uint8Array.of(2), []]);
+  });
+});
+
+describe("a reservation", () => {
+  const START = epochMillis(1_000_000);
+
+  function begin() {
+    let counted = 0;
+    const memory = new BodyLoans(100, millis(1_000), (size) => {
+      counted += size;
+    });
+    return { memory, counted: () => counted };
+  }
+
+  it("that does not fit is refused, until others have ended or shrunk", () => {
+    const { memory, counted } = begin();
+    const first = memory.reserve(60, START);
+    expect(memory.reserve(41, START)).toBeUndefined();
+    expect(memory.reserve(40, START)).toBeDefined();
+    first?.shrink(10);
+    expect(memory.reserve(51, START)).toBeUndefined();
+    expect(counted()).toBe(50);
+    first?.end();
+    first?.end();
+    expect(counted()).toBe(40);
+  });
+
+  it("that nobody ends expires", () => {
+    const { memory, counted } = begin();
+    const expired = memory.reserve(100, START);
+    expect(memory.reserve(1, epochMillis(START + 999))).toBeUndefined();
+    expect(memory.reserve(1, epochMillis(START + 1_000))).toBeDefined();
+    expired?.shrink(10);
+    expect(counted()).toBe(1);
   });
 });

@@ -4,7 +4,7 @@
 import { describe, expect, it } from "vitest";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 import { epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
-import { HeldContents } from "../../../edge/body/held-contents.ts";
+import { BodyLoans } from "../../../edge/body/body-loans.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { dataCentreStore, type StoreOutcome } from "../../../edge/store/cache-api-store.worker.ts";
 import type { DataCentreStore } from "../../../edge/store/data-centre-store.ts";
@@ -42,7 +42,7 @@ function dataCentre() {
     delete: cache.delete,
   };
   const memory = () =>
-    new HeldContents(EDGE_LIMITS.storeTransitBytes, HOUR, (bytes) => {
+    new BodyLoans(EDGE_LIMITS.storeTransitBytes, HOUR, (bytes) => {
       state.held += bytes;
     });
   const isolate = {
