@@ -3,13 +3,14 @@
 // whoever made it and however long ago. While copies answer all requests, the lease is renewed in the background.
 // A grant may include a long lease, which only routes with `edgeLeaseSeconds` use.
 
-import { addMillis, type EpochMillis, epochMillis, type Millis } from "../../config/runtime/units.ts";
+import { addMillis, type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { longLeaseOf } from "../../config/schema/edge-lease.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { includesChanges, mayHaveChanged, type RegionChanges } from "../../control-plane/purge/changes.ts";
 import { mayBePurged, type PurgeDigest } from "../../control-plane/purge/digest.ts";
 import { coversAll } from "../../control-plane/purge/vector.ts";
 import { SHARD_LIMITS } from "../limits.ts";
+import { type Lease, timeLeft } from "../tier/lease.ts";
 import type { CopyStamp, LeaseAsked, LeaseGrant } from "../tier/wire.ts";
 import type { Copy } from "./copy.ts";
 
@@ -21,23 +22,17 @@ export interface LeaseNews {
   readonly version: number;
 }
 
-/** From the request for a lease to its end. */
-interface Term {
-  readonly from: EpochMillis;
-  readonly until: EpochMillis;
-}
-
 type Leasing = Pick<Route, "edgeLeaseSeconds" | "whenCutOff">;
 
 export class EdgeLease {
   readonly #now: () => EpochMillis;
   #news: LeaseNews | undefined;
   /** A provisional lease is only for routes that serve while cut off. */
-  #terms: { full?: Term; provisional?: Term } = {};
+  #short: { full?: Lease; provisional?: Lease } = {};
   /** When the latest request was sent that may bring a lease soon. */
   #requestedAt = epochMillis(0);
-  /** The latest long lease, and when it was requested. */
-  #long: { readonly length: Millis; readonly since: EpochMillis } | undefined;
+  /** The latest long lease. */
+  #long: Lease | undefined;
   /** Long leases that were requested until then are void. */
   #endedAt = epochMillis(0);
 
@@ -48,18 +43,18 @@ export class EdgeLease {
   /** What a route's copies are judged by, while a lease is valid for them. */
   newsFor(route: Leasing): LeaseNews | undefined {
     // mutant: long-lease-for-ever
-    if (this.#longUsed(route) < 1) return this.#news;
+    if (this.#isValid(this.#longFor(route))) return this.#news;
     const { whenCutOff } = route;
-    const { full, provisional } = this.#terms;
+    const { full, provisional } = this.#short;
     // mutant: edge-lease-for-ever
     return this.#isValid(full) || (whenCutOff === "serve" && this.#isValid(provisional)) ? this.#news : undefined;
   }
 
   /** Whether half of the lease that a route uses has passed, and none was requested in the last half of a short one. */
   isDue(route: Leasing): boolean {
-    return (
-      this.#longUsed(route) >= 1 / 2 && Math.abs(this.#now() - this.#requestedAt) >= SHARD_LIMITS.sentValidMillis / 2
-    );
+    const [long, now] = [this.#longFor(route), this.#now()];
+    const isHalfUsed = long === undefined || timeLeft(long, now) <= (long.until - long.from) / 2;
+    return isHalfUsed && Math.abs(now - this.#requestedAt) >= SHARD_LIMITS.sentValidMillis / 2;
   }
 
   /** What a request that is sent now says about this edge. */
@@ -82,11 +77,11 @@ export class EdgeLease {
     const mayKeep =
       before && coversAll(purges.vector, before.purges.vector) && includesChanges(changes, before.changes);
     // mutant: earlier-lease-without-its-news
-    if (!mayKeep) [this.#terms, this.#long] = [{}, undefined];
+    if (!mayKeep) [this.#short, this.#long] = [{}, undefined];
     this.#takeLong(grant, requestedAt);
     const kind = grant.provisional ? "provisional" : "full";
-    const earlier = this.#terms[kind];
-    if (!this.#isValid(earlier) || until > earlier.until) this.#terms[kind] = { from: requestedAt, until };
+    const earlier = this.#short[kind];
+    if (!this.#isValid(earlier) || until > earlier.until) this.#short[kind] = { from: requestedAt, until };
     if (purges === before?.purges && changes === before.changes) return;
     this.#news = { purges, changes, version: (before?.version ?? 0) + 1 };
   }
@@ -110,24 +105,23 @@ export class EdgeLease {
     return true;
   }
 
-  /** False by a clock that was set back. */
-  #isValid(term: Term | undefined): term is Term {
-    const now = this.#now();
-    return term !== undefined && now < term.until && now >= term.from;
+  #isValid(lease: Lease | undefined): lease is Lease {
+    return lease !== undefined && timeLeft(lease, this.#now()) > 0;
   }
 
-  #takeLong({ longFor: length }: LeaseGrant, since: EpochMillis): void {
+  #takeLong({ longFor }: LeaseGrant, from: EpochMillis): void {
     // A later response may have arrived before. Instants after now are from a clock that has been set back.
-    const isLater = (at: EpochMillis | undefined): boolean => at !== undefined && at >= since && at <= this.#now();
-    if (length !== undefined && !isLater(this.#long?.since) && !isLater(this.#endedAt)) this.#long = { length, since };
+    const isLater = (at: EpochMillis | undefined): boolean => at !== undefined && at >= from && at <= this.#now();
+    if (longFor === undefined || isLater(this.#long?.from) || isLater(this.#endedAt)) return;
+    this.#long = { from, until: addMillis(from, longFor) };
   }
 
-  /** The share of a route's long lease that has passed; infinite without one, and by a clock that was set back. */
-  #longUsed(route: Leasing): number {
+  /** The part of the long lease that a route may use. */
+  #longFor(route: Leasing): Lease | undefined {
     const wanted = this.#long && longLeaseOf(route);
-    if (this.#long === undefined || wanted === undefined) return Number.POSITIVE_INFINITY;
-    const passed = this.#now() - this.#long.since;
-    return passed < 0 ? Number.POSITIVE_INFINITY : passed / Math.min(wanted, this.#long.length);
+    if (this.#long === undefined || wanted === undefined) return undefined;
+    const { from, until } = this.#long;
+    return { from, until: epochMillis(Math.min(until, from + wanted)) };
   }
 }
 

@@ -16,6 +16,7 @@ import { coversAll, type HubId, type Vector } from "../../../control-plane/purge
 import type { PurgeNews, RegionRing, SyncResponse } from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import { canonicalUrls } from "../../request/cache-key.ts";
+import { timeLeft } from "../../tier/lease.ts";
 
 type RegionDescription = Pick<SyncResponse, "ring" | "versions" | "changes">;
 
@@ -68,14 +69,18 @@ export class IsolateKnowledge {
 
   /** How long the lease still lasts; 0 without one, and by a clock that was set back to before it was requested. */
   leaseLeft(now: EpochMillis): Millis {
-    if (now < (this.newsAt ?? 0)) return millis(0);
     // mutant: lease-for-ever, with millis(this.leasedUntil === undefined ? 0 : 2_000)
-    return millis(Math.max(0, (this.leasedUntil ?? 0) - now));
+    return this.#left(this.leasedUntil, now);
   }
 
   /** The same for the provisional lease. */
   provisionalLeft(now: EpochMillis): Millis {
-    return millis(now < (this.newsAt ?? 0) ? 0 : Math.max(0, (this.#provisionalUntil ?? 0) - now));
+    return this.#left(this.#provisionalUntil, now);
+  }
+
+  /** Both leases begin with the latest request that the hub has answered. */
+  #left(until: EpochMillis | undefined, now: EpochMillis): Millis {
+    return timeLeft(until === undefined ? undefined : { from: this.newsAt ?? epochMillis(0), until }, now);
   }
 
   /**
