@@ -87,29 +87,12 @@ export const EDGE_LIMITS = {
    */
   changeReportMillis: 7_000,
 
-  /**
-   * Rings that an isolate keeps, each with a table of 64 KiB: those of all regions, and the earlier ones of some.
-   * Others are built again when they are needed.
-   */
-  rings: 24,
-
-  /** How long a hot key is spread over several shards after its owner asked for that, and for how many keys. */
-  spreadMillis: 60_000,
-  spreadKeys: 1_024,
-
   // --- shards and shields that get more requests than they can process
   /**
    * A response that took longer on its way had to queue: the farthest region is half as far. Clients still wait for
    * this, and the queue is held at it.
    */
   queuedMillis: 600,
-  /** So many late responses in a row, over this time, are an overload. */
-  lateResponses: 10,
-  lateForMillis: 500,
-  /** The most requests that one response makes room for. */
-  roomMade: 2,
-  /** So much room that no request has used shows that the overload is over. */
-  roomUnused: 20,
 
   // --- requests of an edge that wait for each other
   /** Requests for one object that go to its shard at once if its hits are not copied. Others wait for the next of them. */
@@ -146,25 +129,14 @@ export const EDGE_LIMITS = {
   // --- regions that fail
   /** How long a failed or slow region is asked last, until one request tries it. */
   regionAvoidedMillis: 5_000,
-  /** The upper limit of that pause after repeated failures: how late an isolate may notice that a region is back. */
-  regionAvoidedMaxMillis: 30_000,
   /**
    * How long a request to a suspect region waits for the response, and then for a probe, before it turns to the next
    * region. That is longer than any round trip on earth.
    */
   suspectPatienceMillis: 500,
-  /** How long a region stays suspect after a failure or a slow response. It exceeds the longest pause. */
-  regionSuspectMillis: 60_000,
-  /**
-   * A response is slow if it spends more than this on the way, and so many times as long as the region's fastest one.
-   */
+  /** A response that spends less than this on the way is never slow. */
   slowFromMillis: 300,
-  slowTimes: 5,
-  /**
-   * A region is left if its responses remain slower than this for so long. An overloaded one is not: shedding holds its
-   * queue at `queuedMillis` after a few seconds, and its clients would only overload the next region.
-   */
-  verySlowFromMillis: 1_000,
+  /** How long they must remain so: longer than shedding needs. */
   verySlowForMillis: 5_000,
   /**
    * How often living regions or shields may abort a request before its client gets an error. One may have crashed or
@@ -174,13 +146,6 @@ export const EDGE_LIMITS = {
   brokenOff: 2,
   /** Regions that one client's request tries. */
   regionAttempts: 3,
-  /**
-   * Series of counts that an edge sends along with one request, and a third as many responses and names of each list of
-   * `tops`: 2 to 9 KiB.
-   */
-  seriesSentAlong: 12,
-  /** Characters of the URL of such a response. It travels in a header, so it is shorter than at a shard. */
-  reportedUrlCharacters: 256,
   /** The largest body that an edge copies. */
   copyBytes: 2 * MiB,
   /** Up to this size, it is read whole before it is forwarded. Most pages are smaller. */
@@ -204,10 +169,10 @@ export const EDGE_LIMITS = {
   storeReadMillis: 100,
   /** Timeout for a write, for which no client waits. */
   storeWriteMillis: 5_000,
-  /** After so many failures an isolate does without the store for this long. So many successes make up for one. */
+  /** After so many failures an isolate does without the store for `storePauseMillis`. */
   storeFailures: 5,
+  /** How long an isolate does without a store that keeps failing. */
   storePauseMillis: 10_000,
-  storeSuccesses: 4,
   /** The largest record, with its head. It is decrypted in one piece. */
   storeRecordBytes: 3 * MiB,
   /** All records that an isolate is reading, within the flights' share, and as much for writes. Further ones are skipped. */
@@ -229,63 +194,18 @@ export const EDGE_LIMITS = {
   localStore: { records: 10_000, bytes: 256 * MiB },
 
   // --- round trips to regions
-  /**
-   * A region's round trip is that of the fastest response among so many, over so long: an overload has passed by then,
-   * or has delayed some of them less.
-   */
-  tripResponses: 8,
+  /** The least time over which they are collected: an overload has ended by then. */
   tripMeasuredMillis: 60_000,
-  /** A measured round trip is dropped after this time without a response: most network trouble is over by then. */
-  tripKeptMillis: 1_800_000,
-  /**
-   * A region overtakes another only if it is faster by more than this and by `fasterByPercent`, because a change causes
-   * misses.
-   */
-  fasterByMillis: 20,
-  /** The relative part of the same margin, which decides for distant regions. */
-  fasterByPercent: 33,
-
-  // --- metrics
-  /** Groups of requests (route, status, outcome) that an isolate adds up before they go into the series. */
-  requestGroups: 64,
 
   // --- what is requested most
-  /**
-   * Requests that an isolate counts by URL and tag each second, which takes a thousandth of a processor. Beyond that, a
-   * sample stands for all.
-   */
-  topRequests: 50,
   /** URLs, tags and routes that an isolate counts between two reports: each takes about 300 bytes. */
   topNames: 64,
-  /** Tags of one response that are counted. */
-  topTags: 4,
-
-  // --- requests as they happen, while somebody listens
-  /** How long the first lines wait for others, so that a page and its images are one report. */
-  tailGatheredMillis: 100,
-  /**
-   * An isolate reports at most this often, and at most so many requests at once, until the region's meter sets another
-   * pace.
-   */
-  tailPauseMillis: 1_000,
-  tailLines: 100,
-  /** Timeout for a report. Its requests then count as omitted. */
-  tailReportMillis: 2_000,
 
   // --- checks of own responses against complete purges
-  /** How often an isolate asks a hub: a thousand isolates are less than two requests a second. */
+  /** How often an isolate asks a hub for purges to check: a thousand isolates are less than two requests a second. */
   selfCheckMillis: 600_000,
-  selfCheckTimeoutMillis: 5_000,
-  /** Purges that a check knows, and responses that it judges, each in about 20 us. */
-  selfCheckPurges: 100,
-  selfCheckResponses: 50,
   /** The least time between an isolate's comparisons of stored responses with their origins. */
   originCheckMillis: 300_000,
-
-  // --- traces
-  /** Requests of one isolate that are traced because their clients sampled them, in a burst and per second. */
-  clientTracesBurst: 100,
-  clientTracesPerSecond: 10,
 
   // --- actions of a route
   /** Chunk size for reading another node's body: sixteen times the runtime's default, for an eighth of the work. */
@@ -296,10 +216,6 @@ export const EDGE_LIMITS = {
   // --- a shard
   /** The largest object that is stored whole. A larger one without segments is forwarded and not stored. */
   entryBytes: 8 * MiB,
-  /** Ranges of one request; a field with more is ignored, because hundreds of small parts are a known attack. */
-  ranges: 16,
-  /** Ranges closer than this are sent as one: a part has about as much overhead (RFC 9110 section 15.3.7.2). */
-  rangeGapBytes: 80,
   /** Chunks smaller than this are copied into blocks: a separate chunk takes up to 1.6 KB besides its content. */
   smallChunkBytes: 4 * KiB,
   /**
@@ -328,51 +244,14 @@ export const EDGE_LIMITS = {
   selectingCharacters: 1_024,
   /** Characters of an `Accept` or `Accept-Language`; browsers send about 150. A longer one counts as absent. */
   preferenceCharacters: 256,
-  /**
-   * Request fields beyond the standard ones by which `detectVary` may select variants of one URL: frameworks name up to
-   * five.
-   */
-  detectedFields: 8,
-  /** Withheld fields of one route that are counted and reported by name. Origins name them, in any number. */
-  withheldFields: 16,
-  /** The longest heuristic freshness from `Last-Modified`: a guess should not outlive a day. */
-  heuristicMillis: 86_400_000,
-  /** Groups that one response may invalidate: each is searched for in every entry. */
-  invalidatedGroups: 32,
 
   // --- compression
   /** Shorter plain text fits into one packet without compression. */
   compressFromBytes: 1 * KiB,
-  /** Longer bodies are not stored whole, so they would be encoded again for each client. */
-  compressToBytes: 8 * MiB,
-
-  // --- URLs and purges
-  /** Rounds of unescaping a path to find how an origin may read it: a proxy, a server and a framework, one each. */
-  unescapeRounds: 3,
-  /**
-   * Tags of one response, as many as other CDNs accept. A response with more is not stored, because a purge by a
-   * dropped tag would miss it.
-   */
-  tags: 1_000,
 
   // --- actions of a route
   /** Clients whose rate an isolate remembers; the one idle for longest is dropped first. Each takes up to 180 bytes. */
   rateLimitClients: 24_000,
-  /** How often a waiting visitor's page asks again. */
-  waitingPageSeconds: 20,
-  /** Turns of a waiting room that nobody used in this time are given to the next visitors at once. */
-  unusedTurnsMillis: 10_000,
-  /**
-   * How far ahead turns are given. A flood of requests without cookies takes them all, and must not close the room for
-   * days.
-   */
-  longestTurnMillis: 3_600_000,
-  /**
-   * Turns that one client may take at an isolate in a minute, if that is more than its share of the room's rate: an
-   * office has one address.
-   */
-  clientTurns: 10,
-  clientTurnsShare: 0.25,
   /** How long an edge waits for a turn: its shard may be on the other side of the earth. */
   turnTimeoutMillis: 3_000,
 } as const;
@@ -383,168 +262,40 @@ export const SHARD_LIMITS = {
   /** A fill found dead at release is fetched again this often before the client gets a 503. */
   fillAttempts: 3,
 
-  // --- regions that fail
-  /** Regions that one fill tries. The last is its own, which then contacts the origin itself. */
-  shieldAttempts: 3,
-
   // --- a shard
   /**
    * What an entry may take in addition to its body: the fields that an origin may send, its URL in key and target, tags
    * and variant.
    */
   entryHeadBytes: 256 * KiB,
-  /**
-   * Large objects are stored in pieces of this size, each placed and fetched by itself: 0.5 to 2 MiB cost little hit
-   * ratio.
-   */
-  segmentBytes: 1 * MiB,
-  /** An object larger than this share of the memory for entries is stored in segments: whole ones unbalance shards. */
-  segmentedAboveShare: 1 / 20,
-  /**
-   * Segments that are requested ahead of a client that is faster than they come. With the current one and a probe,
-   * that makes the six connections that the platform gives a request.
-   */
-  segmentsAhead: 4,
-  /** Large objects of which a shard remembers, by hash, how their segments arrive. */
-  rememberedObjects: 1_024,
-  /** Segments that a whole body skips on the way to a requested one. One that is further away is fetched as a range. */
-  skippedSegments: 8,
   /** How long a whole body waits for the request for its next segment: a client at 1 Mbit/s needs almost as long. */
   passLingersMillis: 10_000,
-  /** The same if the origin ignores ranges, because to begin again costs it all that has passed. */
-  unrangedLingersMillis: 60_000,
-  /** The same with more than `lingeringPasses` bodies on their way through a shard. */
-  crowdedLingersMillis: 2_000,
-  /** Whole bodies that may wait for long in one shard. Each occupies a connection of an origin. */
-  lingeringPasses: 64,
   /** Segments whose owners are asked, before an answer begins, whether they hold them: a region's default disks. */
   heldAsked: 4_096,
   /** How long an answer that could begin waits to hear of that: a round trip to the furthest region. */
   heldTimeoutMillis: 500,
   /** How long it then waits for a missing segment, which shows whether the object has changed. */
   versionCheckMillis: 2_000,
-  /**
-   * Characters of the tags that travel with each question for a segment: it has to fit together with the other fields.
-   */
-  segmentTagCharacters: 4 * KiB,
-  /** An origin's error page up to this size is handed to all who waited for it. */
-  sharedErrorBytes: 64 * KiB,
-  /**
-   * What a request takes of the flights' memory until its response begins, in the shard and in an edge in the same
-   * isolate.
-   */
-  requestBytes: 32 * KiB,
-  /**
-   * How long a request waits for a fill if a stale response may be served after an error. The origin's own timeout is
-   * made for long polls.
-   */
-  staleAfterMillis: 10_000,
   /** Flights under way in one shard; beyond it requests are refused with 503. */
   flights: 4_096,
-  /** Requests that wait for the head of one flight; beyond it they are refused with 503. */
-  followers: 10_000,
   /** How long a flight goes on without anybody who waits for its head: a client that tries again at once finds it. */
   abandonedAfterMillis: 1_000,
-  /** Variants of one key; the oldest goes first. */
-  variants: 32,
-
-  /**
-   * Copies for an origin that is tried out under way in one shard. The platform lets an object wait for six answers at
-   * once, so more copies for a slow origin would take the places of clients' requests.
-   */
-  shadows: 1,
-
-  // --- responses by request id
-  /** Responses that an isolate remembers: about 700 bytes each, because the memory is needed for stored responses. */
-  tracedHits: 128,
-  tracedOthers: 256,
 
   // --- what memory is worth keeping
-  /** Uses of an item that count towards its worth: more would keep yesterday's news for too long. */
-  countedUses: 15,
   /** How much size counts against frequency. At 1 only small items would stay, at 0 size would not matter. */
   sizeExponent: 0.35,
-  /** Items that are compared for each eviction: 16 close a tenth less of the gap to the best possible hit ratio. */
-  sampledItems: 32,
-  /** Frequencies of items that are not stored, one byte each. */
-  pastFrequencies: 65_536,
-
-  // --- the shelf
-  /** Counters of one byte each, for how often keys were requested of an isolate lately: enough for 100,000 keys. */
-  frequencyCounters: 2 ** 18,
-  /**
-   * Entries that a shard may write at once, and a second in the long run: the platform bills every row, and a flood of
-   * URLs must not.
-   */
-  shelfWriteBurst: 1_000,
-  shelfWritesPerSecond: 5,
-  /** The same for segments: a disk of the default size at once, and then a fifth of the shard's time. */
-  shelfSegmentBurst: 1_024,
-  shelfSegmentsPerSecond: 10,
-  /** The same for entries that a shield writes though they were requested once: most are never requested again. */
-  shelfFirstWriteBurst: 60,
-  shelfFirstWritesPerSecond: 0.1,
-  /** How often a busy shard writes: while it does, its responses wait until the disk has confirmed it. */
-  shelfWriteMillis: 1_000,
-  /**
-   * How long a shard waits with a write after a response, so that the body arrives first: if a write fails, the
-   * platform resets the shard, and responses that are still being sent break off.
-   */
-  shelfAfterMillis: 50,
-  /**
-   * How long a shard writes nothing after a failure: its disk is probably full, and each attempt costs it some
-   * responses.
-   */
-  shelfPauseMillis: 600_000,
-  /**
-   * If a shard neither takes nor returns memory for this long, it has probably left the isolate, which then stops
-   * counting what it holds. Longer than a request waits for an origin.
-   */
-  silentInstanceMillis: 300_000,
-  /**
-   * A batch of this size is written at once, which takes 5 to 15 ms. Memory may have evicted the entries of a smaller
-   * one, so each shard of an isolate adds up to this much.
-   */
-  shelfBatchBytes: 1 * MiB,
-  /**
-   * The largest body on the shelf, a segment: it takes 10 ms to read and 20 ms to write, during which the shard answers
-   * nobody.
-   */
-  shelfBodyBytes: 1 * MiB,
-  /** What can be used for less time is not written. */
-  shelfLifeMillis: 60_000,
-  /** One use in so many is noted, so that what memory answers is not evicted from the disk. */
-  shelfUseNoted: 16,
-  /** Keys whose last request a shield remembers: more than it has scouts under way. */
-  shelfUsers: 256,
-  /** Keys that are known to have no rows: more than requests are under way, which look twice. */
-  shelfAbsentRows: 4_096,
-  /** Rows that are compared for eviction, how many of them are evicted, and how often before a write. */
-  shelfSampledRows: 64,
-  shelfEvictedTogether: 16,
-  shelfEvictionRounds: 8,
 
   // --- keys that have moved
   /** How long a shard waits for what the earlier owner of a key has stored, before it asks the next tier. */
   earlierOwnerMillis: 1_000,
-
-  /**
-   * How long after a shard has given a response to another one a change is sent twice. Both have heard of the change by
-   * then, or one has not answered in time (`forgetTimeoutMillis`).
-   */
-  justReadMillis: 2_000,
 
   // --- hot keys
   /** Requests a second from which on a shard looks for keys that are too hot: a shard can answer about a thousand. */
   busyPerSecond: 100,
   /** One request in so many is counted by its key. */
   hotKeySampling: 4,
-  hotKeysCounted: 256,
+  /** The time over which they are counted. */
   hotKeyWindowMillis: 5_000,
-  /** A key is spread until each shard has less of it than its other requests divided by this. */
-  hotKeyPart: 16,
-  /** Other shards that answer for one key. */
-  hotKeyCopies: 63,
 
   // --- changes by unsafe methods
   /** How long an unsafe request's answer waits for the other shards of the region, which are milliseconds away. */
@@ -573,19 +324,10 @@ export const SHARD_LIMITS = {
    * A URL that was changed by an unsafe method is not copied for this time, so the next change need not wait for edges.
    */
   changedUncopiedMillis: 60_000,
-  /** URLs that are remembered for that. */
-  changedUrls: 1_024,
   /** A hub that gave a shard no lease is waited for again after this long; until then it is asked in the background. */
   leaseRetryMillis: 1_000,
-  /**
-   * How long after a shard has learned of a version an edge of its region may still use the one before: 7.5 seconds
-   * (`versionHeldMillis`, and a lease with its margin), and time for the hubs to tell each other.
-   */
-  versionLateMillis: 10_000,
   /** Versions of the configuration that an isolate remembers as unusable. */
   unusableVersions: 16,
-  /** A version's rules of residency that a shard remembers as text, not as a hash: those of all regions fit a row. */
-  exclusionCharacters: 32 * KiB,
   /**
    * Hubs for whose purges a shard asks at once: clients may name any, and a region has one, with a few earlier ones.
    */
@@ -596,17 +338,10 @@ export const SHARD_LIMITS = {
   // --- compression
   /** How long a body of unknown length may pause before it is taken for longer than `compressFromBytes`. */
   compressPeekMillis: 50,
-  /** After such a pause of the origin what was encoded so far goes out: a page's head must not wait for its foot. */
-  compressFlushMillis: 25,
   /**
    * The most memory of one encoder or decoder. If their share of the isolate's memory is in use, text goes out plain.
    */
   encoderBytes: 1.5 * MiB,
-  /**
-   * Bodies up to this length are encoded in one piece, at half the cost: it holds up the isolate for about two
-   * milliseconds.
-   */
-  compressAtOnceBytes: 64 * KiB,
   /** Plain bodies that requests in other codings may join in one shard; beyond it they ask the origin themselves. */
   plainBodies: 256,
   /** Timeout for telling the meter that responses have tags, and the pause between attempts. The meter may be cold. */

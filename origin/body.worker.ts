@@ -4,11 +4,20 @@
 // origin's own time limit, or the body is considered abandoned. Nothing is buffered.
 
 import type { After } from "../config/runtime/timers.ts";
-import { type Millis, millis } from "../config/runtime/units.ts";
+import { KiB, type Millis, millis } from "../config/runtime/units.ts";
 import { withoutSlack } from "./chunks.ts";
 import type { BytesReader } from "./early-body.worker.ts";
-import { ORIGIN_LIMITS } from "./limits.ts";
 import { Pace } from "./pace.ts";
+
+/** Chunk size for reading an origin's body: large for speed. Smaller chunks are kept small. */
+const ORIGIN_READ_BYTES = 64 * KiB;
+/**
+ * A reader that takes nothing from an origin's body for this long loses its slot: a few such readers could occupy
+ * them all.
+ */
+export const ORIGIN_READER_REST_MILLIS = 500;
+/** A reader that takes nothing for this long is cut off: slow clients behind full buffers pause for a minute or two. */
+export const ORIGIN_READER_GONE_MILLIS = 300_000;
 
 export interface Watch {
   /** The longest pause, and the longest time until the first read. */
@@ -24,7 +33,7 @@ export interface WatchedBody {
   readonly body: ReadableStream<Uint8Array>;
   /** Resolves when the body has ended, failed or been cancelled. */
   readonly ended: Promise<void>;
-  /** Resolves when the reader has paused for `ORIGIN_LIMITS.originReaderRestMillis` for the first time. */
+  /** Resolves when the reader has paused for `ORIGIN_READER_REST_MILLIS` for the first time. */
   readonly resting: Promise<void>;
   /** Resolves when the origin has first fallen below `LEAST_RATE`. */
   readonly dripping: Promise<void>;
@@ -39,8 +48,7 @@ export function watchBody(reader: BytesReader, watch: Watch): WatchedBody {
   const rest = Promise.withResolvers<void>();
   const drip = Promise.withResolvers<void>();
   const pace = new Pace();
-  const readBytes =
-    watch.length > 0 ? Math.min(ORIGIN_LIMITS.originReadBytes, watch.length) : ORIGIN_LIMITS.originReadBytes;
+  const readBytes = watch.length > 0 ? Math.min(ORIGIN_READ_BYTES, watch.length) : ORIGIN_READ_BYTES;
   let failure: Error | undefined;
   const giveUp = (reason: Error) => {
     failure = reason;
@@ -52,10 +60,10 @@ export function watchBody(reader: BytesReader, watch: Watch): WatchedBody {
   const { after } = watch;
   let endPause = after(watch.idle, () => giveUp(new Error("the origin's body was never read")));
   const watchReader = () => {
-    endPause = after(millis(ORIGIN_LIMITS.originReaderRestMillis), () => {
+    endPause = after(millis(ORIGIN_READER_REST_MILLIS), () => {
       rest.resolve();
       const gone = () => giveUp(new Error("the reader of the origin's body paused for too long"));
-      endPause = after(millis(ORIGIN_LIMITS.originReaderGoneMillis - ORIGIN_LIMITS.originReaderRestMillis), gone);
+      endPause = after(millis(ORIGIN_READER_GONE_MILLIS - ORIGIN_READER_REST_MILLIS), gone);
     });
   };
 

@@ -9,7 +9,12 @@
 // while everything behind it fails. So a check may end the pause, but then one more failure opens the breaker again.
 
 import { addMillis, between, type EpochMillis, epochMillis, type Millis, millis } from "../config/runtime/units.ts";
-import { ORIGIN_LIMITS } from "./limits.ts";
+
+/** Parts of a site that a run of failures must cover to count as the whole origin's, and the pause that ends a run. */
+const BREAKER_PLACES = 3;
+export const BREAKER_RUN_MILLIS = 60_000;
+/** A probe of a half-open breaker may be a long poll. After this time without its answer, another one is sent. */
+const BREAKER_PROBE_MILLIS = 2_000;
 
 export interface BreakerLimits {
   /** Failures in a row after which it opens; at least 1. */
@@ -107,7 +112,7 @@ export class Breaker {
 
   /** Whether a request would be refused at `now`; changes nothing. */
   refusal(now: EpochMillis): Open | undefined {
-    if (this.#state.kind === "half-open" && now - this.#state.probedAt < ORIGIN_LIMITS.breakerProbeMillis)
+    if (this.#state.kind === "half-open" && now - this.#state.probedAt < BREAKER_PROBE_MILLIS)
       return { kind: "open", retryIn: millis(0) };
     if (this.#state.kind === "open" && now < this.#state.until) {
       // The wait is never longer than the whole time, even if the clock was set back meanwhile.
@@ -155,7 +160,7 @@ export class Breaker {
         if (result === "abandoned") return "unchanged";
         const run =
           result === "failure" ? this.#longer(this.#state.run, now, place) : runAfter(result, this.#state.run);
-        const wide = run.certain || run.places.size >= Math.min(ORIGIN_LIMITS.breakerPlaces, this.#limits.failures);
+        const wide = run.certain || run.places.size >= Math.min(BREAKER_PLACES, this.#limits.failures);
         if (run.failures < this.#limits.failures || !wide) {
           this.#state = { kind: "closed", run };
           return "unchanged";
@@ -170,10 +175,10 @@ export class Breaker {
 
   #longer(run: Run, now: EpochMillis, place: string | undefined): Run {
     // Occasional failures over a day are not a run: the other requests may all have been hits.
-    const { failures, places, certain } = now - run.lastAt > ORIGIN_LIMITS.breakerRunMillis ? NO_RUN : run;
+    const { failures, places, certain } = now - run.lastAt > BREAKER_RUN_MILLIS ? NO_RUN : run;
     return {
       failures: failures + 1,
-      places: place === undefined || places.size >= ORIGIN_LIMITS.breakerPlaces ? places : new Set([...places, place]),
+      places: place === undefined || places.size >= BREAKER_PLACES ? places : new Set([...places, place]),
       certain: certain || place === undefined,
       lastAt: now,
     };

@@ -9,6 +9,40 @@
 import type { EpochMillis } from "../config/runtime/units.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 
+/**
+ * The fewest and the most answers of a round, after which the limit may move. With fewer, one slow page would look like
+ * a slow origin.
+ */
+const LATENCY_ROUND = 8;
+const LATENCY_ROUND_MOST = 1_024;
+/** Answers to requests that were sent among few others, with which a round is compared: enough for a mean. */
+const CALM_ANSWERS = 32;
+/** An origin may be overloaded if most answers take this many times as long as those. */
+const OVERLOAD_SLOWDOWN = 3;
+/** Latencies differ if one is this many times the other. */
+const LATENCY_TOLERANCE = 2;
+/** Shorter latencies count as this one: networks and the shard's own work vary as much. */
+const LEAST_LATENCY_MILLIS = 25;
+/** How much failures and refusals increase the cost of a round: a tenth of them doubles it. */
+const FAILURE_COST = 10;
+/** Rounds of slower answers before a trial with fewer requests: a burst is over by then. */
+const SLOW_ROUNDS = 3;
+/** A trial also begins when requests have queued for this long, and this share of the turns waits for headers. */
+const BUSY_MILLIS = 10_000;
+const BUSY_SHARE = 1 / 3;
+/** How long a trial lasts, in latencies of the origin: until the other shards' trials have taken effect too. */
+const TRIAL_LATENCIES = 2;
+/** The limit during a trial, and the smallest one; a quarter of `maxConcurrent` if that is less. */
+const LEAST_CONCURRENT = 4;
+/** The most that one round multiplies a lowered limit by. */
+const LIMIT_GROWTH = 1.5;
+/** A latency that lasts this long becomes the usual one, and a trial that did not help is not repeated sooner. */
+const USUAL_LATENCY_MILLIS = 300_000;
+/** A lowered limit is lifted after this time without requests. */
+const OVERLOAD_OVER_MILLIS = 3_000;
+/** A request without an answer for this long does not count against a lowered limit: it may be a long poll. */
+const HELD_REQUEST_MILLIS = 5_000;
+
 /** Ends the measurement of an attempt, when its header arrives or it is given up. Call it once. */
 export type EndAttempt = (result: "answered" | "failed" | "abandoned", now: EpochMillis) => void;
 
@@ -37,7 +71,7 @@ const timeOf = (samples: readonly TimedAttempt[]): number => samples.reduce((sum
 
 function costOf(latency: number, samples: readonly TimedAttempt[]): number {
   const failed = samples.filter(({ hasFailed }) => hasFailed).length / samples.length;
-  return Math.max(ORIGIN_LIMITS.leastLatencyMillis, latency) * (1 + ORIGIN_LIMITS.failureCost * failed);
+  return Math.max(LEAST_LATENCY_MILLIS, latency) * (1 + FAILURE_COST * failed);
 }
 
 /** Whether most answers of a round fared much worse than the slow ones among `calm`. */
@@ -46,7 +80,7 @@ function isWorse(round: readonly TimedAttempt[], calm: readonly TimedAttempt[]):
   const median = round.map(({ took }) => took).sort((a, b) => a - b)[(round.length - 1) >> 1] ?? 0;
   // In this mean each answer has the weight of its own time.
   const slow = calm.reduce((sum, { took }) => sum + took * took, 0) / Math.max(1, timeOf(calm));
-  return costOf(median, round) > ORIGIN_LIMITS.overloadSlowdown * costOf(slow, calm);
+  return costOf(median, round) > OVERLOAD_SLOWDOWN * costOf(slow, calm);
 }
 
 /** The concurrency limit of one origin. */
@@ -72,7 +106,7 @@ export class ConcurrencyLimit {
   /** `most` is at least 1, and the limit of a healthy origin. */
   constructor(most: number) {
     this.#most = most;
-    this.#least = Math.max(1, Math.min(ORIGIN_LIMITS.leastConcurrent, Math.floor(most / 4)));
+    this.#least = Math.max(1, Math.min(LEAST_CONCURRENT, Math.floor(most / 4)));
   }
 
   /**
@@ -83,7 +117,7 @@ export class ConcurrencyLimit {
     if (this.#restriction === undefined || this.#isIdle(now)) return this.#most;
     let limit = Math.floor(this.#restriction.limit);
     for (const { sentAt } of this.#pending) {
-      if (now - sentAt < ORIGIN_LIMITS.heldRequestMillis) break;
+      if (now - sentAt < HELD_REQUEST_MILLIS) break;
       // Their page and their client have only a share of each turn.
       limit += 1 / ORIGIN_LIMITS.largestShare;
     }
@@ -103,7 +137,7 @@ export class ConcurrencyLimit {
     // An origin that shares its time among all requests delays the first ones of a burst like the others. Its overload
     // shows only in a lasting queue. This goes by the clock, so that the shards' trials overlap.
     if (waiting === 0) this.#roomAt = sentAt;
-    if (this.#busyRound !== undefined && sentAt - this.#roomAt >= ORIGIN_LIMITS.busyMillis)
+    if (this.#busyRound !== undefined && sentAt - this.#roomAt >= BUSY_MILLIS)
       this.#beginTrial(this.#busyRound, sentAt);
     return (result, now) => {
       this.#pending.delete(attempt);
@@ -112,13 +146,13 @@ export class ConcurrencyLimit {
       if (this.#restriction !== undefined && sentAt < this.#restriction.beganAt) return;
       const sample = { took: Math.max(0, now - sentAt), hasFailed: result === "failed" };
       // An abandoned request would have taken longer, so it must not make the origin look quick.
-      if (isCalm && result !== "abandoned" && this.#calm.push(sample) > ORIGIN_LIMITS.calmAnswers) this.#calm.shift();
-      if (this.#round.push(sample) % ORIGIN_LIMITS.latencyRound === 0) this.#tryToEndRound(now);
+      if (isCalm && result !== "abandoned" && this.#calm.push(sample) > CALM_ANSWERS) this.#calm.shift();
+      if (this.#round.push(sample) % LATENCY_ROUND === 0) this.#tryToEndRound(now);
     };
   }
 
   #isIdle(now: EpochMillis): boolean {
-    return this.#pending.size === 0 && Math.abs(now - this.#answeredAt) >= ORIGIN_LIMITS.overloadOverMillis;
+    return this.#pending.size === 0 && Math.abs(now - this.#answeredAt) >= OVERLOAD_OVER_MILLIS;
   }
 
   #beginRound(now: EpochMillis): void {
@@ -129,7 +163,7 @@ export class ConcurrencyLimit {
   /** A round lasts as long as a request at least, so the answers to one burst do not make several. */
   #tryToEndRound(now: EpochMillis): void {
     const elapsed = Math.max(1, now - this.#roundBeganAt);
-    const isFull = this.#round.length >= ORIGIN_LIMITS.latencyRoundMost;
+    const isFull = this.#round.length >= LATENCY_ROUND_MOST;
     if (!isFull && elapsed < ORIGIN_LIMITS.latencyRoundMillis) return;
     const round = this.#round;
     const latency = timeOf(round) / round.length;
@@ -137,7 +171,7 @@ export class ConcurrencyLimit {
     const latest = { latency, cost: costOf(latency, round) };
     // A few answers may be quick by chance, and must not become the standard for all later ones.
     const standard = this.#restriction?.usual ?? this.#restriction?.before.cost ?? 0;
-    if (latest.cost * ORIGIN_LIMITS.latencyTolerance <= standard && round.length < ORIGIN_LIMITS.calmAnswers) return;
+    if (latest.cost * LATENCY_TOLERANCE <= standard && round.length < CALM_ANSWERS) return;
     this.#beginRound(now);
     if (this.#restriction === undefined) this.#watch(round, latest, elapsed, now);
     else this.#adjust(this.#restriction, latest, elapsed, now);
@@ -145,14 +179,13 @@ export class ConcurrencyLimit {
 
   /** Looks for signs of an overload in a round. */
   #watch(round: readonly TimedAttempt[], latest: Performance, elapsed: number, now: EpochMillis): void {
-    const { latencyTolerance, leastLatencyMillis } = ORIGIN_LIMITS;
     // Little's law gives the mean number of these requests at the origin.
     const load = timeOf(round) / elapsed;
-    const accepted = now < this.#accepted.until ? this.#accepted.cost : leastLatencyMillis;
-    const mayImprove = load > this.#least && latest.cost > accepted * latencyTolerance;
-    this.#busyRound = mayImprove && load >= this.#most * ORIGIN_LIMITS.busyShare ? latest : undefined;
+    const accepted = now < this.#accepted.until ? this.#accepted.cost : LEAST_LATENCY_MILLIS;
+    const mayImprove = load > this.#least && latest.cost > accepted * LATENCY_TOLERANCE;
+    this.#busyRound = mayImprove && load >= this.#most * BUSY_SHARE ? latest : undefined;
     this.#suspectRounds = mayImprove && isWorse(round, this.#calm) ? this.#suspectRounds + 1 : 0;
-    if (this.#suspectRounds >= ORIGIN_LIMITS.slowRounds) this.#beginTrial(latest, now);
+    if (this.#suspectRounds >= SLOW_ROUNDS) this.#beginTrial(latest, now);
   }
 
   #beginTrial(before: Performance, now: EpochMillis): void {
@@ -163,22 +196,22 @@ export class ConcurrencyLimit {
   }
 
   #adjust(restriction: Restriction, { cost }: Performance, elapsed: number, now: EpochMillis): void {
-    const { latencyTolerance, latencyRoundMillis } = ORIGIN_LIMITS;
+    const { latencyRoundMillis } = ORIGIN_LIMITS;
     const { before, beganAt, limit } = restriction;
-    if (cost * latencyTolerance <= before.cost) restriction.usual ??= cost;
+    if (cost * LATENCY_TOLERANCE <= before.cost) restriction.usual ??= cost;
     const { usual } = restriction;
-    const isTrialOver = now - beganAt >= ORIGIN_LIMITS.trialLatencies * Math.max(before.latency, latencyRoundMillis);
+    const isTrialOver = now - beganAt >= TRIAL_LATENCIES * Math.max(before.latency, latencyRoundMillis);
     const isUseless = usual === undefined || (limit === this.#least && cost >= before.cost);
     if (isTrialOver && isUseless) {
       // A restriction that did help at first may be tried again at once: the origin may have become worse.
-      if (usual === undefined) this.#accepted = { cost: before.cost, until: now + ORIGIN_LIMITS.usualLatencyMillis };
+      if (usual === undefined) this.#accepted = { cost: before.cost, until: now + USUAL_LATENCY_MILLIS };
       this.#restriction = undefined;
     }
     if (usual === undefined) return;
-    const gradient = Math.min(ORIGIN_LIMITS.limitGrowth, Math.sqrt((latencyTolerance * usual) / cost));
+    const gradient = Math.min(LIMIT_GROWTH, Math.sqrt((LATENCY_TOLERANCE * usual) / cost));
     restriction.limit = Math.max(this.#least, limit * gradient);
     // The usual cost rises slowly, so that an overload does not become usual. It falls only by more than chance would.
-    const share = cost * latencyTolerance < usual ? 1 : Math.min(1, elapsed / ORIGIN_LIMITS.usualLatencyMillis);
+    const share = cost * LATENCY_TOLERANCE < usual ? 1 : Math.min(1, elapsed / USUAL_LATENCY_MILLIS);
     restriction.usual = usual * (cost / usual) ** share;
     if (restriction.limit >= this.#most) this.#restriction = undefined;
   }

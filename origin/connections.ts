@@ -10,6 +10,12 @@ import { ORIGIN_LIMITS } from "./limits.ts";
 import type { CancelSignal, OriginPorts } from "./ports.ts";
 import { type TurnOutcome, Turns } from "./turns.ts";
 
+/** Requests that wait for a connection: as many as a shard has flights. */
+const CONNECTION_QUEUE = 4_096;
+/** The pause before the platform's limit is measured again, which doubles up to the second value. */
+export const MEASURE_AGAIN_MILLIS = 1_000;
+const MEASURE_AGAIN_MOST_MILLIS = 600_000;
+
 /** Whether an object can wait for more than six responses at once. */
 export type ConnectionSupply = "ample" | "scarce";
 
@@ -36,13 +42,13 @@ export class Connections {
   /** The earliest time for a measurement; undefined during one, and after the last. */
   #measureAt: number | undefined = 0;
   #cancelPlan: (() => void) | undefined;
-  #pause: number = ORIGIN_LIMITS.measureAgainMillis;
+  #pause: number = MEASURE_AGAIN_MILLIS;
 
   constructor(ports: ConnectionPorts) {
     this.#ports = ports;
     const limits = {
       maxConcurrent: ORIGIN_LIMITS.platformConnections - 1,
-      maxQueued: ORIGIN_LIMITS.connectionQueue,
+      maxQueued: CONNECTION_QUEUE,
       queueTimeout: millis(LIMITS.requestBudgetMillis),
     };
     this.#turns = new Turns(limits, { ...ports, count: () => undefined });
@@ -51,10 +57,10 @@ export class Connections {
   /** Waits for a connection. An admitted request calls `leave` when its response's header has arrived. */
   async take({ to, page, rank, signal }: ConnectionWanted): Promise<TurnOutcome> {
     if (this.#supply === "ample") return AT_ONCE;
-    const { platformConnections, connectionQueue: mostWaiting } = ORIGIN_LIMITS;
+    const { platformConnections } = ORIGIN_LIMITS;
     const turn = this.#turns.take(signal, rank, [
-      { name: to, most: platformConnections - 2, mostWaiting },
-      { name: `${to} ${page}`, most: platformConnections - 3, mostWaiting },
+      { name: to, most: platformConnections - 2, mostWaiting: CONNECTION_QUEUE },
+      { name: `${to} ${page}`, most: platformConnections - 3, mostWaiting: CONNECTION_QUEUE },
     ]);
     this.#planMeasurement();
     return turn.finally(() => this.#planMeasurement());
@@ -75,7 +81,7 @@ export class Connections {
     this.#supply = await this.#ports.measure();
     if (this.#supply === "ample") return this.#turns.limit(Number.POSITIVE_INFINITY);
     this.#measureAt = this.#ports.now() + this.#pause;
-    this.#pause = Math.min(2 * this.#pause, ORIGIN_LIMITS.measureAgainMostMillis);
+    this.#pause = Math.min(2 * this.#pause, MEASURE_AGAIN_MOST_MILLIS);
     this.#planMeasurement();
   }
 }

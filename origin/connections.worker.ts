@@ -8,6 +8,9 @@ import { millis } from "../config/runtime/units.ts";
 import type { ConnectionSupply } from "./connections.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 
+/** How long an object's calls to itself may take to show that it has more connections. A lease may wait as long. */
+const MEASURE_MILLIS = 250;
+
 const CALLS = ORIGIN_LIMITS.platformConnections + 1;
 const FIRST_CALLS = Math.ceil(CALLS / 2);
 
@@ -26,12 +29,12 @@ export class ConnectionProbe {
     this.#after = after;
   }
 
-  /** Takes `ORIGIN_LIMITS.measureMillis` at most, and never rejects. */
+  /** Takes `MEASURE_MILLIS` at most, and never rejects. */
   async measure(): Promise<ConnectionSupply> {
     if (isProvenAmple) return "ample";
     const result = Promise.withResolvers<ConnectionSupply>();
     this.#running = { arrived: 0, result };
-    const cancelTimer = this.#after(millis(ORIGIN_LIMITS.measureMillis), () => result.resolve("scarce"));
+    const cancelTimer = this.#after(millis(MEASURE_MILLIS), () => result.resolve("scarce"));
     this.#call(FIRST_CALLS, result.resolve);
     const supply = await result.promise;
     cancelTimer();

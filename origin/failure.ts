@@ -3,9 +3,12 @@
 // never disagree. The origin's own error answers are responses, not failures (breaker.ts).
 
 import type { Seconds } from "../config/runtime/units.ts";
+import { KiB } from "../config/runtime/units.ts";
 import type { Evidence } from "./breaker.ts";
 import type { Elsewhere } from "./failover.ts";
-import { ORIGIN_LIMITS } from "./limits.ts";
+
+/** Field lines of an origin's response. The platform allows 128 KB, including those that Meridian adds. */
+export const ORIGIN_HEADER_BYTES = 96 * KiB;
 
 interface FailureFacts {
   readonly status: 408 | 502 | 503 | 504;
@@ -105,5 +108,5 @@ export function errorOfReply(reply: {
   if (byStatus !== undefined) return byStatus;
   let size = 0;
   for (const [name, value] of reply.fields) size += name.length + value.length + 4;
-  return size > ORIGIN_LIMITS.originHeaderBytes ? "http_response_header_section_size" : undefined;
+  return size > ORIGIN_HEADER_BYTES ? "http_response_header_section_size" : undefined;
 }

@@ -20,13 +20,18 @@ import type { Connections } from "./connections.ts";
 import { isShort, readEarly } from "./early-body.worker.ts";
 import type { OriginError } from "./failure.ts";
 import { framingOf } from "./framing.ts";
-import { ORIGIN_LIMITS } from "./limits.ts";
 import { s3Path } from "./object-path.ts";
 import { contentTypeOf, OriginClient } from "./origin.ts";
 import { OWN_FETCH_FIELD, ownFetchMark, withKnownHost } from "./own-host.worker.ts";
 import type { OriginPorts, OriginReply, OriginRequest, Sending } from "./ports.ts";
 import { platformOptions, resolveOrigin, type Target, UNDEMANDING_FIELDS } from "./resolve-origin.ts";
 import { gatherUpload, watchUpload } from "./upload.worker.ts";
+
+/**
+ * How long an event stream may be silent; other bodies have the origin's `idleTimeoutSeconds`. Cloudflare itself
+ * waits about two minutes for an origin's next byte.
+ */
+export const EVENT_STREAM_IDLE_MILLIS = 600_000;
 
 export type WorkerBody = ReadableStream<Uint8Array>;
 export type WorkerOriginClient = OriginClient<WorkerBody, WebSocket>;
@@ -182,9 +187,7 @@ async function replyFrom(response: Response, on: Exchange): Promise<OriginReply<
   if (early instanceof Uint8Array) return { ...answer, body: null, whole: early, ended: Promise.resolve() };
   const idle = toMillis(seconds(origin.idleTimeoutSeconds));
   const watched = watchBody(early ?? response.body.getReader({ mode: "byob" }), {
-    idle: isEventStream(contentTypeOf(answer.fields))
-      ? millis(Math.max(idle, ORIGIN_LIMITS.eventStreamIdleMillis))
-      : idle,
+    idle: isEventStream(contentTypeOf(answer.fields)) ? millis(Math.max(idle, EVENT_STREAM_IDLE_MILLIS)) : idle,
     length: framing.length ?? Number.POSITIVE_INFINITY,
     stop: () => controller.abort(),
     after,

@@ -26,6 +26,21 @@ import type { OriginCheck, OriginOutcome, OriginPorts, OriginRequest } from "./p
 import { sendInTime } from "./send-in-time.ts";
 import { type TurnOutcome, Turns } from "./turns.ts";
 
+/**
+ * How long an answer proves that an origin works. Afterwards, a request that must not be repeated is preceded by a
+ * check, if the site has other origins.
+ */
+export const ALIVE_MILLIS = 10_000;
+/** Without `queueTimeoutSeconds`, waiting requests are refused once none has got a turn for this long. */
+const QUEUE_STALLED_MILLIS = 10_000;
+/** The most retries that can accumulate: enough for a pool of stale connections, too few to add load. */
+export const ORIGIN_RETRIES_IN_STORE = 10;
+/**
+ * Slow responses of one origin client that continue without a turn, each on its own connection: common servers accept
+ * a few hundred in all.
+ */
+export const DRIPPING_ANSWERS = 256;
+
 type Attempt<Body, Socket> =
   | { readonly kind: "answered"; readonly outcome: OriginOutcome<Body, Socket>; readonly busy: Busy }
   | { readonly kind: "failed"; readonly error: OriginError; readonly retryIn?: Millis };
@@ -87,7 +102,7 @@ export class OriginClient<Body, Socket = never> {
     this.#ports = ports;
     this.#connections = connections;
     const { maxConcurrent, maxQueued, queueTimeoutSeconds: timeout } = origin;
-    this.#queueTimeout = timeout === undefined ? millis(ORIGIN_LIMITS.queueStalledMillis) : toMillis(seconds(timeout));
+    this.#queueTimeout = timeout === undefined ? millis(QUEUE_STALLED_MILLIS) : toMillis(seconds(timeout));
     const timeoutFrom = timeout === undefined ? "progress" : "arrival";
     this.#turns = new Turns({ maxConcurrent, maxQueued, queueTimeout: this.#queueTimeout, timeoutFrom }, ports);
     this.#limit = maxConcurrent;
@@ -122,12 +137,12 @@ export class OriginClient<Body, Socket = never> {
   }
 
   /**
-   * Whether the origin has answered within `ORIGIN_LIMITS.aliveMillis`, or answers this request for its `checkPath`
+   * Whether the origin has answered within `ALIVE_MILLIS`, or answers this request for its `checkPath`
    * now. It needs no turn, and its breaker counts the result.
    */
   async isAlive(check: OriginCheck = { fields: [] }): Promise<boolean> {
     const now = this.#ports.now();
-    if (this.readiness === "ready" && now - this.#answeredAt < ORIGIN_LIMITS.aliveMillis) return true;
+    if (this.readiness === "ready" && now - this.#answeredAt < ALIVE_MILLIS) return true;
     // Requests that can wait for each other in a queue can also share a check. Those of a stateless Worker cannot.
     if (this.#checks === 0 || this.#origin.maxQueued === 0) this.#latestCheck = this.#check(check);
     return this.#latestCheck;
@@ -296,7 +311,7 @@ export class OriginClient<Body, Socket = never> {
    */
   #busyUntil({ ended, resting, dripping, cancel }: Busy): Promise<unknown> {
     const drips = dripping?.then(() => {
-      if (this.#dripping >= ORIGIN_LIMITS.drippingAnswers) return cancel();
+      if (this.#dripping >= DRIPPING_ANSWERS) return cancel();
       this.#dripping += 1;
       const forget = () => {
         this.#dripping -= 1;
@@ -353,12 +368,12 @@ export class RetryBudget {
   /** `share` is between 0 (never) and 1. The budget starts full, because the first connection may already be stale. */
   constructor(share: number) {
     this.#share = share;
-    this.#earned = share === 0 ? 0 : ORIGIN_LIMITS.originRetriesInStore;
+    this.#earned = share === 0 ? 0 : ORIGIN_RETRIES_IN_STORE;
   }
 
   /** Counts a first attempt. */
   earn(): void {
-    this.#earned = Math.min(ORIGIN_LIMITS.originRetriesInStore, this.#earned + this.#share);
+    this.#earned = Math.min(ORIGIN_RETRIES_IN_STORE, this.#earned + this.#share);
   }
 
   /** Takes one retry from the budget, if there is one. */

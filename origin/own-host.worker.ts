@@ -9,8 +9,10 @@ import type { Environment } from "../config/runtime/node/environment.worker.ts";
 import { makeMac, verifyMac } from "../config/runtime/node/peer-signature.worker.ts";
 import { INTERNAL_PREFIX } from "../config/schema/reserved-fields.ts";
 import type { Origin } from "../config/schema/schema.ts";
-import { ORIGIN_LIMITS } from "./limits.ts";
 import type { Target } from "./resolve-origin.ts";
+
+/** How long the mark of a request to the site's own name is valid. If it returns to an edge, it does so at once. */
+const OWN_FETCH_MILLIS = 60_000;
 
 /** Marks a request that Meridian has sent to its origin: the time, the name to resolve, and the signature. */
 export const OWN_FETCH_FIELD = `${INTERNAL_PREFIX}fetch`;
@@ -47,7 +49,7 @@ export async function ownFetchMark(
 /** Where a request with the field was meant to go; undefined if the field is forged or too old. */
 export async function markedTarget(env: Environment, { method, url, headers }: Request): Promise<Target | undefined> {
   const [at = "", name = "", mac = ""] = (headers.get(OWN_FETCH_FIELD) ?? "").split(";");
-  if (!(Math.abs(Date.now() - Number(at)) <= ORIGIN_LIMITS.ownFetchMillis)) return undefined;
+  if (!(Math.abs(Date.now() - Number(at)) <= OWN_FETCH_MILLIS)) return undefined;
   if (!(await verifyMac(env.CLUSTER_KEY, signedText(method, url, `${at};${name}`), mac))) return undefined;
   return { kind: "target", url, ...(name !== "" && { resolveOverride: name }) };
 }

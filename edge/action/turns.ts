@@ -2,7 +2,14 @@
 // number for each room: the moment of the next turn.
 
 import { addMillis, type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
-import { EDGE_LIMITS } from "../limits.ts";
+
+/** Turns of a waiting room that nobody used in this time are given to the next visitors at once. */
+const UNUSED_TURNS_MILLIS = 10_000;
+/**
+ * How far ahead turns are given. A flood of requests without cookies takes them all, and must not close the room for
+ * days.
+ */
+export const LONGEST_TURN_MILLIS = 3_600_000;
 
 /** What an edge asks for, for one visitor. */
 export interface TurnAsked {
@@ -26,9 +33,8 @@ export function giveTurn(
   perMinute: number,
   now: EpochMillis,
 ): TurnGiven & { readonly next: EpochMillis } {
-  const unused = epochMillis(now - EDGE_LIMITS.unusedTurnsMillis);
+  const unused = epochMillis(now - UNUSED_TURNS_MILLIS);
   const turn = next === undefined || next < unused ? unused : next;
-  if (next !== undefined && next > addMillis(now, millis(EDGE_LIMITS.longestTurnMillis)))
-    return { turn, next, isFull: true };
+  if (next !== undefined && next > addMillis(now, millis(LONGEST_TURN_MILLIS))) return { turn, next, isFull: true };
   return { turn, next: addMillis(turn, millis(60_000 / perMinute)) };
 }

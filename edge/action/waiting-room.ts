@@ -16,8 +16,16 @@ import {
 import type { Actions } from "../../config/schema/action-schema.ts";
 import type { FieldLine, Fields } from "../http/fields.ts";
 import { takeCookie } from "../http/take-cookie.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import type { TurnGiven } from "./turns.ts";
+
+/** How often a waiting visitor's page asks again. */
+const WAITING_PAGE_SECONDS = 20;
+/**
+ * Turns that one client may take at an isolate in a minute, if that is more than its share of the room's rate: an
+ * office has one address.
+ */
+const CLIENT_TURNS = 10;
+const CLIENT_TURNS_SHARE = 0.25;
 
 export type RoomRule = NonNullable<Actions["waitingRoom"]>;
 
@@ -35,7 +43,7 @@ export interface RoomPorts {
  * behind turns that nobody uses.
  */
 export const turnRate = ({ visitorsPerMinute }: RoomRule) => ({
-  requests: Math.max(EDGE_LIMITS.clientTurns, Math.ceil(visitorsPerMinute * EDGE_LIMITS.clientTurnsShare)),
+  requests: Math.max(CLIENT_TURNS, Math.ceil(visitorsPerMinute * CLIENT_TURNS_SHARE)),
   perSeconds: 60,
 });
 
@@ -80,7 +88,7 @@ export async function enterRoom(rule: RoomRule, visitor: Visitor, ports: RoomPor
   // A turn that was missed for as long as a visit is lost, so turns cannot be collected.
   const kept = shown?.kind === "turn" && between(shown.at, now) < stay ? { turn: shown.at } : undefined;
   const given: TurnGiven | undefined = kept ?? (await ports.turn());
-  if (given === undefined) return { kind: "wait", wait: seconds(EDGE_LIMITS.waitingPageSeconds), said: [] };
+  if (given === undefined) return { kind: "wait", wait: seconds(WAITING_PAGE_SECONDS), said: [] };
   // Not every rate divides a minute into whole milliseconds, but the cookie has whole ones.
   const turn = epochMillis(Math.ceil(given.turn));
   if (turn <= now) return open();
@@ -138,7 +146,7 @@ export function waitingPage({ page = PAGE }: RoomRule, wait: Seconds): string {
 
 /** When a visitor's browser asks again: often enough that the page's time is right. */
 export const askAgain = (wait: Seconds): FieldLine[] => {
-  const after = `${Math.min(wait, EDGE_LIMITS.waitingPageSeconds)}`;
+  const after = `${Math.min(wait, WAITING_PAGE_SECONDS)}`;
   return [
     ["retry-after", `${wait}`],
     ["refresh", after],

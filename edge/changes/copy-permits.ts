@@ -12,6 +12,9 @@ import { SHARD_LIMITS } from "../limits.ts";
 import type { Entry } from "../store/entry.ts";
 import type { Change } from "../tier/wire.ts";
 
+/** URLs that are remembered as recently changed, and therefore not copied. */
+const CHANGED_URLS = 1_024;
+
 /** What has changed while it may have had copies, up to a moment of this isolate. */
 export interface Recall {
   readonly changed: Changed;
@@ -45,7 +48,7 @@ export class CopyPermits {
 
   /** `limits`: lower than usual in tests. */
   constructor(limits: Partial<PermitLimits> = {}) {
-    const { copiedUrls = SHARD_LIMITS.copiedUrls, changedUrls = SHARD_LIMITS.changedUrls } = limits;
+    const { copiedUrls = SHARD_LIMITS.copiedUrls, changedUrls = CHANGED_URLS } = limits;
     this.#limits = { copiedUrls, changedUrls };
   }
 

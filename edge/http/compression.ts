@@ -12,6 +12,9 @@ import { Fields } from "./fields.ts";
 import { membersOf } from "./list.ts";
 import { varyOf } from "./vary.ts";
 
+/** Longer bodies are not stored whole, so they would be encoded again for each client. */
+export const COMPRESS_TO_BYTES = EDGE_LIMITS.entryBytes;
+
 /**
  * Internal field of a stored response that the origin sent plain. It travels between tiers and never to clients. Its
  * values: `shared`, the origin sends the same for every Accept-Encoding; `strong`, the origin's tag was strong.
@@ -87,8 +90,7 @@ export function mayEncode(response: { readonly status: number; readonly fields: 
   if (varyOf(fields).kind === "any") return false;
   const length = fields.get("content-length");
   return (
-    length === undefined ||
-    (Number(length) >= EDGE_LIMITS.compressFromBytes && Number(length) <= EDGE_LIMITS.compressToBytes)
+    length === undefined || (Number(length) >= EDGE_LIMITS.compressFromBytes && Number(length) <= COMPRESS_TO_BYTES)
   );
 }
 

@@ -11,11 +11,13 @@ import {
   seconds,
   toMillis,
 } from "../../config/runtime/units.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import type { Fields } from "./fields.ts";
 import { parseHttpDate } from "./http-date.ts";
 import { type Selected, selectDirectives } from "./targeted.ts";
 import type { Policy } from "./terms.ts";
+
+/** The longest heuristic freshness from `Last-Modified`: a guess should not outlive a day. */
+const HEURISTIC_MILLIS = 86_400_000;
 
 /** A freshness lifetime and its source; `silent`, with lifetime zero, if nothing specifies one. */
 export interface Lifetime {
@@ -67,7 +69,7 @@ export function lifetimeOf(
   const lastModified = parseHttpDate(fields.get("last-modified"));
   if (lastModified !== undefined) {
     const unchangedFor = Math.max(0, between(lastModified, dateOf(response)));
-    const guess = millis(Math.min(unchangedFor * HEURISTIC_SHARE, EDGE_LIMITS.heuristicMillis));
+    const guess = millis(Math.min(unchangedFor * HEURISTIC_SHARE, HEURISTIC_MILLIS));
     return { freshFor: atMost(policy.maxSeconds, guess), source: "heuristic" };
   }
   return SILENT;

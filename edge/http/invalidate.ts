@@ -3,8 +3,10 @@
 // so that one site cannot remove another's entries.
 
 import { groupsIn } from "../../config/runtime/tag-fields.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import type { Fields } from "./fields.ts";
+
+/** Groups that one response may invalidate: each is searched for in every entry. */
+export const INVALIDATED_GROUPS = 32;
 
 /** Safe methods in the IANA registry; all others are unsafe. */
 const SAFE: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "TRACE", "QUERY", "PROPFIND", "REPORT", "SEARCH"]);
@@ -45,7 +47,7 @@ export function invalidatedUrls(method: string, status: number, url: string, res
 export function invalidatedGroups(method: string, status: number, response: Fields): string[] {
   if (!changes(method, status)) return [];
   const groups = [...new Set(groupsIn(response.get("cache-group-invalidation")))];
-  return groups.length > EDGE_LIMITS.invalidatedGroups ? [] : groups;
+  return groups.length > INVALIDATED_GROUPS ? [] : groups;
 }
 
 /** Whether the request was unsafe and succeeded (RFC 9111 section 4.4: a non-error response). */

@@ -4,10 +4,14 @@
 // parts of two versions must never be joined.
 
 import { between, type EpochMillis } from "../../config/runtime/units.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import { equalsStrongly } from "./entity-tag.ts";
 import type { Fields } from "./fields.ts";
 import { parseHttpDate } from "./http-date.ts";
+
+/** Ranges of one request; a field with more is ignored, because hundreds of small parts are a known attack. */
+export const MOST_RANGES = 16;
+/** Ranges closer than this are sent as one: a part has about as much overhead (RFC 9110 section 15.3.7.2). */
+const RANGE_GAP_BYTES = 80;
 
 /** A byte range: positions count from 0, and `last` is included. */
 export interface ByteRange {
@@ -59,7 +63,7 @@ export function selectRange(
 
 /**
  * The members of a `Range` field in bytes; undefined if the field must be ignored: another unit, an invalid set, or
- * more members than `EDGE_LIMITS.ranges` (RFC 9110 sections 14.1.1, 14.2).
+ * more members than `MOST_RANGES` (RFC 9110 sections 14.1.1, 14.2).
  */
 export function rangeSpecs(rangeHeader: string): readonly RangeSpec[] | undefined {
   const set = /^bytes=(.*)$/i.exec(rangeHeader)?.[1];
@@ -69,7 +73,7 @@ export function rangeSpecs(rangeHeader: string): readonly RangeSpec[] | undefine
     .split(",")
     .map((member) => member.replace(/^[ \t]+|[ \t]+$/g, ""))
     .filter((member) => member !== "");
-  if (members.length === 0 || members.length > EDGE_LIMITS.ranges) return undefined;
+  if (members.length === 0 || members.length > MOST_RANGES) return undefined;
   const specs: RangeSpec[] = [];
   for (const member of members) {
     const range = /^(\d*)-(\d*)$/.exec(member);
@@ -103,7 +107,7 @@ function joinClose(ranges: readonly ByteRange[]): readonly ByteRange[] {
   const joined: { first: number; last: number; place: number }[] = [];
   for (const range of byPlace) {
     const before = joined.at(-1);
-    if (before !== undefined && range.first <= before.last + 1 + EDGE_LIMITS.rangeGapBytes) {
+    if (before !== undefined && range.first <= before.last + 1 + RANGE_GAP_BYTES) {
       before.last = Math.max(before.last, range.last);
       before.place = Math.min(before.place, range.place);
     } else joined.push({ ...range });

@@ -2,15 +2,20 @@
 // than the limit is not stored, because a purge by a dropped tag would miss it. config/runtime/tag-fields.ts reads the fields.
 
 import { tagsIn } from "../../config/runtime/tag-fields.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import type { Fields } from "./fields.ts";
 import { OWN_TARGETED_FIELD } from "./targeted.ts";
 
-/** A response's tags as they are written, without duplicates; at most `EDGE_LIMITS.tags`. */
-export const tagsOf = (fields: Fields): string[] => tagsIn(fields).slice(0, EDGE_LIMITS.tags);
+/**
+ * Tags of one response, as many as other CDNs accept. A response with more is not stored, because a purge by a
+ * dropped tag would miss it.
+ */
+export const MOST_TAGS = 1_000;
+
+/** A response's tags as they are written, without duplicates; at most `MOST_TAGS`. */
+export const tagsOf = (fields: Fields): string[] => tagsIn(fields).slice(0, MOST_TAGS);
 
 /** Whether a response has more tags than the limit, and so must not be stored. */
-export const hasTooManyTags = (fields: Fields): boolean => tagsIn(fields).length > EDGE_LIMITS.tags;
+export const hasTooManyTags = (fields: Fields): boolean => tagsIn(fields).length > MOST_TAGS;
 
 /**
  * Fields meant for this cache alone. CDN-Cache-Control and Cache-Groups are kept, because later caches may use them.

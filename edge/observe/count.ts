@@ -10,6 +10,13 @@ import type { Answered } from "../tier/wire.ts";
 import { keyedUrl, type RecordedResponse, type RequestRecord } from "./record.ts";
 import type { Sampler } from "./sampler.ts";
 
+/** Groups of requests (route, status, outcome) that an isolate adds up before they go into the series. */
+export const REQUEST_GROUPS = 64;
+/** Tags of one response that are counted. */
+const TOP_TAGS = 4;
+/** Withheld fields of one route that are counted and reported by name. Origins name them, in any number. */
+export const WITHHELD_FIELDS = 16;
+
 /** Requests that differ only in their bytes. */
 interface RequestGroup {
   readonly like: Pick<RecordedResponse, "route" | "status" | "answered">;
@@ -43,7 +50,7 @@ export class RequestSums {
     const name = `${answered?.outcome} ${answered?.by} ${status} ${inSegments} ${waitedAt} ${route}`;
     let group = this.#groups.get(name);
     if (group === undefined) {
-      if (this.#groups.size >= EDGE_LIMITS.requestGroups) this.flush();
+      if (this.#groups.size >= REQUEST_GROUPS) this.flush();
       group = { like: { route, status, answered }, inSegments, waitedAt, requests: 0, confirmed: 0, bytes: 0 };
       this.#groups.set(name, group);
     }
@@ -109,7 +116,7 @@ export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): v
   add("urls", keyed);
   add("routes", admitted.route.name);
   if (cause !== undefined) add("missed", query < 0 ? keyed : keyed.slice(0, query));
-  for (const tag of tagsOf(given.fields).slice(0, EDGE_LIMITS.topTags)) add("tags", tag);
+  for (const tag of tagsOf(given.fields).slice(0, TOP_TAGS)) add("tags", tag);
 }
 
 /** The name under which all further withheld fields of a route are counted. */
@@ -129,7 +136,7 @@ export class WithheldFields {
     const news: string[] = [];
     const counted = new Set<string>();
     for (const field of fields) {
-      const label = seen.has(field) || seen.size < EDGE_LIMITS.withheldFields ? field : OTHER_FIELDS;
+      const label = seen.has(field) || seen.size < WITHHELD_FIELDS ? field : OTHER_FIELDS;
       counted.add(label);
       if (seen.has(label)) continue;
       seen.add(label);

@@ -14,9 +14,20 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { RequestLogSettings, TracesSettings } from "../../config/schema/telemetry-schema.ts";
 import { type Background, BatchTimer } from "./background.worker.ts";
 import { BatchBuffer, type LineBatch } from "./batch-buffer.ts";
-import { EXPORT_LIMITS } from "./limits.ts";
 import { exportRequest } from "./spans.ts";
 import { edgeTally } from "./tally.worker.ts";
+
+/**
+ * How long lines wait for others: a request to the receiver every five seconds for each isolate, and little to lose
+ * with one.
+ */
+export const EXPORT_GATHERED_MILLIS = 5_000;
+/** A batch of this size is sent at once. A line of the log has about 350 characters, and a trace 2,000. */
+export const EXPORT_BATCH_CHARACTERS = 256_000;
+/** Lines that an isolate keeps until the receiver has them; beyond that, new ones are dropped. */
+export const EXPORT_CHARACTERS = 768_000;
+/** How much later than its timeout a delivery may fail. After that, the platform has ended it without a result. */
+const EXPORT_LATE_MILLIS = 1_000;
 
 /** What is exported, and how a batch gets to its receiver. */
 interface ExportKind<Settings> {
@@ -31,13 +42,13 @@ export class Exporter<Settings> {
   readonly #kind: ExportKind<Settings>;
   readonly #buffer = new BatchBuffer(
     {
-      characters: EXPORT_LIMITS.exportCharacters,
-      batchCharacters: EXPORT_LIMITS.exportBatchCharacters,
-      deliveryMillis: LIMITS.exportSendMillis + EXPORT_LIMITS.exportLateMillis,
+      characters: EXPORT_CHARACTERS,
+      batchCharacters: EXPORT_BATCH_CHARACTERS,
+      deliveryMillis: LIMITS.exportSendMillis + EXPORT_LATE_MILLIS,
     },
     () => crypto.randomUUID(),
   );
-  readonly #timer = new BatchTimer(EXPORT_LIMITS.exportGatheredMillis);
+  readonly #timer = new BatchTimer(EXPORT_GATHERED_MILLIS);
   readonly #backoff = new Backoff();
   /** Until when a full batch waits: a delivery is under way, or the receiver has just failed. */
   #busyUntil = Number.NEGATIVE_INFINITY;

@@ -16,6 +16,12 @@ import { PurgeCheck, type ReportedPurge } from "./purge-check.ts";
 import type { RequestRecord } from "./record.ts";
 import { edgeTally } from "./tally.worker.ts";
 
+/** Timeout for the hub's answer, for which no client waits. */
+const SELF_CHECK_TIMEOUT_MILLIS = 5_000;
+/** Purges that a check knows, and responses that it judges, each in about 20 us. */
+const SELF_CHECK_PURGES = 100;
+const SELF_CHECK_RESPONSES = 50;
+
 interface RegionCheck {
   askedAt: number;
   purges?: PurgeCheck;
@@ -52,15 +58,15 @@ export function checkPurges({ request, response }: RequestRecord, { region, env,
 
 async function learnPurges(region: RegionId, check: RegionCheck, env: Environment): Promise<void> {
   try {
-    const path = `/purges?state=complete&scopes=few&limit=${EDGE_LIMITS.selfCheckPurges}`;
+    const path = `/purges?state=complete&scopes=few&limit=${SELF_CHECK_PURGES}`;
     const { purges } = await askNode<{ readonly purges: readonly ReportedPurge[] }>(nodesOf(env).hub(region), {
       path,
-      timeoutMillis: EDGE_LIMITS.selfCheckTimeoutMillis,
+      timeoutMillis: SELF_CHECK_TIMEOUT_MILLIS,
       after,
     });
     check.purges = new PurgeCheck(purges, now(), {
       canonicalUrls: canonicalUrls(configOf(env).routes),
-      responses: EDGE_LIMITS.selfCheckResponses,
+      responses: SELF_CHECK_RESPONSES,
     });
   } catch {
     // Expected while the hub cannot be reached: the next responses are not checked.

@@ -22,6 +22,9 @@ import { cacheKey } from "../request/cache-key.ts";
 import type { Answered, ResponseFacts } from "../tier/wire.ts";
 import { causeOf } from "./cause.ts";
 
+/** The URL of a response that an edge reports. It travels in a header, so it is shorter than at a shard. */
+export const REPORTED_URL_CHARACTERS = 256;
+
 export interface RecordedRequest {
   readonly requestId: string;
   readonly arrivedAt: EpochMillis;
@@ -126,7 +129,7 @@ export class RequestRecord {
       at: answeredAt,
       tier: "edge",
       method: received.method,
-      url: ownCopy(withoutSignature(admitted.url).slice(0, EDGE_LIMITS.reportedUrlCharacters)),
+      url: ownCopy(withoutSignature(admitted.url).slice(0, REPORTED_URL_CHARACTERS)),
       route,
       status,
       ...answered,

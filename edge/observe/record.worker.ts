@@ -13,7 +13,6 @@ import type { Config } from "../../config/schema/schema.ts";
 import { type Background, BatchTimer } from "./background.worker.ts";
 import { countTop, WithheldFields } from "./count.ts";
 import { logExporter, traceExporter } from "./exporter.worker.ts";
-import { EXPORT_LIMITS } from "./limits.ts";
 import { logEntry } from "./log-entry.ts";
 import { checkPurges } from "./purge-check.worker.ts";
 import { type RecordedRequest, type RecordedResponse, RequestRecord } from "./record.ts";
@@ -22,9 +21,14 @@ import { spansOf } from "./spans.ts";
 import { showRequest } from "./tail.worker.ts";
 import { countRequest, edgeTally, pushWhenQuiet } from "./tally.worker.ts";
 
+/** How long answered requests wait for others. A busy isolate answers hundreds, and records them in a millisecond. */
+export const RECORD_MILLIS = 50;
+/** Requests that wait at most, each with about a kilobyte. */
+export const RECORDED_TOGETHER = 1_000;
+
 export interface AnsweredRequest extends RecordedRequest, Omit<Background, "region"> {}
 
-const timer = new BatchTimer(EXPORT_LIMITS.recordMillis);
+const timer = new BatchTimer(RECORD_MILLIS);
 const sampler = new Sampler();
 const withheldFields = new WithheldFields();
 let waiting: RequestRecord[] = [];
@@ -36,7 +40,7 @@ export function record(request: AnsweredRequest, response: RecordedResponse): vo
   const all = () => recordAll({ env, waitUntil });
   timer.start(response.answeredAt, waitUntil, all);
   // Only if the request with the timer was cancelled.
-  if (waiting.length >= EXPORT_LIMITS.recordedTogether) all();
+  if (waiting.length >= RECORDED_TOGETHER) all();
 }
 
 function recordAll({ env, waitUntil }: Omit<Background, "region">): void {

@@ -5,13 +5,20 @@
 import type { TailLine } from "../../config/runtime/metrics/tail.ts";
 import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import { drawOf, type TraceContext, traceOf } from "../request/trace.ts";
 import type { RequestRecord } from "./record.ts";
 
+/**
+ * Requests that an isolate counts by URL and tag each second, which takes a thousandth of a processor. Beyond that, a
+ * sample stands for all.
+ */
+export const TOP_REQUESTS = 50;
+/** Requests of one isolate that are traced because their clients sampled them, in a burst and per second. */
+export const CLIENT_TRACES_BURST = 100;
+export const CLIENT_TRACES_PER_SECOND = 10;
 /** How many times the usual number of requests may be counted for `meridian top` in one second. */
 const BURST = 4;
-const CLIENT_TRACES = { burst: EDGE_LIMITS.clientTracesBurst, perSecond: EDGE_LIMITS.clientTracesPerSecond };
+const CLIENT_TRACES = { burst: CLIENT_TRACES_BURST, perSecond: CLIENT_TRACES_PER_SECOND };
 
 const isAmong = (share: number, { request }: RequestRecord): boolean => share >= 1 || drawOf(request.requestId) < share;
 
@@ -33,13 +40,13 @@ export class Sampler {
     if (second !== this.#second) {
       // A second without requests says that there are few again.
       const last = second === this.#second + 1 ? this.#requests : 0;
-      this.#share = Math.min(1, EDGE_LIMITS.topRequests / last);
+      this.#share = Math.min(1, TOP_REQUESTS / last);
       this.#second = second;
       this.#requests = 0;
       this.#counted = 0;
     }
     this.#requests += 1;
-    if (this.#counted >= BURST * EDGE_LIMITS.topRequests || !isAmong(this.#share, record)) return 0;
+    if (this.#counted >= BURST * TOP_REQUESTS || !isAmong(this.#share, record)) return 0;
     this.#counted += 1;
     return 1 / this.#share;
   }

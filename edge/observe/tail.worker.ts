@@ -11,10 +11,20 @@ import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
 import { after, sleep } from "../../config/runtime/node/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import type { Background } from "./background.worker.ts";
 import type { RequestRecord } from "./record.ts";
 import { LineSample } from "./sampler.ts";
+
+/** How long the first lines wait for others, so that a page and its images are one report. */
+const TAIL_GATHERED_MILLIS = 100;
+/**
+ * An isolate reports at most this often, and at most so many requests at once, until the region's meter sets another
+ * pace.
+ */
+const TAIL_PAUSE_MILLIS = 1_000;
+const TAIL_LINES = 100;
+/** Timeout for a report. Its requests then count as omitted. */
+const TAIL_REPORT_MILLIS = 2_000;
 
 interface Watched {
   until: number;
@@ -36,7 +46,7 @@ export function learnWatch(region: RegionId, watch: TailWatch | undefined): void
   const watched = regions.get(region);
   if (watched !== undefined) Object.assign(watched, { until, filters: watch.filters });
   else {
-    const pace = { pause: millis(EDGE_LIMITS.tailPauseMillis), lines: EDGE_LIMITS.tailLines };
+    const pace = { pause: millis(TAIL_PAUSE_MILLIS), lines: TAIL_LINES };
     regions.set(region, { until, filters: watch.filters, pace, sample: new LineSample(), sentAt: 0 });
   }
 }
@@ -55,8 +65,8 @@ export function showRequest(record: RequestRecord, { region, env, waitUntil }: B
   if (!watched.filters.some((filter) => matchesFilter(filter, line))) return;
   watched.sample.add(line, watched.pace.lines);
   // If the request that planned a report was cancelled, the report is never sent.
-  if (watched.plannedAt !== undefined && now < watched.plannedAt + EDGE_LIMITS.tailReportMillis) return;
-  const delay = Math.max(EDGE_LIMITS.tailGatheredMillis, watched.sentAt + watched.pace.pause - now);
+  if (watched.plannedAt !== undefined && now < watched.plannedAt + TAIL_REPORT_MILLIS) return;
+  const delay = Math.max(TAIL_GATHERED_MILLIS, watched.sentAt + watched.pace.pause - now);
   watched.plannedAt = now + delay;
   waitUntil(sleep(delay).then(() => report(region, watched, env)));
 }
@@ -67,7 +77,7 @@ async function report(region: RegionId, watched: Watched, env: Environment): Pro
   const { lines, omitted } = watched.sample.take();
   const message: TailReport = { v: 1, source: isolateName(), lines, omitted };
   try {
-    const report = { path: "/lines", message, timeoutMillis: EDGE_LIMITS.tailReportMillis, after };
+    const report = { path: "/lines", message, timeoutMillis: TAIL_REPORT_MILLIS, after };
     watched.pace = await askNode<TailPace>(nodesOf(env).meter(region), report);
   } catch {
     // Expected if the meter cannot be reached. The next report says how many are missing.

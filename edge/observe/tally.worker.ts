@@ -15,12 +15,17 @@ import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
 import { sleep } from "../../config/runtime/node/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import { COUNTS_FIELD } from "../tier/wire.ts";
 import type { Background } from "./background.worker.ts";
 import { RequestSums } from "./count.ts";
 import type { RequestRecord } from "./record.ts";
 import { learnWatch } from "./tail.worker.ts";
+
+/**
+ * Series of counts that an edge sends along with one request, and a third as many responses and names of each list of
+ * `tops`: 2 to 9 KiB.
+ */
+export const SERIES_SENT_ALONG = 12;
 
 const newTally = (region: RegionId): Tally => new Tally(crypto.randomUUID(), region);
 
@@ -72,7 +77,7 @@ export function sendAlong(
   const counts = edgeCounts(region);
   if (Date.now() - counts.sentAt < LIMITS.meterPushMillis) return { init, arrived: () => undefined };
   counts.requests.flush();
-  const push = counts.tally.takeDeltas(shard, EDGE_LIMITS.seriesSentAlong);
+  const push = counts.tally.takeDeltas(shard, SERIES_SENT_ALONG);
   if (push === undefined) return { init, arrived: () => undefined };
   const headers = new Headers(init.headers);
   headers.set(COUNTS_FIELD, JSON.stringify(push));

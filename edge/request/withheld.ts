@@ -23,6 +23,12 @@ import { candidateNames, normaliseSelecting, ownNames } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { clientFieldsOf } from "./client-fields.ts";
 
+/**
+ * Request fields beyond the standard ones by which `detectVary` may select variants of one URL: frameworks name up to
+ * five.
+ */
+export const DETECTED_FIELDS = 8;
+
 /** Fields that may select variants of any URL: web standards make origins vary by them. */
 const STANDARD: ReadonlySet<string> = new Set(["accept", "accept-encoding", "accept-language", "origin"]);
 
@@ -59,7 +65,7 @@ export function learnable(route: Route, vary: readonly string[]): string[] {
   const candidates = new Set(candidateNames(route));
   const names = vary.filter((name) => selects(route, name) && !isCredential(route, name) && !candidates.has(name));
   const others = names.filter((name) => !STANDARD.has(name)).sort();
-  const detected = new Set(route.detectVary ? others.slice(0, EDGE_LIMITS.detectedFields) : []);
+  const detected = new Set(route.detectVary ? others.slice(0, DETECTED_FIELDS) : []);
   return names.filter((name) => STANDARD.has(name) || detected.has(name));
 }
 

@@ -10,7 +10,12 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 import { weightsOf } from "../../config/runtime/world/places.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { EDGE_LIMITS } from "../limits.ts";
+
+/**
+ * Rings that an isolate keeps, each with a table of 64 KiB: those of all regions, and the earlier ones of some.
+ * Others are built again when they are needed.
+ */
+const KEPT_RINGS = 24;
 
 /**
  * 256 slots for each of 256 shards: even then each shard's load is within about 20 % of its share, and within 5 % with
@@ -116,7 +121,7 @@ const configured = new WeakMap<Config, Map<RegionId, Ring>>();
 export function ringWith(region: RegionId, weights: readonly number[]): Ring {
   const name = `${region} ${weights.join(" ")}`;
   const ring = built.get(name) ?? buildRing(region, weights);
-  setLatest(built, name, ring, EDGE_LIMITS.rings);
+  setLatest(built, name, ring, KEPT_RINGS);
   return ring;
 }
 

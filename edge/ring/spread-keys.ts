@@ -6,8 +6,11 @@ import { hash32 } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { addMillis, type EpochMillis, millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import type { Ring } from "./ring.ts";
+
+/** How long a hot key is spread over several shards after its owner asked for that, and for how many keys. */
+const SPREAD_MILLIS = 60_000;
+const SPREAD_KEYS = 1_024;
 
 interface Spread {
   readonly shards: readonly number[];
@@ -32,8 +35,8 @@ export class SpreadKeys {
   learn(region: RegionId, ring: Ring, key: string, copies: number | undefined, now: EpochMillis): void {
     if (copies === undefined) return;
     const shards = [ring.owner(key), ...ring.successors(key, copies)];
-    const spread = { shards, until: addMillis(now, millis(EDGE_LIMITS.spreadMillis)) };
-    setLatest(this.#spread, nameOf(region, key), spread, EDGE_LIMITS.spreadKeys);
+    const spread = { shards, until: addMillis(now, millis(SPREAD_MILLIS)) };
+    setLatest(this.#spread, nameOf(region, key), spread, SPREAD_KEYS);
   }
 }
 

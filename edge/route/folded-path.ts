@@ -5,20 +5,22 @@
 // signatures for a folder). It never changes the spelling of a URL, key or request.
 
 import { withoutDotSegments } from "../../config/runtime/spelling/purge-spelling.ts";
-import { EDGE_LIMITS } from "../limits.ts";
+
+/** Rounds of unescaping a path to find how an origin may read it: a proxy, a server and a framework, one each. */
+export const UNESCAPE_ROUNDS = 3;
 
 /** Whether every origin reads this path in the same way, apart from case. */
 export const isPlain = (path: string): boolean => !/[%;\\]|\/\/|[. ](?:\/|$)/.test(path);
 
 /**
  * All readings of `path` (normalised, without query), without duplicates, itself included. At most 36 per round of
- * unescaping (`EDGE_LIMITS.unescapeRounds`); 12 if no escape stands for a control character, "?" or "#".
+ * unescaping (`UNESCAPE_ROUNDS`); 12 if no escape stands for a control character, "?" or "#".
  */
 export function readingsOf(path: string): ReadonlySet<string> {
   const readings = new Set<string>([path]);
   if (isPlain(path)) return readings;
   let text = path;
-  for (let round = 0; round <= EDGE_LIMITS.unescapeRounds; round++) {
+  for (let round = 0; round <= UNESCAPE_ROUNDS; round++) {
     for (const slashed of withoutCutters(text).flatMap((one) => [one, one.replaceAll("\\", "/")])) {
       for (const bare of withAndWithoutEnds(slashed)) {
         // Merging slashes first turns `/x//../a` into `/a`; resolving dot segments first gives `/x/a`.

@@ -13,6 +13,18 @@ import { addMillis, between, type EpochMillis, type Millis, millis } from "../..
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
+/** The longest that a region is avoided after repeated failures: how late an isolate may notice that it is back. */
+export const REGION_AVOIDED_MAX_MILLIS = 30_000;
+/** How long a region stays suspect after a failure or a slow response. It exceeds the longest pause. */
+export const REGION_SUSPECT_MILLIS = 60_000;
+/** A slow response takes longer than `slowFromMillis`, and this many times as long as the region's fastest one. */
+export const SLOW_TIMES = 5;
+/**
+ * A region is left if its responses remain slower than this. An overloaded one is not: shedding holds its queue at
+ * `queuedMillis` after a few seconds, and its clients would only overload the next region.
+ */
+export const VERY_SLOW_FROM_MILLIS = 1_000;
+
 /** Why a region is avoided: it did not answer, or its responses were many times slower than usual. */
 export type AvoidedBecause = "lost" | "slow";
 
@@ -56,7 +68,7 @@ export class RegionHealth {
    */
   asked(region: RegionId, now: EpochMillis): Millis {
     const known = this.#of(region);
-    const isSuspect = isWithin(now, known.troubledAt, EDGE_LIMITS.regionSuspectMillis) || isSilent(known, now);
+    const isSuspect = isWithin(now, known.troubledAt, REGION_SUSPECT_MILLIS) || isSilent(known, now);
     known.unansweredSince ??= now;
     // This request tries the region. The next pause begins at once, as if the request had failed.
     if (known.pause !== undefined && !isPaused(known.pause, now)) known.pause = nextPause(known.pause, now);
@@ -92,7 +104,7 @@ export class RegionHealth {
     // Responses that were on the way together are slow for one reason, which may be over.
     if (known.troubledAt !== undefined && sentAt < known.troubledAt) return;
     known.troubledAt = at;
-    if (onTheWay <= EDGE_LIMITS.verySlowFromMillis) known.verySlowSince = undefined;
+    if (onTheWay <= VERY_SLOW_FROM_MILLIS) known.verySlowSince = undefined;
     else known.verySlowSince ??= at;
     // A sudden overload delays responses, too, but only until shedding has shortened the queue (edge/upstream/shedding.ts).
     const isSlowForLong = between(known.verySlowSince ?? at, at) >= EDGE_LIMITS.verySlowForMillis;
@@ -143,7 +155,7 @@ export class RegionHealth {
 /** Each pause is twice as long as the one before, from `regionAvoidedMillis` up to `regionAvoidedMaxMillis`. */
 function nextPause(last: Pick<Pause, "count" | "since" | "because">, now: EpochMillis): Pause {
   const { count, since, because } = last;
-  const pause = Math.min(EDGE_LIMITS.regionAvoidedMillis * 2 ** count, EDGE_LIMITS.regionAvoidedMaxMillis);
+  const pause = Math.min(EDGE_LIMITS.regionAvoidedMillis * 2 ** count, REGION_AVOIDED_MAX_MILLIS);
   return { count: count + 1, since, because, from: now, until: addMillis(now, millis(pause)) };
 }
 
@@ -155,7 +167,7 @@ const isSilent = ({ unansweredSince }: HealthRecord, now: EpochMillis): boolean 
   unansweredSince !== undefined && between(unansweredSince, now) >= EDGE_LIMITS.suspectPatienceMillis;
 
 const isSlow = (onTheWay: Millis, { fastest = onTheWay }: HealthRecord): boolean =>
-  onTheWay > Math.max(EDGE_LIMITS.slowFromMillis, EDGE_LIMITS.slowTimes * fastest);
+  onTheWay > Math.max(EDGE_LIMITS.slowFromMillis, SLOW_TIMES * fastest);
 
 const isWithin = (now: EpochMillis, from: EpochMillis | undefined, duration: number): boolean =>
   from !== undefined && between(from, now) >= 0 && between(from, now) < duration;

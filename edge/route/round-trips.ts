@@ -12,6 +12,15 @@ import { expectedTrip, type Trip } from "../../config/runtime/world/expected-tri
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
+/** A region's round trip is that of the fastest among so many responses: an overload delays some of them less. */
+const TRIP_RESPONSES = 8;
+/** A measured round trip is dropped after this time without a response: most network trouble is over by then. */
+export const TRIP_KEPT_MILLIS = 1_800_000;
+/** A region overtakes another only if it is faster by more than this, because a switch causes misses. */
+const FASTER_BY_MILLIS = 20;
+/** The relative part of the same margin, which decides for distant regions. */
+const FASTER_BY_PERCENT = 33;
+
 interface KnownTrip extends Trip {
   /** When the last response arrived; absent until one has. */
   readonly measuredAt?: EpochMillis;
@@ -59,7 +68,7 @@ export class RoundTrips {
 function measured(trip: KnownTrip, { roundTrip, at }: TripSample): KnownTrip {
   const { since = at, responses = 0, fastest = roundTrip } = trip.round ?? {};
   const round = { since, responses: responses + 1, fastest: millis(Math.min(fastest, roundTrip)) };
-  const isOver = round.responses >= EDGE_LIMITS.tripResponses && between(since, at) >= EDGE_LIMITS.tripMeasuredMillis;
+  const isOver = round.responses >= TRIP_RESPONSES && between(since, at) >= EDGE_LIMITS.tripMeasuredMillis;
   const { region } = trip;
   if (isOver) return { region, roundTrip: round.fastest, source: "measured", measuredAt: at };
   return roundTrip < trip.roundTrip
@@ -69,7 +78,7 @@ function measured(trip: KnownTrip, { roundTrip, at }: TripSample): KnownTrip {
 
 /** A region that was slow gets no requests, so its recovery would never be measured. */
 const isOutdated = ({ measuredAt }: KnownTrip, now: EpochMillis): boolean =>
-  measuredAt !== undefined && between(measuredAt, now) > EDGE_LIMITS.tripKeptMillis;
+  measuredAt !== undefined && between(measuredAt, now) > TRIP_KEPT_MILLIS;
 
 /** The trips in their previous order, except that none follows a clearly slower one. */
 export function inOrder<Known extends Trip>(trips: readonly Known[]): readonly Known[] {
@@ -82,4 +91,4 @@ export function inOrder<Known extends Trip>(trips: readonly Known[]): readonly K
 }
 
 const isClearlyFaster = (a: Millis, b: Millis): boolean =>
-  b - a > EDGE_LIMITS.fasterByMillis && b - a > (b * EDGE_LIMITS.fasterByPercent) / 100;
+  b - a > FASTER_BY_MILLIS && b - a > (b * FASTER_BY_PERCENT) / 100;

@@ -6,11 +6,16 @@
 import { flightMemory } from "../body/flight-memory.ts";
 import type { ByteSource } from "../body/source.ts";
 import type { ByteRange } from "../http/range.ts";
-import { SHARD_LIMITS } from "../limits.ts";
 import type { UpstreamFailure } from "../tier/tier.ts";
 import type { SegmentSet } from "../tier/wire.ts";
 import { rangeOf, segmentsOf } from "./segments.ts";
 import type { ServedBytes } from "./stored-share.ts";
+
+/**
+ * Segments that are requested ahead of a client that is faster than they come. With the current one and a probe,
+ * that makes the six connections that the platform gives a request.
+ */
+export const SEGMENTS_AHEAD = 4;
 
 /** Why a segment is unavailable: the object has changed, or something failed. */
 export class SegmentError extends Error {
@@ -126,7 +131,7 @@ export function assemble(
     // Nothing has been sent yet, so the reader can still get an error of its own.
     if (index === wanted.first) return begin(index, open(index, "now"), false);
     const segment = take();
-    if (segment.isPending) width = Math.min(2 * width, SHARD_LIMITS.segmentsAhead);
+    if (segment.isPending) width = Math.min(2 * width, SEGMENTS_AHEAD);
     else if (!ahead.some(({ isPending }) => isPending)) width = Math.max(1, width - 1);
     return begin(index, segment.opened, false).catch((cause) => retry(index, cause));
   };

@@ -6,11 +6,24 @@
 // reproducible builds and restored backups keep one date over all versions, so a download could mix them unnoticed.
 
 import type { Bytes } from "../../config/runtime/units.ts";
+import { KiB, MiB } from "../../config/runtime/units.ts";
 import type { Fields } from "../http/fields.ts";
 import { membersOf } from "../http/list.ts";
 import { type ByteRange, rangeSpecs, readContentRange } from "../http/range.ts";
-import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
+import { EDGE_LIMITS } from "../limits.ts";
 import type { SegmentAsked, SegmentSet } from "../tier/wire.ts";
+
+/**
+ * Large objects are stored in pieces of this size, each placed and fetched by itself: 0.5 to 2 MiB cost little hit
+ * ratio.
+ */
+export const SEGMENT_BYTES = 1 * MiB;
+/** An object larger than this share of the memory for entries is stored in segments: whole ones unbalance shards. */
+const SEGMENTED_ABOVE_SHARE = 1 / 20;
+/**
+ * Characters of the tags that travel with each question for a segment: it has to fit together with the other fields.
+ */
+export const SEGMENT_TAG_CHARACTERS = 4 * KiB;
 
 /** A well-formed strong entity tag: If-Range requires one, and servers differ in how they read any other form. */
 const STRONG_TAG = /^"[\x21\x23-\x7e\x80-\xff]*"$/;
@@ -22,7 +35,7 @@ export const SEGMENT_ABSENT = 416;
 
 /** Objects larger than this are stored in segments if possible, in bytes. `entries`: memory for all entries. */
 export const segmentedAbove = (entries: Bytes): number =>
-  Math.min(EDGE_LIMITS.entryBytes, Math.max(SHARD_LIMITS.segmentBytes, entries * SHARD_LIMITS.segmentedAboveShare));
+  Math.min(EDGE_LIMITS.entryBytes, Math.max(SEGMENT_BYTES, entries * SEGMENTED_ABOVE_SHARE));
 
 /** The segments for an object of `total` bytes; undefined if it has to stay in one piece. */
 export function segmentSetOf(
@@ -36,8 +49,8 @@ export function segmentSetOf(
   if (etag === undefined || !STRONG_TAG.test(etag)) return undefined;
   if (!mayHaveRanges(fields.get("accept-ranges"))) return undefined;
   const letters = listed.tags.reduce((sum, tag) => sum + tag.length + 3, 0);
-  if (letters > SHARD_LIMITS.segmentTagCharacters) return undefined;
-  return { total, size: SHARD_LIMITS.segmentBytes, etag, ...listed };
+  if (letters > SEGMENT_TAG_CHARACTERS) return undefined;
+  return { total, size: SEGMENT_BYTES, etag, ...listed };
 }
 
 /**
@@ -140,8 +153,8 @@ export function alignedRange(rangeHeader: string | undefined): string | undefine
   const specs = rangeHeader === undefined ? undefined : rangeSpecs(rangeHeader);
   if (specs === undefined) return undefined;
   const firsts = specs.map((spec) => (spec.kind === "from" ? spec.first : 0));
-  const index = Math.floor(Math.min(...firsts) / SHARD_LIMITS.segmentBytes);
+  const index = Math.floor(Math.min(...firsts) / SEGMENT_BYTES);
   // No object is longer than the largest safe integer.
-  if (!Number.isSafeInteger((index + 1) * SHARD_LIMITS.segmentBytes)) return undefined;
-  return `bytes=${index * SHARD_LIMITS.segmentBytes}-${(index + 1) * SHARD_LIMITS.segmentBytes - 1}`;
+  if (!Number.isSafeInteger((index + 1) * SEGMENT_BYTES)) return undefined;
+  return `bytes=${index * SEGMENT_BYTES}-${(index + 1) * SEGMENT_BYTES - 1}`;
 }

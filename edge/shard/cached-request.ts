@@ -22,7 +22,6 @@ import { isOriginError } from "../http/store.ts";
 import { ttlOf } from "../http/terms.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { type PrivateReason, standsForWhole, type Travel } from "../sharing/decision.ts";
-import { SHARING_LIMITS } from "../sharing/limits.ts";
 import { mayAnswer } from "../sharing/recipient.ts";
 import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
@@ -42,6 +41,14 @@ import type { Judge, JudgePorts } from "./judge.ts";
 import { type Found, forwardReason, usesOf } from "./request/lookup-result.ts";
 import { impersonal, type ShardRequest, timeLeft } from "./request/shard-request.ts";
 import type { Hit } from "./store/shard-store.ts";
+
+/**
+ * How long a request waits for a fill if a stale response may be served after an error. The origin's own timeout is
+ * made for long polls.
+ */
+export const STALE_AFTER_MILLIS = 10_000;
+/** A request waits for this many scouts of other kinds of visitors. Then it goes alone. */
+const SCOUT_WAITS = 3;
 
 type RequestState =
   | { readonly at: "look" | "lease" }
@@ -96,7 +103,7 @@ export class CachedRequest {
   #request: ShardRequest;
   /** The kind of its next fill, if an earlier one has decided that. */
   #sharing: Sharing | undefined;
-  #scoutsLeft: number = SHARING_LIMITS.scoutWaits;
+  #scoutsLeft: number = SCOUT_WAITS;
   #learned: readonly string[] = [];
   /** The fields that selected the variant at the last lookup. */
   #vary: readonly string[] = [];
@@ -238,7 +245,7 @@ export class CachedRequest {
       how: howToFill(shardRequest, found, sharing === "shared" ? "shared" : "alone", this.#changed),
     });
     if (joined === undefined) return this.#staleOrFail(found, joinFailure(shardRequest));
-    const mayLeaveEarly = joined.flight.shared && left > SHARD_LIMITS.staleAfterMillis && this.#mayServeStale(found);
+    const mayLeaveEarly = joined.flight.shared && left > STALE_AFTER_MILLIS && this.#mayServeStale(found);
     if (mayLeaveEarly && (await this.#isSlow(joined)) && this.#mayServeStale(found)) {
       // The fill continues as if its first request still waited. Otherwise a slow page would never be refreshed.
       const rest = joined.isLeader ? timeLeft(shardRequest, ports.now()) : millis(0);
@@ -271,7 +278,7 @@ export class CachedRequest {
   /** Whether a fill takes so long that a stale response is better, and the shard may still release one. */
   async #isSlow({ flight }: JoinedFlight): Promise<boolean> {
     const { ports, judge } = this.#parts;
-    const result = await waitFor(flight.head, millis(SHARD_LIMITS.staleAfterMillis), ports.after, this.#signal);
+    const result = await waitFor(flight.head, millis(STALE_AFTER_MILLIS), ports.after, this.#signal);
     if (result !== undefined || this.#signal?.aborted) return false;
     this.#request = await judge.withLease(this.#request);
     return judge.trust(this.#request) !== "refuse";

@@ -4,7 +4,12 @@
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { type Hold, ObjectMemory } from "../body/flight-memory.ts";
-import { SHARD_LIMITS } from "../limits.ts";
+
+/**
+ * If a shard neither takes nor returns memory for this long, it has probably left the isolate, which then stops
+ * counting what it holds. Longer than a request waits for an origin.
+ */
+export const SILENT_INSTANCE_MILLIS = 300_000;
 
 /** What an instance counts: the memory of its flights, and that of its encoders and decoders. */
 export type Holds = Readonly<Record<"hold" | "holdCoder", Hold>>;
@@ -30,7 +35,7 @@ export class Instances {
 
   /** Stops counting what silent instances hold. Call it with each request. */
   check(now: EpochMillis): void {
-    if (Math.abs(now - this.#checkedAt) < SHARD_LIMITS.silentInstanceMillis) return;
+    if (Math.abs(now - this.#checkedAt) < SILENT_INSTANCE_MILLIS) return;
     this.#checkedAt = now;
     for (const memories of this.#latest.values()) for (const memory of memories) memory.suspendIfSilent();
   }

@@ -12,7 +12,6 @@ import { decideReuse, type Reuse } from "../http/reuse.ts";
 import { tagsOf } from "../http/tags.ts";
 import { learnable, passedFor, selectingNames } from "../request/withheld.ts";
 import { decideTravel, type Travel } from "../sharing/decision.ts";
-import { SHARING_LIMITS } from "../sharing/limits.ts";
 import { mayAnswer } from "../sharing/recipient.ts";
 import type { Entry } from "../store/entry.ts";
 import type { TierRequest } from "../tier/tier.ts";
@@ -25,6 +24,9 @@ import type { Found } from "./request/lookup-result.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
 import type { Predictor } from "./store/predictor.ts";
 import type { ShardStore } from "./store/shard-store.ts";
+
+/** A response that was revalidated for one client's reload also answers the reloads of this long. */
+export const RELOAD_SHARED_MILLIS = 1_000;
 
 export interface JudgePorts {
   readonly store: ShardStore;
@@ -122,8 +124,7 @@ export class Judge {
     const mayServeStale = request.context.tier === "shard" && request.context.askedAs !== "earlier-owner";
     const now = this.#ports.now();
     // Otherwise a crowd that reloads would keep the origin busy with a page that is stored.
-    const isJustReloaded =
-      entry.isReloaded && !visitor.isFill && now - entry.storedAt < SHARING_LIMITS.reloadSharedMillis;
+    const isJustReloaded = entry.isReloaded && !visitor.isFill && now - entry.storedAt < RELOAD_SHARED_MILLIS;
     const demands = isJustReloaded ? { ...request, fields: new Fields() } : request;
     const reuse = decideReuse(entry.response, demands, now, { verdict, mayServeStale, policy });
     // While cut off, the route may require that everything stored is revalidated.

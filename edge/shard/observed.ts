@@ -7,13 +7,16 @@ import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { RecentResponses, type TracedResponse } from "../../config/runtime/traced-response.ts";
 import { addMillis, type EpochMillis, millis, toSeconds } from "../../config/runtime/units.ts";
 import { ageAt } from "../http/terms.ts";
-import { SHARD_LIMITS } from "../limits.ts";
 import { causeOf } from "../observe/cause.ts";
 import type { TierRequest, TierResponse } from "../tier/tier.ts";
 
+/** Responses that an isolate remembers: about 700 bytes each, because the memory is needed for stored responses. */
+export const TRACED_HITS = 128;
+const TRACED_OTHERS = 256;
+
 export class Observed {
   #watch: { readonly filters: TailWatch["filters"]; readonly until: EpochMillis } | undefined;
-  readonly #responses = RecentResponses.byOutcome(SHARD_LIMITS.tracedHits, SHARD_LIMITS.tracedOthers);
+  readonly #responses = RecentResponses.byOutcome(TRACED_HITS, TRACED_OTHERS);
 
   listen({ filters, lasts }: TailWatch, now: EpochMillis): void {
     this.#watch = { filters, until: addMillis(now, lasts) };

@@ -8,7 +8,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { shortHash } from "../../config/runtime/hash.ts";
-import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis, KiB } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import {
@@ -19,13 +19,21 @@ import {
   versionIn,
 } from "../../config/version/version.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
-import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
+import { EDGE_LIMITS } from "../limits.ts";
 import { mayBeStored } from "../request/cache-key.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { VersionAsked, VersionTold } from "../tier/wire.ts";
 import { type KnownVersions, versionsInUse, type WholeVersion } from "../version/known-versions.ts";
 import { ANY_LEASE, type Knowledge } from "./purges/purge-knowledge.ts";
 import { exclusionsOf, mayHold } from "./residency.ts";
+
+/**
+ * How long after a shard has learned of a version an edge of its region may still use the one before: the time that an
+ * edge holds a version, a lease with its margin, and time for the hubs to tell each other.
+ */
+export const VERSION_LATE_MILLIS = 10_000;
+/** A version's rules of residency that a shard remembers as text, not as a hash: those of all regions fit a row. */
+const EXCLUSION_CHARACTERS = 32 * KiB;
 
 /** What the versions in use permit for a URL. */
 export interface VersionRules {
@@ -66,7 +74,7 @@ const COMPILED_ONLY: TakenOver = { active: {}, since: epochMillis(0), before: [C
 
 function exclusionsToStore(config: Config, region: RegionId): string {
   const rules = exclusionsOf(config, region);
-  return rules.length > SHARD_LIMITS.exclusionCharacters ? shortHash(rules) : rules;
+  return rules.length > EXCLUSION_CHARACTERS ? shortHash(rules) : rules;
 }
 
 /** One version, and what handles requests under it. */
@@ -154,7 +162,7 @@ export class ShardVersions<Parts> {
     const exclusions = [...new Set(configs.map((config) => config && exclusionsToStore(config, region)))].sort();
     this.#inUse = inUse;
     this.#late = {
-      until: since + SHARD_LIMITS.versionLateMillis,
+      until: since + VERSION_LATE_MILLIS,
       configs: await Promise.all(before.map((id) => this.#config(id))),
     };
     // Responses may have been stored under any of the versions that were in use before.
@@ -171,7 +179,7 @@ export class ShardVersions<Parts> {
    */
   #stillUsed({ active, since, before }: TakenOver, inUse: number): VersionId[] {
     const { compiled, now } = this.#context;
-    const late = now() < since + SHARD_LIMITS.versionLateMillis ? before : [];
+    const late = now() < since + VERSION_LATE_MILLIS ? before : [];
     return [...new Set([...versionsInUse(active, compiled), ...late])].slice(0, EDGE_LIMITS.versionsKnown - inUse);
   }
 

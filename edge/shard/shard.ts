@@ -5,6 +5,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { KiB } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
@@ -19,7 +20,6 @@ import {
 } from "../changes/invalidation.ts";
 import type { Outcome } from "../http/cache-status.ts";
 import { isSafe } from "../http/invalidate.ts";
-import { SHARD_LIMITS } from "../limits.ts";
 import { canonicalUrls, keyOf } from "../request/cache-key.ts";
 import { routeNamed } from "../route/match-route.ts";
 import { withBodies } from "../segments/head.ts";
@@ -47,6 +47,17 @@ import { type ShardRequest, shardRequestOf, timeLeft, withBudget } from "./reque
 import { LargeObjects } from "./segments/large-objects.ts";
 import { segmentResponse } from "./segments/segment-answer.ts";
 import { askOwner, behindEarlierOwners, type OtherShards } from "./upstream/moved-keys.ts";
+
+/**
+ * What a request takes of the flights' memory until its response begins, in the shard and in an edge in the same
+ * isolate.
+ */
+export const REQUEST_BYTES = 32 * KiB;
+/**
+ * How long after a shard has given a response to another one a change is sent twice. Both have heard of the change by
+ * then, or one has not answered in time (`forgetTimeoutMillis`).
+ */
+const JUST_READ_MILLIS = 2_000;
 
 export interface ShardPorts
   extends Omit<FillPorts, "finished" | "learned" | "large" | "wholeUpTo">,
@@ -102,7 +113,7 @@ export class ShardCore {
   ): Promise<TierResponse | BehindResponse> {
     // The beginning of an upload is held while the request waits for its turn at the origin.
     const content = request.upload === undefined ? (request.content?.byteLength ?? 0) : LIMITS.uploadHeadBytes;
-    const held = SHARD_LIMITS.requestBytes + content;
+    const held = REQUEST_BYTES + content;
     this.#ports.hold(held);
     const arrivedAt = this.#ports.now();
     try {
@@ -222,7 +233,7 @@ export class ShardCore {
     this.#flights.invalidate(change);
     store.forget(change, (entry) => matchesGroup(change, entry));
     // mutant: replicas-unnoticed
-    const isRead = Math.abs(now() - this.#readAt) <= SHARD_LIMITS.justReadMillis;
+    const isRead = Math.abs(now() - this.#readAt) <= JUST_READ_MILLIS;
     return { isRead };
   }
 

@@ -13,8 +13,11 @@ import { nameSetBy } from "../request/cookies.ts";
 import { holdsFile, namesFile } from "../request/static-files.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import type { RequestContext } from "../tier/wire.ts";
-import { SHARING_LIMITS } from "./limits.ts";
 import type { VisitorFacts } from "./visitor.ts";
+
+/** Names of a visitor's cookies that travel with a shared fill, and their length. Others cannot be guest cookies. */
+const MOST_COOKIE_NAMES = 96;
+const COOKIE_NAME_CHARACTERS = 96;
 
 /** The names of the cookies that were removed from a response. As a field, they reach every tier and the disk. */
 export const GUEST_COOKIES_FIELD = `${INTERNAL_PREFIX}guest-cookies`;
@@ -27,8 +30,8 @@ export const cookiesSetBy = (fields: Fields): string[] => fields.all("set-cookie
 
 /** What a shared fill tells the next tier about its visitor: the names of its cookies, without their values. */
 export function fillFor({ cookies }: VisitorFacts): RequestContext["fill"] {
-  const names = cookies.filter((name) => name.length <= SHARING_LIMITS.cookieNameCharacters && isToken(name));
-  return { cookies: names.slice(0, SHARING_LIMITS.cookieNames) };
+  const names = cookies.filter((name) => name.length <= COOKIE_NAME_CHARACTERS && isToken(name));
+  return { cookies: names.slice(0, MOST_COOKIE_NAMES) };
 }
 
 /** The answer to a shared fill without its guest cookies; unchanged unless the fill's visitor has all that it sets. */

@@ -13,6 +13,9 @@ import type { Entry } from "./entry.ts";
 import { bytesHeld } from "./held-bytes.ts";
 import { type Valued, Worth } from "./worth.ts";
 
+/** Variants of one key; the oldest goes first. */
+export const MOST_VARIANTS = 32;
+
 /** What one shard has stored. */
 interface ShardEntries {
   readonly name: string;
@@ -120,7 +123,7 @@ export class EntryStore<Of extends Entry = Entry> {
     }
     this.#worth.add(held);
     this.#items.set(held, held, { size });
-    if (bucket.variants.size <= SHARD_LIMITS.variants) return;
+    if (bucket.variants.size <= MOST_VARIANTS) return;
     for (const oldest of bucket.variants.values()) {
       this.#items.delete(oldest);
       return;

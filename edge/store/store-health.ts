@@ -5,6 +5,9 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
+/** So many successes make up for one failure. */
+const STORE_SUCCESSES = 4;
+
 export class StoreHealth {
   /** Recent failures, less a part for each success. */
   #failures = 0;
@@ -25,7 +28,7 @@ export class StoreHealth {
   }
 
   succeeded(): void {
-    this.#failures = Math.max(0, this.#failures - 1 / EDGE_LIMITS.storeSuccesses);
+    this.#failures = Math.max(0, this.#failures - 1 / STORE_SUCCESSES);
   }
 
   failed(now: EpochMillis): void {

@@ -7,11 +7,18 @@
 import { hash32 } from "../../config/runtime/hash.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 
+/** Uses of an item that count towards its worth: more would keep yesterday's news for too long. */
+const COUNTED_USES = 15;
+/** Items that are compared for each eviction: 16 close a tenth less of the gap to the best possible hit ratio. */
+const SAMPLED_ITEMS = 32;
+/** Frequencies of items that are not stored, one byte each. */
+const PAST_FREQUENCIES = 65_536;
+
 /** What an item must remember for this. */
 export interface Valued {
   /** Its bytes, or those of the object that it is a piece of, raised to a negative power. */
   readonly lightness: number;
-  /** Uses, up to `SHARD_LIMITS.countedUses`. */
+  /** Uses, up to `COUNTED_USES`. */
   frequency: number;
   worth: number;
   /** Its place among all items. */
@@ -21,7 +28,7 @@ export interface Valued {
 export class Worth<Item extends Valued> {
   readonly #items: Item[] = [];
   /** The frequencies of names that are not stored, by hash; names with the same hash share one. */
-  readonly #past = new Uint8Array(SHARD_LIMITS.pastFrequencies);
+  readonly #past = new Uint8Array(PAST_FREQUENCIES);
   #noted = 0;
   /** The worth of what was evicted last. */
   #level = 0;
@@ -29,10 +36,7 @@ export class Worth<Item extends Valued> {
 
   /** The values of a new item; `before` is the item that it replaces. */
   valuesOf(name: string, size: number, before: Item | undefined): Valued {
-    const frequency = Math.min(
-      SHARD_LIMITS.countedUses,
-      before?.frequency ?? (this.#past[this.#slotOf(name)] ?? 0) + 1,
-    );
+    const frequency = Math.min(COUNTED_USES, before?.frequency ?? (this.#past[this.#slotOf(name)] ?? 0) + 1);
     const lightness = size ** -SHARD_LIMITS.sizeExponent;
     return { lightness, frequency, worth: this.#level + frequency * lightness, index: -1 };
   }
@@ -50,14 +54,14 @@ export class Worth<Item extends Valued> {
   }
 
   used(item: Item): void {
-    item.frequency = Math.min(SHARD_LIMITS.countedUses, item.frequency + 1);
+    item.frequency = Math.min(COUNTED_USES, item.frequency + 1);
     item.worth = this.#level + item.frequency * item.lightness;
   }
 
   /** The item to evict; undefined if there is none, or if `candidate` is worth less than all that were looked at. */
   victim(candidate?: Valued): Item | undefined {
     let cheapest: Item | undefined;
-    for (let count = 0; count < SHARD_LIMITS.sampledItems; count += 1) {
+    for (let count = 0; count < SAMPLED_ITEMS; count += 1) {
       // A linear congruential generator: any sequence will do, and the same one makes tests repeatable.
       this.#random = (Math.imul(this.#random, 1_103_515_245) + 12_345) >>> 0;
       const item = this.#items[(this.#random >>> 8) % this.#items.length];

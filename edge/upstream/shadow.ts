@@ -4,9 +4,14 @@
 import { hash32 } from "../../config/runtime/hash.ts";
 import type { Origin } from "../../config/schema/schema.ts";
 import type { OriginState } from "../../origin/origin.ts";
-import { SHARD_LIMITS } from "../limits.ts";
 import type { UpstreamResult } from "../tier/tier.ts";
 import type { Tier } from "../tier/wire.ts";
+
+/**
+ * Shadow requests under way in one shard. The platform lets an object wait for six answers at once, so more of them to
+ * a slow origin would take the places of clients' requests.
+ */
+const MOST_SHADOWS = 1;
 
 /** Whether a request is among the percentage that is copied. Equal ids have equal results. */
 export const isShadowed = ({ percent }: NonNullable<Origin["shadow"]>, requestId: string): boolean =>
@@ -14,7 +19,7 @@ export const isShadowed = ({ percent }: NonNullable<Origin["shadow"]>, requestId
 
 /** Whether the shadow's origin takes another copy at once. What would have to wait is dropped. */
 export const hasRoomFor = ({ running, limit }: Pick<OriginState, "running" | "limit">, tier: Tier): boolean =>
-  running < (tier === "edge" ? limit : Math.min(limit, SHARD_LIMITS.shadows));
+  running < (tier === "edge" ? limit : Math.min(limit, MOST_SHADOWS));
 
 /** Makes the choice independent of other uses of the id. */
 const SEED = 0x73686477;

@@ -9,6 +9,14 @@ import { LIMITS } from "../../config/limits.ts";
 import { between, type EpochMillis, type Millis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
+/** So many late responses in a row, over this time, are an overload. */
+export const LATE_RESPONSES = 10;
+const LATE_FOR_MILLIS = 500;
+/** The most requests that one response makes room for. */
+const ROOM_MADE = 2;
+/** So much room that no request has used shows that the overload is over. */
+const ROOM_UNUSED = 20;
+
 /** The requests of one isolate to one node. */
 export class Shedding {
   /** How many requests may be sent; undefined while the node is not overloaded. */
@@ -40,14 +48,13 @@ export class Shedding {
     const isLate = took > EDGE_LIMITS.queuedMillis;
     this.#late = isLate ? this.#late + 1 : 0;
     this.#lateSince = isLate ? (this.#lateSince ?? now) : undefined;
-    const isOverloaded =
-      this.#late >= EDGE_LIMITS.lateResponses && between(this.#lateSince ?? now, now) >= EDGE_LIMITS.lateForMillis;
+    const isOverloaded = this.#late >= LATE_RESPONSES && between(this.#lateSince ?? now, now) >= LATE_FOR_MILLIS;
     if (this.#room === undefined && isOverloaded) this.#room = 0;
     if (this.#room === undefined) return;
     // The queue is held at the length at which a response makes room for exactly one request.
-    this.#room += Math.min(EDGE_LIMITS.roomMade, EDGE_LIMITS.queuedMillis / Math.max(1, took));
+    this.#room += Math.min(ROOM_MADE, EDGE_LIMITS.queuedMillis / Math.max(1, took));
     // Nobody needs the room any more, so the node can process what it gets.
-    if (this.#room > EDGE_LIMITS.roomUnused) this.#room = undefined;
+    if (this.#room > ROOM_UNUSED) this.#room = undefined;
   }
 }
 

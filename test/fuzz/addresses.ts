@@ -28,11 +28,10 @@ import { redirectOf } from "../../edge/action/redirect.ts";
 import { actionsOf } from "../../edge/action/route-actions.ts";
 import { checkSignature, takeSignature } from "../../edge/action/signed-url.ts";
 import { Fields } from "../../edge/http/fields.ts";
-import { EDGE_LIMITS } from "../../edge/limits.ts";
 import { admit } from "../../edge/request/admit.ts";
 import { cacheKey, canonicalUrls, wholeTarget } from "../../edge/request/cache-key.ts";
 import { originPath } from "../../edge/request/rewrite.ts";
-import { readingsOf } from "../../edge/route/folded-path.ts";
+import { readingsOf, UNESCAPE_ROUNDS } from "../../edge/route/folded-path.ts";
 import { matchRoute } from "../../edge/route/match-route.ts";
 import { chooseRoute, isProtected } from "../../edge/route/protected-route.ts";
 import { resolveOrigin } from "../../origin/resolve-origin.ts";
@@ -224,11 +223,7 @@ export const ADDRESSES: readonly Target[] = [
     if (normal.kind === "invalid") return;
     const path = new URL(normal.url).pathname;
     const readings = readingsOf(path);
-    must(
-      readings.has(path) && readings.size <= 1 + 12 * (EDGE_LIMITS.unescapeRounds + 1),
-      "has strange readings:",
-      path,
-    );
+    must(readings.has(path) && readings.size <= 1 + 12 * (UNESCAPE_ROUNDS + 1), "has strange readings:", path);
     const subject = { host: "h.example", path, method: "GET" };
     const written = matchRoute(config.routes, subject);
     const choice = chooseRoute(config.routes, subject, "strict");

@@ -11,15 +11,14 @@ import { deltaSeconds, MAX_DELTA_SECONDS, parseCacheControl } from "../../edge/h
 import { Fields } from "../../edge/http/fields.ts";
 import { loopOf, withoutHopByHop, withoutInternal } from "../../edge/http/forwardable.ts";
 import { parseHttpDate } from "../../edge/http/http-date.ts";
-import { invalidatedGroups, invalidatedUrls } from "../../edge/http/invalidate.ts";
+import { INVALIDATED_GROUPS, invalidatedGroups, invalidatedUrls } from "../../edge/http/invalidate.ts";
 import { membersOf } from "../../edge/http/list.ts";
 import { multipartOf } from "../../edge/http/multipart.ts";
-import { rangeSpecs, readContentRange, selectRange } from "../../edge/http/range.ts";
-import { tagsOf } from "../../edge/http/tags.ts";
+import { MOST_RANGES, rangeSpecs, readContentRange, selectRange } from "../../edge/http/range.ts";
+import { MOST_TAGS, tagsOf } from "../../edge/http/tags.ts";
 import { selectDirectives } from "../../edge/http/targeted.ts";
 import { answersFor, conditionsOf, evaluateConditions, headSays, mergeNotModified } from "../../edge/http/validate.ts";
 import { normaliseSelecting, variantKey, varyOf } from "../../edge/http/vary.ts";
-import { EDGE_LIMITS } from "../../edge/limits.ts";
 import { deviceOf } from "../../edge/request/device.ts";
 import { forwardedFields } from "../../edge/request/forwarded.ts";
 import { alignedRange } from "../../edge/segments/segments.ts";
@@ -148,17 +147,13 @@ export const FIELDS: readonly Target[] = [
 
   target("tags", fieldsOf(textOf("a", ",", " ", "product-7", '"', "t".repeat(1025), "é", "(", ")")), (fields) => {
     const found = tagsOf(fields);
-    must(
-      found.length <= EDGE_LIMITS.tags && new Set(found).size === found.length,
-      "has tags twice or many:",
-      found.length,
-    );
+    must(found.length <= MOST_TAGS && new Set(found).size === found.length, "has tags twice or many:", found.length);
     must(
       found.every((tag) => tag.length > 0 && tag.length <= LIMITS.tagCharacters),
       "has a strange tag",
     );
     const groups = invalidatedGroups("POST", 200, fields);
-    must(groups.length <= EDGE_LIMITS.invalidatedGroups, "ends many groups:", groups.length);
+    must(groups.length <= INVALIDATED_GROUPS, "ends many groups:", groups.length);
     groupsIn(fields.get("cache-groups"));
   }),
 
@@ -191,7 +186,7 @@ export const FIELDS: readonly Target[] = [
       const stored = { status: 200, fields: Fields.from([["etag", '"a"']]) };
       const selected = selectRange(range, ifRange === "" ? undefined : ifRange, stored, length);
       const parts = selected.kind === "part" ? [selected] : selected.kind === "parts" ? selected.parts : [];
-      must(parts.length <= EDGE_LIMITS.ranges, "has many parts:", parts.length);
+      must(parts.length <= MOST_RANGES, "has many parts:", parts.length);
       must(
         parts.every(({ first, last }) => first >= 0 && first <= last && last < length),
         "lies outside:",

@@ -3,8 +3,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { after } from "../../config/runtime/node/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
-import { watchBody } from "../../origin/body.worker.ts";
-import { ORIGIN_LIMITS } from "../../origin/limits.ts";
+import { ORIGIN_READER_GONE_MILLIS, ORIGIN_READER_REST_MILLIS, watchBody } from "../../origin/body.worker.ts";
 
 // The shell has no port for the clock, so its timers are the platform's own.
 beforeEach(() => {
@@ -35,7 +34,7 @@ function endless() {
 test("a reader that pauses counts as resting, and can continue", async () => {
   const { reader, rests, stop } = endless();
   await reader.read();
-  await vi.advanceTimersByTimeAsync(ORIGIN_LIMITS.originReaderRestMillis - 1);
+  await vi.advanceTimersByTimeAsync(ORIGIN_READER_REST_MILLIS - 1);
   expect(rests).not.toHaveBeenCalled();
   await vi.advanceTimersByTimeAsync(1);
   expect(rests).toHaveBeenCalled();
@@ -46,7 +45,7 @@ test("a reader that pauses counts as resting, and can continue", async () => {
 test("a reader that never returns is cut off, and the exchange is aborted", async () => {
   const { reader, stop, ended } = endless();
   await reader.read();
-  await vi.advanceTimersByTimeAsync(ORIGIN_LIMITS.originReaderGoneMillis - 1);
+  await vi.advanceTimersByTimeAsync(ORIGIN_READER_GONE_MILLIS - 1);
   expect(stop).not.toHaveBeenCalled();
   await vi.advanceTimersByTimeAsync(1);
   expect(stop).toHaveBeenCalledOnce();
@@ -58,7 +57,7 @@ test("a reader that continues, however slowly, does not count as resting", async
   const { reader, rests, stop } = endless();
   for (let read = 0; read < 200; read += 1) {
     await reader.read();
-    await vi.advanceTimersByTimeAsync(ORIGIN_LIMITS.originReaderRestMillis - 1);
+    await vi.advanceTimersByTimeAsync(ORIGIN_READER_REST_MILLIS - 1);
   }
   expect([rests.mock.calls.length, stop.mock.calls.length]).toEqual([0, 0]);
 });

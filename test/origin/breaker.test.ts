@@ -3,8 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis, millis } from "../../config/runtime/units.ts";
-import { Breaker, isFailureStatus, type Permit, placeOf } from "../../origin/breaker.ts";
-import { ORIGIN_LIMITS } from "../../origin/limits.ts";
+import { BREAKER_RUN_MILLIS, Breaker, isFailureStatus, type Permit, placeOf } from "../../origin/breaker.ts";
 
 const at = (time: number) => epochMillis(time);
 const breakerOf = (failures: number) => new Breaker({ failures, openFor: millis(1000) });
@@ -43,10 +42,10 @@ describe("one failing page", () => {
   test("does not add up over hours", () => {
     const breaker = breakerOf(3);
     failAt(breaker, 0, "a");
-    failAt(breaker, ORIGIN_LIMITS.breakerRunMillis, "b");
-    expect(failAt(breaker, 2 * ORIGIN_LIMITS.breakerRunMillis + 1, "c")).toBe("unchanged");
-    failAt(breaker, 2 * ORIGIN_LIMITS.breakerRunMillis + 1, "b");
-    expect(failAt(breaker, 3 * ORIGIN_LIMITS.breakerRunMillis + 1, "a")).toBe("opened");
+    failAt(breaker, BREAKER_RUN_MILLIS, "b");
+    expect(failAt(breaker, 2 * BREAKER_RUN_MILLIS + 1, "c")).toBe("unchanged");
+    failAt(breaker, 2 * BREAKER_RUN_MILLIS + 1, "b");
+    expect(failAt(breaker, 3 * BREAKER_RUN_MILLIS + 1, "a")).toBe("opened");
   });
 
   test("alone opens it if the connection itself failed", () => {

@@ -4,6 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 import type { OriginClient } from "../../origin/origin.ts";
+import { ALIVE_MILLIS } from "../../origin/origin.ts";
 import { get, lost, setUp, start } from "./one-origin.ts";
 import { answer, type FakeBody, type World } from "./world.ts";
 
@@ -21,7 +22,7 @@ describe("a check of an origin", () => {
     await start(world, client);
     world.at(0).answer(answer(404, null).reply);
     await world.settle();
-    await world.advance(ORIGIN_LIMITS.aliveMillis - 1);
+    await world.advance(ALIVE_MILLIS - 1);
     expect(await client.isAlive(check)).toBe(true);
     expect(world.received).toHaveLength(1);
     await world.advance(1);
@@ -135,7 +136,7 @@ describe("an origin that does not answer, while another one could", () => {
     await world.advance(checkMillis);
     world.at(1).answer(answer(200, null).reply);
     await world.settle();
-    await world.advance(ORIGIN_LIMITS.aliveMillis);
+    await world.advance(ALIVE_MILLIS);
     world.at(2).answer(answer(200, null).reply);
     await world.settle();
     const slow = answer(200);

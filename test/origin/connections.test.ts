@@ -1,8 +1,7 @@
 // How an object's connections are shared, with a simulated clock and a measurement whose result the test chooses.
 
 import { expect, test } from "vitest";
-import { type ConnectionSupply, Connections } from "../../origin/connections.ts";
-import { ORIGIN_LIMITS } from "../../origin/limits.ts";
+import { type ConnectionSupply, Connections, MEASURE_AGAIN_MILLIS } from "../../origin/connections.ts";
 import { World } from "./world.ts";
 
 function setUp(...results: ConnectionSupply[]) {
@@ -37,6 +36,6 @@ test("of six connections a page gets three, an origin four, and all together fiv
 test("a measurement that was too slow is repeated, even if no further request arrives", async () => {
   const { world, want } = setUp("scarce", "ample");
   const counts = await want(30, "shop");
-  await world.advance(ORIGIN_LIMITS.measureAgainMillis);
+  await world.advance(MEASURE_AGAIN_MILLIS);
   expect([counts, world.timers]).toEqual([{ open: 30, measured: 2 }, 0]);
 });

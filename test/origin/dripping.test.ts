@@ -2,8 +2,7 @@
 
 import { expect, test } from "vitest";
 import { originSchema } from "../../config/schema/origin-schema.ts";
-import { ORIGIN_LIMITS } from "../../origin/limits.ts";
-import { OriginClient } from "../../origin/origin.ts";
+import { DRIPPING_ANSWERS, OriginClient } from "../../origin/origin.ts";
 import type { OriginRequest } from "../../origin/ports.ts";
 import { answer, type FakeBody, World } from "./world.ts";
 
@@ -40,7 +39,7 @@ test("a response below the minimum rate returns its turn, once, and continues", 
 test("one slow response too many is aborted, and another may continue once one has ended", async () => {
   const { world, client, ask } = setUp();
   const drips = [];
-  for (let index = 0; index <= ORIGIN_LIMITS.drippingAnswers; index += 1) {
+  for (let index = 0; index <= DRIPPING_ANSWERS; index += 1) {
     const slow = await ask();
     slow.drip();
     await world.settle();
@@ -62,7 +61,7 @@ test.each([
 ] as const)("%s keep no turn and may drip in any number", async (_what, request, fields) => {
   const { world, client, ask } = setUp();
   const all = [];
-  for (let index = 0; index < 2 * ORIGIN_LIMITS.drippingAnswers; index += 1) {
+  for (let index = 0; index < 2 * DRIPPING_ANSWERS; index += 1) {
     const stream = await ask(
       request,
       fields.map(([name, value]) => [name, value]),

@@ -3,9 +3,14 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../config/runtime/units.ts";
-import { FAILURES, failureOfStatus, type OriginError, originFailure } from "../../origin/failure.ts";
-import { ORIGIN_LIMITS } from "../../origin/limits.ts";
-import { isRepeatable, RetryBudget } from "../../origin/origin.ts";
+import {
+  FAILURES,
+  failureOfStatus,
+  ORIGIN_HEADER_BYTES,
+  type OriginError,
+  originFailure,
+} from "../../origin/failure.ts";
+import { isRepeatable, ORIGIN_RETRIES_IN_STORE, RetryBudget } from "../../origin/origin.ts";
 import { get, lost, setUp, start } from "./one-origin.ts";
 import { answer } from "./world.ts";
 
@@ -150,9 +155,9 @@ describe("a request to an origin", () => {
     const { world, client } = setUp();
     const field = (size: number) => answer(200, "ok", [["x", "a".repeat(size - 5)]]).reply;
     const fits = await start(world, client);
-    world.at(0).answer(field(ORIGIN_LIMITS.originHeaderBytes));
+    world.at(0).answer(field(ORIGIN_HEADER_BYTES));
     const tooLarge = await start(world, client);
-    world.at(1).answer(field(ORIGIN_LIMITS.originHeaderBytes + 1));
+    world.at(1).answer(field(ORIGIN_HEADER_BYTES + 1));
     await world.settle();
     expect(fits.outcome).toMatchObject({ kind: "response" });
     expect(tooLarge.outcome).toMatchObject({ error: "http_response_header_section_size" });
@@ -443,7 +448,7 @@ test("retries never exceed the saved budget and the share of requests together",
       for (const [index, failed] of failures.entries()) {
         budget.earn();
         if (failed && budget.spend() === "retry") retries += 1;
-        const store = share === 0 ? 0 : ORIGIN_LIMITS.originRetriesInStore;
+        const store = share === 0 ? 0 : ORIGIN_RETRIES_IN_STORE;
         expect(retries).toBeLessThanOrEqual(store + share * (index + 1) + 0.5);
       }
     }),
@@ -452,7 +457,7 @@ test("retries never exceed the saved budget and the share of requests together",
 
 test("if every request fails, a share of 0.1 allows one retry in ten requests once the saved budget is used up", () => {
   const budget = new RetryBudget(0.1);
-  for (let index = 0; index < ORIGIN_LIMITS.originRetriesInStore; index += 1) expect(budget.spend()).toBe("retry");
+  for (let index = 0; index < ORIGIN_RETRIES_IN_STORE; index += 1) expect(budget.spend()).toBe("retry");
   const answers = Array.from({ length: 20 }, () => {
     budget.earn();
     return budget.spend();

@@ -6,7 +6,7 @@ import { afterEach, expect, test } from "vitest";
 import { LIMITS } from "../../config/limits.ts";
 import { sharesOf } from "../../config/runtime/memory-budget.ts";
 import { MiB } from "../../config/runtime/units.ts";
-import { SHARD_LIMITS } from "../../edge/limits.ts";
+import { REQUEST_BYTES } from "../../edge/shard/shard.ts";
 import { type Isolate, startIsolate } from "./memory/isolate.node.ts";
 
 const PLATFORM_BYTES = 128_000_000;
@@ -14,7 +14,7 @@ const BUDGET = LIMITS.memoryMiB.default * MiB;
 const SHARES = sharesOf(LIMITS.memoryMiB.default);
 
 /** Requests that take three quarters of the memory for flights and entries. Bodies take what they can of the rest. */
-const WAITING = Math.floor((0.75 * (SHARES.flights + SHARES.entries)) / SHARD_LIMITS.requestBytes);
+const WAITING = Math.floor((0.75 * (SHARES.flights + SHARES.entries)) / REQUEST_BYTES);
 
 let isolate: Isolate | undefined;
 afterEach(() => isolate?.stop());
@@ -53,7 +53,7 @@ test.each([4, 12])(
     expect(stored - empty).toBeLessThan(BUDGET - SHARES.flights - SHARES.encoders);
 
     isolate.leaveOpen(numbered("nothing", WAITING));
-    while ((await isolate.flightBytes()) < WAITING * SHARD_LIMITS.requestBytes);
+    while ((await isolate.flightBytes()) < WAITING * REQUEST_BYTES);
     await isolate.leaveOpen(numbered("text", 16), "Accept-Encoding: br\r\n");
     await isolate.leaveOpen(numbered("body", 100));
     // The encoders' memory is outside the heap.

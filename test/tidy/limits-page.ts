@@ -16,9 +16,21 @@ import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { CHAOS_LIMITS } from "../../control-plane/tools/chaos/limits.ts";
 import { LATENCY_LIMITS } from "../../control-plane/tools/latency/limits.ts";
 import { LOCAL_LIMITS } from "../../control-plane/tools/local/limits.ts";
+import { LONGEST_TURN_MILLIS } from "../../edge/action/turns.ts";
+import { COMPRESS_TO_BYTES } from "../../edge/http/compression.ts";
+import { INVALIDATED_GROUPS } from "../../edge/http/invalidate.ts";
+import { MOST_RANGES } from "../../edge/http/range.ts";
+import { MOST_TAGS } from "../../edge/http/tags.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
-import { EXPORT_LIMITS } from "../../edge/observe/limits.ts";
-import { ORIGIN_LIMITS } from "../../origin/limits.ts";
+import { EXPORT_CHARACTERS } from "../../edge/observe/exporter.worker.ts";
+import { CLIENT_TRACES_BURST, CLIENT_TRACES_PER_SECOND } from "../../edge/observe/sampler.ts";
+import { DETECTED_FIELDS } from "../../edge/request/withheld.ts";
+import { MOST_FOLLOWERS } from "../../edge/shard/fill/flights.ts";
+import { SHELF_BODY_BYTES, SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND } from "../../edge/shard/shelf/shelf.ts";
+import { MOST_VARIANTS } from "../../edge/store/entries.ts";
+import { ORIGIN_READER_GONE_MILLIS } from "../../origin/body.worker.ts";
+import { ORIGIN_HEADER_BYTES } from "../../origin/failure.ts";
+import { EVENT_STREAM_IDLE_MILLIS } from "../../origin/fetch.worker.ts";
 
 /** The page that lists the limits. */
 export const LIMITS_PAGE = "docs/limits.md";
@@ -75,43 +87,43 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       "The request bypasses the cache.",
     ],
     ["`Accept` or `Accept-Language`", characters(EDGE_LIMITS.preferenceCharacters), "The field counts as absent."],
-    ["Ranges in `Range`", count(EDGE_LIMITS.ranges), "The field is ignored."],
+    ["Ranges in `Range`", count(MOST_RANGES), "The field is ignored."],
     [
       "Pause of a client that does not read the body",
-      `${duration(ORIGIN_LIMITS.originReaderGoneMillis)}; ${duration(EDGE_LIMITS.stalledReaderMillis)} if it holds up other clients`,
+      `${duration(ORIGIN_READER_GONE_MILLIS)}; ${duration(EDGE_LIMITS.stalledReaderMillis)} if it holds up other clients`,
       "The response is aborted.",
     ],
   ],
   "Responses and the cache": [
-    ["An origin's header fields together", size(ORIGIN_LIMITS.originHeaderBytes), "502"],
+    ["An origin's header fields together", size(ORIGIN_HEADER_BYTES), "502"],
     [
       "Body that cannot be stored in [segments](caching.md)",
       size(EDGE_LIMITS.entryBytes),
       "It is forwarded, and not stored.",
     ],
-    ["Body or segment on disk", size(SHARD_LIMITS.shelfBodyBytes), "It is stored in memory only."],
+    ["Body or segment on disk", size(SHELF_BODY_BYTES), "It is stored in memory only."],
     [
       "Responses that a shard writes to disk",
-      rate(SHARD_LIMITS.shelfWriteBurst, SHARD_LIMITS.shelfWritesPerSecond),
+      rate(SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND),
       "They are stored in memory only.",
     ],
     ["Body of which an edge keeps a copy", size(EDGE_LIMITS.copyBytes), "A shard answers each request."],
     [
       "Text that Meridian compresses",
-      `${size(EDGE_LIMITS.compressFromBytes)} to ${size(EDGE_LIMITS.compressToBytes)}`,
+      `${size(EDGE_LIMITS.compressFromBytes)} to ${size(COMPRESS_TO_BYTES)}`,
       "It is served as the origin sent it.",
     ],
-    ["Tags of a response", count(EDGE_LIMITS.tags), "The response is not stored, because a purge could miss it."],
-    ["Variants of a cache key", count(SHARD_LIMITS.variants), "The oldest is evicted."],
+    ["Tags of a response", count(MOST_TAGS), "The response is not stored, because a purge could miss it."],
+    ["Variants of a cache key", count(MOST_VARIANTS), "The oldest is evicted."],
     [
       "Fields that `detectVary` adds for a URL",
-      count(EDGE_LIMITS.detectedFields),
+      count(DETECTED_FIELDS),
       "Requests with a further field go to the origin.",
     ],
-    ["Groups in `Cache-Group-Invalidation`", count(EDGE_LIMITS.invalidatedGroups), "The field is ignored."],
+    ["Groups in `Cache-Group-Invalidation`", count(INVALIDATED_GROUPS), "The field is ignored."],
     [
       "Silence of an event stream",
-      `${duration(ORIGIN_LIMITS.eventStreamIdleMillis)}, or \`idleTimeoutSeconds\` if longer`,
+      `${duration(EVENT_STREAM_IDLE_MILLIS)}, or \`idleTimeoutSeconds\` if longer`,
       "The stream is aborted.",
     ],
   ],
@@ -122,13 +134,13 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       size(EDGE_LIMITS.followerBytes),
       "503 once the flights' memory is full",
     ],
-    ["Requests that wait for one fill", count(SHARD_LIMITS.followers), "503"],
+    ["Requests that wait for one fill", count(MOST_FOLLOWERS), "503"],
     [
       "Clients whose `rateLimit` an isolate tracks",
       count(EDGE_LIMITS.rateLimitClients),
       "The longest idle client is forgotten.",
     ],
-    ["Queue of a waiting room", duration(EDGE_LIMITS.longestTurnMillis), "New visitors get no turn yet."],
+    ["Queue of a waiting room", duration(LONGEST_TURN_MILLIS), "New visitors get no turn yet."],
     [
       "Purges caused by unsafe requests, per region",
       rate(HUB_LIMITS.owedBurst, HUB_LIMITS.owedPerSecond),
@@ -269,14 +281,10 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
     ["Path and query in `meridian tail`", characters(LIMITS.tailPathCharacters), "The rest is cut off."],
     ["Names in each list of `meridian top`", count(API_LIMITS.shownTops), "The others are not shown."],
-    [
-      "Log lines that an isolate keeps for a slow receiver",
-      characters(EXPORT_LIMITS.exportCharacters),
-      "New lines are dropped.",
-    ],
+    ["Log lines that an isolate keeps for a slow receiver", characters(EXPORT_CHARACTERS), "New lines are dropped."],
     [
       "Requests that an isolate traces because of their `traceparent`",
-      rate(EDGE_LIMITS.clientTracesBurst, EDGE_LIMITS.clientTracesPerSecond),
+      rate(CLIENT_TRACES_BURST, CLIENT_TRACES_PER_SECOND),
       "The client's choice is ignored.",
     ],
   ],

@@ -18,12 +18,20 @@ import {
   zstdCompressSync,
 } from "node:zlib";
 import type { After } from "../../../config/runtime/timers.ts";
-import { type Bytes, millis } from "../../../config/runtime/units.ts";
+import { type Bytes, KiB, millis } from "../../../config/runtime/units.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import type { ByteSource } from "../../body/source.ts";
 import type { Coding } from "../../http/accept-encoding.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import type { SiblingPorts } from "./siblings.ts";
+
+/** After such a pause of the origin what was encoded so far goes out: a page's head must not wait for its foot. */
+const COMPRESS_FLUSH_MILLIS = 25;
+/**
+ * Bodies up to this length are encoded in one piece, at half the cost: it holds up the isolate for about two
+ * milliseconds.
+ */
+const COMPRESS_AT_ONCE_BYTES = 64 * KiB;
 
 /** Bytes that the encoders and decoders of this isolate hold. */
 let heldByCoders = 0;
@@ -42,7 +50,7 @@ interface CoderPorts {
 /** The encoder and decoder of one shard. `memory`: bytes for all encoders and decoders of the isolate. */
 export const codersWith = (ports: CoderPorts, memory: Bytes): Pick<SiblingPorts, "encode" | "decode"> => ({
   encode(plain, coding, length) {
-    if (length !== undefined && length <= SHARD_LIMITS.compressAtOnceBytes) return atOnce(plain, coding, length);
+    if (length !== undefined && length <= COMPRESS_AT_ONCE_BYTES) return atOnce(plain, coding, length);
     return isRoomIn(memory) ? new Coded(plain, () => encoderOf(coding, length), ports) : undefined;
   },
   decode: (encoded, coding) =>
@@ -223,7 +231,7 @@ class Coded implements ByteSource {
 async function isLate(next: Promise<unknown>, after: After): Promise<boolean> {
   let cancelTimer = (): void => undefined;
   const late = new Promise<boolean>((resolve) => {
-    cancelTimer = after(millis(SHARD_LIMITS.compressFlushMillis), () => resolve(true));
+    cancelTimer = after(millis(COMPRESS_FLUSH_MILLIS), () => resolve(true));
   });
   const ended = next.then(
     () => false,

@@ -20,7 +20,6 @@ import { loopOf } from "../../http/forwardable.ts";
 import type { Terms } from "../../http/terms.ts";
 import { ownNames, variantKey } from "../../http/vary.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
-import { SHARING_LIMITS } from "../../sharing/limits.ts";
 import type { Entry } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
@@ -32,6 +31,13 @@ import { type Fill, type FillPorts, keep } from "./keep.ts";
 import { learn } from "./learn.ts";
 import type { HowToFill } from "./part-wanted.ts";
 import { type SentFor, sentFor, withoutUnsent } from "./selection.ts";
+
+/** Requests that wait for the head of one flight; beyond it they are refused with 503. */
+export const MOST_FOLLOWERS = 10_000;
+/** With this many scouts under way, a shard postpones the fills that follow them: so many at most, for so long. */
+export const BURST_SCOUTS = 8;
+const POSTPONED_FILLS = 128;
+export const POSTPONED_MILLIS = 2_000;
 
 /** The flight that a request waits for, and whether it was begun for this request. */
 export interface JoinedFlight {
@@ -113,8 +119,7 @@ export class Flights {
       // 1. A request begins this flight, which asks the origin.
       // 2. The origin asks for the same URL, through here again.
       // 3. That request would wait for the flight, and the flight for it.
-      if (known.waiting >= SHARD_LIMITS.followers || flightMemory.isFull || hasPassedHere(shardRequest))
-        return undefined;
+      if (known.waiting >= MOST_FOLLOWERS || flightMemory.isFull || hasPassedHere(shardRequest)) return undefined;
       known.waiting += 1;
       return { flight: known, isLeader: false };
     }
@@ -325,10 +330,10 @@ class ScoutBurst {
 
   /** Begins a fill at once, or after the burst. A long poll among the scouts delays it only for a bounded time. */
   afterwards(fill: () => void): void {
-    const isBurst = this.#scouts >= SHARING_LIMITS.burstScouts || this.#postponed.length > 0;
+    const isBurst = this.#scouts >= BURST_SCOUTS || this.#postponed.length > 0;
     this.#postponed.push(fill);
-    if (!isBurst || this.#postponed.length >= SHARING_LIMITS.postponedFills) this.#end();
-    else this.#cancelTimer ??= this.#after(millis(SHARING_LIMITS.postponedMillis), () => this.#end());
+    if (!isBurst || this.#postponed.length >= POSTPONED_FILLS) this.#end();
+    else this.#cancelTimer ??= this.#after(millis(POSTPONED_MILLIS), () => this.#end());
   }
 
   #end(): void {

@@ -4,6 +4,7 @@
 
 import type { After } from "../../../config/runtime/timers.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { KiB } from "../../../config/runtime/units.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
@@ -17,7 +18,7 @@ import { isOriginError } from "../../http/store.ts";
 import { tagsOf } from "../../http/tags.ts";
 import type { Policy, StoredResponse } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
-import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
+import { EDGE_LIMITS } from "../../limits.ts";
 import { learnable } from "../../request/withheld.ts";
 import { segmentSetOf } from "../../segments/segments.ts";
 import { type Entry, isHead } from "../../store/entry.ts";
@@ -33,6 +34,9 @@ import type { ShardStore } from "../store/shard-store.ts";
 import type { FillResult, Flight } from "./flight.ts";
 import type { PartWanted } from "./part-wanted.ts";
 import { errorMadeFor, type SentFor, selection } from "./selection.ts";
+
+/** An origin's error page up to this size is handed to all who waited for it. */
+const SHARED_ERROR_BYTES = 64 * KiB;
 
 /** One fill: for which request, and which stored response it may confirm. */
 export interface Fill extends SentFor, CacheKey, Pick<ShardRequest, "whole" | "visitor"> {
@@ -116,7 +120,7 @@ export async function relay(
   } as const;
   if (answer.body.kind !== "stream") return shared;
   const { length } = answer.body;
-  if (length === undefined || length > SHARD_LIMITS.sharedErrorBytes)
+  if (length === undefined || length > SHARED_ERROR_BYTES)
     return { kind: "relay", answer, seen, shared: false, reason };
   const spool = new Spool("short", ports.hold);
   await pump(ports.after, sourceOf(ports, fill, answer.body), spool, length);

@@ -6,6 +6,13 @@ import { hash32 } from "../../../config/runtime/hash.ts";
 import { addMillis, between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 
+/** Keys that are counted in one window. A hot key is among the first. */
+const HOT_KEYS_COUNTED = 256;
+/** A key is spread until each shard has less of it than its other requests divided by this. */
+const HOT_KEY_PART = 16;
+/** Other shards that answer for one key. */
+const HOT_KEY_REPLICAS = 63;
+
 export class HotKeys {
   /** By the keys' hashes. A key that is hot is among the first of each window. */
   readonly #counts = new Map<number, number>();
@@ -29,8 +36,7 @@ export class HotKeys {
     if (isSampled) {
       this.#sampled += 1;
       const before = this.#counts.get(hash);
-      if (before !== undefined || this.#counts.size < SHARD_LIMITS.hotKeysCounted)
-        this.#counts.set(hash, (before ?? 0) + 1);
+      if (before !== undefined || this.#counts.size < HOT_KEYS_COUNTED) this.#counts.set(hash, (before ?? 0) + 1);
     }
     return this.#copies.get(hash) ?? 0;
   }
@@ -52,8 +58,8 @@ export class HotKeys {
     for (const [hash, count] of this.#counts) {
       // The other shards have answered as many requests for it as this one.
       const all = count * ((this.#copies.get(hash) ?? 0) + 1);
-      const part = Math.max(1, (this.#sampled - count) / SHARD_LIMITS.hotKeyPart);
-      const wanted = Math.min(SHARD_LIMITS.hotKeyCopies, Math.ceil(all / part) - 1);
+      const part = Math.max(1, (this.#sampled - count) / HOT_KEY_PART);
+      const wanted = Math.min(HOT_KEY_REPLICAS, Math.ceil(all / part) - 1);
       if (wanted > 0) copies.set(hash, wanted);
     }
     return copies;

@@ -25,6 +25,17 @@ import { type NoSegment, type SegmentAnswer, type Stamp, segmentEntry } from "./
 import type { SegmentStore } from "./segment-store.ts";
 import { mayBeStored, type SegmentPorts, type WantedSegment, withIndex } from "./wanted-segment.ts";
 
+/** Large objects of which a shard remembers, by hash, how their segments arrive. */
+const REMEMBERED_OBJECTS = 1_024;
+/** Segments that a whole body skips on the way to a requested one. One that is further away is fetched as a range. */
+const SKIPPED_SEGMENTS = 8;
+/** How long a whole body waits for a reader if the origin ignores ranges: a new one would start at the first byte. */
+export const UNRANGED_LINGERS_MILLIS = 60_000;
+/** How long any body waits while more than `LINGERING_BODIES` stream through the shard. */
+const CROWDED_LINGERS_MILLIS = 2_000;
+/** Whole bodies that may wait for long in one shard. Each occupies a connection of an origin. */
+const LINGERING_BODIES = 64;
+
 /** A body being received, and the bytes of the object that it covers. */
 interface ArrivingBody {
   readonly source: ByteSource;
@@ -79,13 +90,13 @@ export class PassingBodies {
 
   /** Records that this object's origin ignored a range. */
   markUnranged({ setId }: WantedSegment): void {
-    setLatest(this.#unranged, hash32(setId), true, SHARD_LIMITS.rememberedObjects);
+    setLatest(this.#unranged, hash32(setId), true, REMEMBERED_OBJECTS);
   }
 
   /** Records that a body of this object streams through the next tier, up to the segment `last`. */
   markAbove({ setId }: WantedSegment, last: number): void {
     const until = addMillis(this.#ports.now(), millis(SHARD_LIMITS.passLingersMillis));
-    setLatest(this.#above, hash32(setId), { last, until }, SHARD_LIMITS.rememberedObjects);
+    setLatest(this.#above, hash32(setId), { last, until }, REMEMBERED_OBJECTS);
   }
 
   /** See `HeadFacts`. */
@@ -119,8 +130,8 @@ export class PassingBodies {
 
   /** Starting a body again makes an origin without ranges send everything before it again. */
   #lingerFor(wanted: WantedSegment): Millis {
-    if (this.#passes.size > SHARD_LIMITS.lingeringPasses) return millis(SHARD_LIMITS.crowdedLingersMillis);
-    return millis(this.#isUnranged(wanted) ? SHARD_LIMITS.unrangedLingersMillis : SHARD_LIMITS.passLingersMillis);
+    if (this.#passes.size > LINGERING_BODIES) return millis(CROWDED_LINGERS_MILLIS);
+    return millis(this.#isUnranged(wanted) ? UNRANGED_LINGERS_MILLIS : SHARD_LIMITS.passLingersMillis);
   }
 
   /** The object's bodies that no purge has invalidated. Later responses must not contain older bytes. */
@@ -133,7 +144,7 @@ export class PassingBodies {
   /** The segment from the body that is nearest to it. If that is far away, a range is better, where possible. */
   #fromNearest(wanted: WantedSegment): SegmentAnswer | undefined {
     let nearest: Pass | undefined;
-    let least = this.#isUnranged(wanted) ? Number.POSITIVE_INFINITY : SHARD_LIMITS.skippedSegments;
+    let least = this.#isUnranged(wanted) ? Number.POSITIVE_INFINITY : SKIPPED_SEGMENTS;
     for (const pass of this.#current(wanted)) {
       const distance = pass.body.distanceTo(wanted.segment.index);
       if (distance !== undefined && distance <= least) [nearest, least] = [pass, distance];

@@ -7,6 +7,11 @@ import { SHARD_LIMITS } from "../../limits.ts";
 import type { Frequencies } from "./frequencies.ts";
 import { keyHashOf, type ShelfRows } from "./row.ts";
 
+/** Rows that are compared for eviction, how many of them are evicted, and how often before a write. */
+const SHELF_SAMPLED_ROWS = 64;
+const SHELF_EVICTED_TOGETHER = 16;
+const SHELF_EVICTION_ROUNDS = 8;
+
 /** `size`: bytes of the body. */
 interface SizedRow {
   readonly id: number;
@@ -35,10 +40,10 @@ export class Eviction {
   makeRoomFor(row: SizedRow, needed: number): boolean {
     const fits = (): boolean => this.#rows.size + needed <= this.#capacity;
     const worth = this.#worthOf(row);
-    for (let round = 0; round < SHARD_LIMITS.shelfEvictionRounds && !fits(); round += 1) {
+    for (let round = 0; round < SHELF_EVICTION_ROUNDS && !fits(); round += 1) {
       const sample = this.#sample().map((one) => ({ id: one.id, worth: this.#worthOf(one) }));
       sample.sort((one, other) => one.worth - other.worth);
-      for (const { id, worth: least } of sample.slice(0, SHARD_LIMITS.shelfEvictedTogether)) {
+      for (const { id, worth: least } of sample.slice(0, SHELF_EVICTED_TOGETHER)) {
         if (fits() || least > worth) break;
         this.#rows.delete(id);
         this.evicted += 1;
@@ -52,8 +57,8 @@ export class Eviction {
   }
 
   #sample(): readonly SizedRow[] {
-    const next = this.#rows.rowsFrom(this.#next, SHARD_LIMITS.shelfSampledRows);
-    const rows = next.length > 0 ? next : this.#rows.rowsFrom(0, SHARD_LIMITS.shelfSampledRows);
+    const next = this.#rows.rowsFrom(this.#next, SHELF_SAMPLED_ROWS);
+    const rows = next.length > 0 ? next : this.#rows.rowsFrom(0, SHELF_SAMPLED_ROWS);
     this.#next = (rows.at(-1)?.id ?? 0) + 1;
     return rows;
   }

@@ -3,8 +3,8 @@
 // write or an eviction, never a response. This is a count-min sketch with ageing, as in TinyLFU (Einziger, Friedman and
 // Manes 2017).
 
-import { SHARD_LIMITS } from "../../limits.ts";
-
+/** Counters of one byte each, for how often keys were requested of an isolate lately: enough for 100,000 keys. */
+const FREQUENCY_COUNTERS = 2 ** 18;
 const MOST = 255;
 
 export class Frequencies {
@@ -12,7 +12,7 @@ export class Frequencies {
   #added = 0;
 
   /** `counters`: a power of two; one byte each. */
-  constructor(counters: number = SHARD_LIMITS.frequencyCounters) {
+  constructor(counters: number = FREQUENCY_COUNTERS) {
     this.#counters = new Uint8Array(counters);
   }
 

@@ -6,14 +6,14 @@
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type Bucket, takeFrom } from "../../../config/runtime/token-bucket.ts";
-import { type Bytes, between, type EpochMillis } from "../../../config/runtime/units.ts";
+import { type Bytes, between, type EpochMillis, MiB } from "../../../config/runtime/units.ts";
 import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { join } from "../../../control-plane/purge/vector.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import type { Fields } from "../../http/fields.ts";
 import type { Policy } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
-import { SHARD_LIMITS } from "../../limits.ts";
+import { SEGMENT_BYTES } from "../../segments/segments.ts";
 import { type Entry, isHead } from "../../store/entry.ts";
 import { bytesHeld } from "../../store/held-bytes.ts";
 import type { CacheKey } from "../../tier/tier.ts";
@@ -37,6 +37,37 @@ import {
   type ShelfRow,
   type ShelfRows,
 } from "./row.ts";
+
+/**
+ * Entries that a shard may write at once, and a second in the long run: the platform bills every row, and a flood of
+ * URLs must not.
+ */
+export const SHELF_WRITE_BURST = 1_000;
+export const SHELF_WRITES_PER_SECOND = 5;
+/** The same for segments: a disk of the default size at once, and then a fifth of the shard's time. */
+export const SHELF_SEGMENT_BURST = 1_024;
+const SHELF_SEGMENTS_PER_SECOND = 10;
+/** The same for entries that a shield writes though they were requested once: most are never requested again. */
+export const SHELF_FIRST_WRITE_BURST = 60;
+export const SHELF_FIRST_WRITES_PER_SECOND = 0.1;
+/** How often a busy shard writes: while it does, its responses wait until the disk has confirmed it. */
+const SHELF_WRITE_MILLIS = 1_000;
+/**
+ * A batch of this size is written at once, which takes 5 to 15 ms. Memory may have evicted the entries of a smaller
+ * one, so each shard of an isolate adds up to this much.
+ */
+export const SHELF_BATCH_BYTES = 1 * MiB;
+/**
+ * The largest body on the shelf, a segment: it takes 10 ms to read and 20 ms to write, during which the shard answers
+ * nobody.
+ */
+export const SHELF_BODY_BYTES = SEGMENT_BYTES;
+/** What can be used for less time is not written. */
+const SHELF_LIFE_MILLIS = 60_000;
+/** Keys whose last request a shield remembers: more than it has scouts under way. */
+const SHELF_USERS = 256;
+/** Keys that are known to have no rows: more than requests are under way, which look twice. */
+const SHELF_ABSENT_ROWS = 4_096;
 
 /** What is looked for. */
 export interface Sought extends Pick<CacheKey, "key" | "url"> {
@@ -71,11 +102,11 @@ export interface ShelfPorts {
 
 /** Segments have a budget of their own, so that a download does not use up that of pages. */
 const RATES = {
-  response: { burst: SHARD_LIMITS.shelfWriteBurst, perSecond: SHARD_LIMITS.shelfWritesPerSecond },
-  segment: { burst: SHARD_LIMITS.shelfSegmentBurst, perSecond: SHARD_LIMITS.shelfSegmentsPerSecond },
+  response: { burst: SHELF_WRITE_BURST, perSecond: SHELF_WRITES_PER_SECOND },
+  segment: { burst: SHELF_SEGMENT_BURST, perSecond: SHELF_SEGMENTS_PER_SECOND },
 } as const;
 /** For entries that were requested once. */
-const FIRST_RATE = { burst: SHARD_LIMITS.shelfFirstWriteBurst, perSecond: SHARD_LIMITS.shelfFirstWritesPerSecond };
+const FIRST_RATE = { burst: SHELF_FIRST_WRITE_BURST, perSecond: SHELF_FIRST_WRITES_PER_SECOND };
 
 type RowKind = keyof typeof RATES;
 const kindOf = ({ objectBytes }: Entry): RowKind => (objectBytes === undefined ? "response" : "segment");
@@ -212,7 +243,7 @@ export class Shelf {
     const hash = keyHash(place);
     if (by !== undefined) {
       if (this.#usedBy.get(hash) === by) return "repeated";
-      setLatest(this.#usedBy, hash, by, SHARD_LIMITS.shelfUsers);
+      setLatest(this.#usedBy, hash, by, SHELF_USERS);
     }
     this.#frequencies.add(hash);
     return "counted";
@@ -236,15 +267,13 @@ export class Shelf {
   /** The entries that wait to be written. A full batch takes no more. */
   get batch(): "empty" | "open" | "full" {
     if (this.#offers.size === 0) return "empty";
-    return this.#offeredBytes < SHARD_LIMITS.shelfBatchBytes ? "open" : "full";
+    return this.#offeredBytes < SHELF_BATCH_BYTES ? "open" : "full";
   }
 
   /** Whether even a busy shard should write: the batch is full, or none was written in the last second. */
   get isDue(): boolean {
     if (this.batch !== "open") return this.batch === "full";
-    return (
-      this.#writtenAt === undefined || Math.abs(between(this.#writtenAt, this.#now())) >= SHARD_LIMITS.shelfWriteMillis
-    );
+    return this.#writtenAt === undefined || Math.abs(between(this.#writtenAt, this.#now())) >= SHELF_WRITE_MILLIS;
   }
 
   /** Writes the batch, as far as the disk has room. */
@@ -318,10 +347,10 @@ function isWorthARow(entry: Entry, now: EpochMillis): boolean {
   const { response, body, part } = entry;
   const { fields, terms } = response;
   const usableFor = terms.freshFor + Math.max(terms.staleWhileRevalidateFor, terms.staleIfErrorFor);
-  const isUsable = !terms.alwaysRevalidate && usableFor - between(terms.bornAt, now) >= SHARD_LIMITS.shelfLifeMillis;
+  const isUsable = !terms.alwaysRevalidate && usableFor - between(terms.bornAt, now) >= SHELF_LIFE_MILLIS;
   return (
     part === undefined &&
-    (body?.byteLength ?? 0) <= SHARD_LIMITS.shelfBodyBytes &&
+    (body?.byteLength ?? 0) <= SHELF_BODY_BYTES &&
     (isLarge(entry) || isUsable) &&
     !fields.has("cache-groups")
   );
@@ -337,7 +366,7 @@ export function rememberAbsent(rows: ShelfRows): ShelfRows {
     rowsIn(ids) {
       if (absent.has(keyHashOf(ids.first))) return [];
       const found = rows.rowsIn(ids);
-      if (found.length === 0) setLatest(absent, keyHashOf(ids.first), true, SHARD_LIMITS.shelfAbsentRows);
+      if (found.length === 0) setLatest(absent, keyHashOf(ids.first), true, SHELF_ABSENT_ROWS);
       return found;
     },
     write(written) {

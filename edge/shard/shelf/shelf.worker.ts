@@ -8,9 +8,19 @@ import { log } from "../../../config/runtime/log.worker.ts";
 import type { Tally } from "../../../config/runtime/metrics/tally.ts";
 import type { After } from "../../../config/runtime/timers.ts";
 import { addMillis, type Bytes, bytes, type EpochMillis, MiB, millis } from "../../../config/runtime/units.ts";
-import { SHARD_LIMITS } from "../../limits.ts";
 import type { ShelfRow, ShelfRows } from "./row.ts";
 import { Shelf, type ShelfPorts } from "./shelf.ts";
+
+/**
+ * How long a shard waits with a write after a response, so that the body arrives first: if a write fails, the
+ * platform resets the shard, and responses that are still being sent break off.
+ */
+export const SHELF_AFTER_MILLIS = 50;
+/**
+ * How long a shard writes nothing after a failure: its disk is probably full, and each attempt costs it some
+ * responses.
+ */
+export const SHELF_PAUSE_MILLIS = 600_000;
 
 /** The shards of this isolate that are writing, or whose last write has failed: when they may write again. */
 const pausedUntil = new Map<string, EpochMillis>();
@@ -52,10 +62,10 @@ export class ShelfShell {
 
   async #writeInPause(): Promise<void> {
     this.#isWaiting = true;
-    let left: number = SHARD_LIMITS.shelfAfterMillis;
+    let left: number = SHELF_AFTER_MILLIS;
     do {
       await new Promise<void>((resolve) => this.#after(millis(left), resolve));
-      left = SHARD_LIMITS.shelfAfterMillis - Math.abs(this.#now() - (this.#answeredAt ?? 0));
+      left = SHELF_AFTER_MILLIS - Math.abs(this.#now() - (this.#answeredAt ?? 0));
     } while (left > 0 && this.shelf.batch === "open" && !this.shelf.isDue);
     this.#isWaiting = false;
     if (this.shelf.batch !== "empty") await this.#write();
@@ -63,7 +73,7 @@ export class ShelfShell {
 
   /** Never rejects. The pause is noted first, because a failure may end this instance before any code can run. */
   async #write(): Promise<void> {
-    const resumesAt = addMillis(this.#now(), millis(SHARD_LIMITS.shelfPauseMillis));
+    const resumesAt = addMillis(this.#now(), millis(SHELF_PAUSE_MILLIS));
     pausedUntil.set(this.#name, resumesAt);
     this.#unconfirmed += 1;
     try {

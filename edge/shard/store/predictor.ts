@@ -10,16 +10,25 @@ import { LRUCache } from "lru-cache";
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { ownCopy } from "../../../config/runtime/own-copy.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { MiB } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import { ownNames, variantKey } from "../../http/vary.ts";
 import { learnable } from "../../request/withheld.ts";
 import type { Prediction, PrivateReason } from "../../sharing/decision.ts";
-import { SHARING_LIMITS } from "../../sharing/limits.ts";
 import { lacksAny } from "../../sharing/recipient.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
+
+/** What an isolate remembers of shareable and private URLs: several thousand. It counts as memory for entries. */
+export const PREDICTOR_BYTES = 4 * MiB;
+/** A private URL that nobody has requested for this long needs a scout again. Long polls return sooner. */
+export const PRIVATE_IDLE_MILLIS = 120_000;
+/** After this many private URLs of a path, and no shareable one, its new URLs are expected to be private. */
+export const PRIVATE_URLS_OF_PATH = 3;
+/** If clients' own responses are cacheable but a shared fill's is not, the fill is tried again after this long. */
+const FILL_RETRIED_MILLIS = 10_000;
 
 /** Why an audience gets private responses. A purge of the response that showed it voids the mark. */
 export interface PrivateMark {
@@ -52,7 +61,7 @@ const HINT_BYTES = 400;
 const ANONYMOUS = "usual";
 
 export class Predictor {
-  readonly #hints = new LRUCache<string, Hint>({ maxSize: SHARING_LIMITS.predictorBytes });
+  readonly #hints = new LRUCache<string, Hint>({ maxSize: PREDICTOR_BYTES });
 
   /** The bytes that the hints take. */
   get held(): number {
@@ -128,7 +137,7 @@ export class Predictor {
     const { tier } = request.context;
     const byTier = this.#hints.get(key)?.triedAt;
     const triedAt = byTier?.[tier];
-    if (triedAt !== undefined && now - triedAt < SHARING_LIMITS.fillRetriedMillis) return false;
+    if (triedAt !== undefined && now - triedAt < FILL_RETRIED_MILLIS) return false;
     this.#update(key, { triedAt: { ...byTier, [tier]: now } });
     return true;
   }
@@ -137,7 +146,7 @@ export class Predictor {
   #guessByPath(request: Predicted): PrivateReason | undefined {
     const { shareable, privateUrls } = this.#hints.get(pathIdOf(request) ?? "") ?? {};
     if (shareable !== undefined || privateUrls === undefined) return undefined;
-    return privateUrls.count >= SHARING_LIMITS.privateUrlsOfPath ? privateUrls.reason : undefined;
+    return privateUrls.count >= PRIVATE_URLS_OF_PATH ? privateUrls.reason : undefined;
   }
 
   #marksFor(request: Predicted): (readonly [id: string, mark: PrivateMark])[] {
@@ -183,5 +192,5 @@ function pathIdOf(request: Predicted): string | undefined {
 
 function isLive({ usedAt, seen, tags }: PrivateMark, { url }: Predicted, purges: PurgeSet, now: EpochMillis): boolean {
   // mutant: markers-for-ever
-  return now - usedAt < SHARING_LIMITS.privateIdleMillis && purges.verdict(purgeTarget(url, tags), seen) === "alive";
+  return now - usedAt < PRIVATE_IDLE_MILLIS && purges.verdict(purgeTarget(url, tags), seen) === "alive";
 }

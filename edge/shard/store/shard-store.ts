@@ -8,13 +8,15 @@ import type { Verdict } from "../../../control-plane/purge/purge-set.ts";
 import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Policy } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
-import { SHARD_LIMITS } from "../../limits.ts";
 import type { EntryStore } from "../../store/entries.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { Change, RequestContext } from "../../tier/wire.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import type { RowPlace } from "../shelf/row.ts";
 import type { Shelf, Sought } from "../shelf/shelf.ts";
+
+/** One use in so many is noted, so that what memory answers is not evicted from the disk. */
+export const SHELF_USE_NOTED = 16;
 
 /** A request for a response. */
 interface Asked extends Pick<Sought, "key" | "url" | "policy"> {
@@ -92,7 +94,7 @@ export class ShardStore {
       return { kind: "miss", reason: "uri-miss", uses: entry.uses };
     }
     entry.uses += 1;
-    if (!entry.isShelved || entry.uses % SHARD_LIMITS.shelfUseNoted === 0) {
+    if (!entry.isShelved || entry.uses % SHELF_USE_NOTED === 0) {
       this.#shelf?.used({ key, url, vary, variant }, entry, policy, userOf(request));
     }
     return { kind: "entry", entry, verdict, from };

@@ -8,7 +8,6 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
-import { SHARD_LIMITS } from "../../limits.ts";
 import { KnownRings, type ShardPlace } from "../../ring/known-rings.ts";
 import { askInOrder, mustArriveOnce } from "../../route/ask-in-order.ts";
 import { routeNamed } from "../../route/match-route.ts";
@@ -25,6 +24,9 @@ import {
 } from "../../tier/tier.ts";
 import type { RequestContext } from "../../tier/wire.ts";
 import { withBudget } from "../request/shard-request.ts";
+
+/** Regions that one fill tries. The last is its own, which then contacts the origin itself. */
+const SHIELD_ATTEMPTS = 3;
 
 export interface ShieldPorts {
   readonly config: Config;
@@ -69,7 +71,7 @@ export class ShieldAsker {
     const inTime = () => withBudget(request, millis(Math.max(0, between(now(), until))));
     const outcome = await askInOrder<UpstreamResult>(
       {
-        regions: shieldsToTry(inOrder, region, SHARD_LIMITS.shieldAttempts),
+        regions: shieldsToTry(inOrder, region, SHIELD_ATTEMPTS),
         once: mustArriveOnce(request),
         isAlive: async (shield, patience) =>
           shield === region || this.#ports.isAlive(this.#ownerIn(shield, request), patience),

@@ -5,6 +5,7 @@ import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { CODINGS } from "../../../edge/http/accept-encoding.ts";
 import {
+  COMPRESS_TO_BYTES,
   confirmedFields,
   decodedFields,
   fieldsInCoding,
@@ -57,7 +58,7 @@ describe("a response may be encoded", () => {
   test.each<[string, number, Record<string, string>]>([
     ["as text of a length that is worth it", 200, {}],
     ["at the least length", 200, { "content-length": `${EDGE_LIMITS.compressFromBytes}` }],
-    ["at the greatest length", 200, { "content-length": `${EDGE_LIMITS.compressToBytes}` }],
+    ["at the greatest length", 200, { "content-length": `${COMPRESS_TO_BYTES}` }],
     ["when it varies by other fields", 200, { vary: "Accept-Language" }],
     ["when a word only looks like no-transform", 200, { "cache-control": 'x="no-transform", max-age=1' }],
   ])("%s", (_name, status, extra) => {
@@ -75,7 +76,7 @@ describe("a response may be encoded", () => {
     ["when it is an error", 404, {}],
     ["when it is a redirect", 301, {}],
     ["when it is short", 200, { "content-length": `${EDGE_LIMITS.compressFromBytes - 1}` }],
-    ["when it is long", 200, { "content-length": `${EDGE_LIMITS.compressToBytes + 1}` }],
+    ["when it is long", 200, { "content-length": `${COMPRESS_TO_BYTES + 1}` }],
     ["when its length is none", 200, { "content-length": "many" }],
     ["when no cache may transform it", 200, { "cache-control": "public, No-Transform" }],
     ["when a CDN may not transform it", 200, { "cdn-cache-control": "no-transform, max-age=9" }],

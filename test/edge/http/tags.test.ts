@@ -4,8 +4,7 @@
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { hasTooManyTags, isControlField, tagsOf } from "../../../edge/http/tags.ts";
-import { EDGE_LIMITS } from "../../../edge/limits.ts";
+import { hasTooManyTags, isControlField, MOST_TAGS, tagsOf } from "../../../edge/http/tags.ts";
 import { fieldsOf } from "./exchange.ts";
 
 describe("tags", () => {
@@ -38,11 +37,11 @@ describe("tags", () => {
   });
 
   it("are counted without duplicates, and more than the limit are reported", () => {
-    const tags = Array.from({ length: EDGE_LIMITS.tags }, (_, index) => `t${index}`);
+    const tags = Array.from({ length: MOST_TAGS }, (_, index) => `t${index}`);
     expect(hasTooManyTags(fieldsOf({ "cache-tag": [...tags, ...tags].join(",") }))).toBe(false);
     const more = fieldsOf({ "cache-tag": [...tags, "one-more"].join(",") });
     expect(hasTooManyTags(more)).toBe(true);
-    expect(tagsOf(more)).toHaveLength(EDGE_LIMITS.tags);
+    expect(tagsOf(more)).toHaveLength(MOST_TAGS);
   });
 
   it("never make the parser throw, and each can be purged", () => {

@@ -4,10 +4,9 @@
 import { expect, test } from "vitest";
 import { Tally } from "../../../config/runtime/metrics/tally.ts";
 import type { Tops } from "../../../config/runtime/metrics/tops.ts";
-import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { countTop, RequestSums, WithheldFields } from "../../../edge/observe/count.ts";
+import { countTop, REQUEST_GROUPS, RequestSums, WITHHELD_FIELDS, WithheldFields } from "../../../edge/observe/count.ts";
 import type { RecordedResponse } from "../../../edge/observe/record.ts";
-import { Sampler } from "../../../edge/observe/sampler.ts";
+import { Sampler, TOP_REQUESTS } from "../../../edge/observe/sampler.ts";
 import { given, recorded } from "./recorded.ts";
 
 const hit = (changes: Partial<RecordedResponse> = {}) =>
@@ -48,7 +47,7 @@ test("a confirmed copy is a shard's hit, and is counted and shown as confirmed",
 test("more kinds of requests than are added up at once lose no count", () => {
   const tally = new Tally("test", "weur");
   const requests = new RequestSums(tally);
-  const kinds = 2 * EDGE_LIMITS.requestGroups + 1;
+  const kinds = 2 * REQUEST_GROUPS + 1;
   for (let status = 200; status < 200 + kinds; status += 1) requests.add(hit({ status }));
   requests.flush();
   const counted = Object.entries(tally.takeDeltas()?.deltas.counters ?? {});
@@ -60,7 +59,7 @@ test("more kinds of requests than are added up at once lose no count", () => {
 
 test("a request is counted under its URL in the key, its route and its tags, and a miss under its path", () => {
   const sampler = new Sampler();
-  for (let request = 0; request < 5 * EDGE_LIMITS.topRequests; request += 1) sampler.weigh(hit());
+  for (let request = 0; request < 5 * TOP_REQUESTS; request += 1) sampler.weigh(hit());
   const tops: Tops = {};
   const request = { url: "http://shop.example/search?q=a&utm_source=x", arrivedAt: 1_000, requestId: "0" };
   const missed = given({ cacheStatus: ["meridian-shard;fwd=uri-miss;stored"] }, { "cache-tag": "a,b" });
@@ -88,10 +87,10 @@ test("a withheld field is new once per route, and counted every time", () => {
 
 test("an origin that names more and more fields creates no more series", () => {
   const [tally, withheld] = [new Tally("test", "weur"), new WithheldFields()];
-  const names = Array.from({ length: 3 * EDGE_LIMITS.withheldFields }, (_, index) => `x-${index}`);
-  expect(withheld.count(tally, "pages", names)).toEqual([...names.slice(0, EDGE_LIMITS.withheldFields), "other"]);
+  const names = Array.from({ length: 3 * WITHHELD_FIELDS }, (_, index) => `x-${index}`);
+  expect(withheld.count(tally, "pages", names)).toEqual([...names.slice(0, WITHHELD_FIELDS), "other"]);
   expect(withheld.count(tally, "pages", ["x-0", ...names.slice(-3)])).toEqual([]);
   const { counters = {} } = tally.takeDeltas()?.deltas ?? {};
-  expect(Object.keys(counters)).toHaveLength(EDGE_LIMITS.withheldFields + 1);
+  expect(Object.keys(counters)).toHaveLength(WITHHELD_FIELDS + 1);
   expect(counters["meridian_vary_withheld_total|pages|other"]).toBe(2);
 });

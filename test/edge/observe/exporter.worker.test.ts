@@ -3,8 +3,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
-import { Exporter } from "../../../edge/observe/exporter.worker.ts";
-import { EXPORT_LIMITS } from "../../../edge/observe/limits.ts";
+import { EXPORT_BATCH_CHARACTERS, EXPORT_GATHERED_MILLIS, Exporter } from "../../../edge/observe/exporter.worker.ts";
 import { edgeTally } from "../../../edge/observe/tally.worker.ts";
 
 afterEach(() => {
@@ -49,7 +48,7 @@ function makeExporter(...answers: Delivery[]) {
     received,
     work,
     add,
-    pass: () => vi.advanceTimersByTimeAsync(EXPORT_LIMITS.exportGatheredMillis + 3 * DELIVERY_MILLIS),
+    pass: () => vi.advanceTimersByTimeAsync(EXPORT_GATHERED_MILLIS + 3 * DELIVERY_MILLIS),
   };
 }
 
@@ -66,7 +65,7 @@ test("lines are gathered, and one request keeps the isolate alive until they are
 
 test("a large batch is sent at once", async () => {
   const { received, add } = makeExporter();
-  add("x".repeat(EXPORT_LIMITS.exportBatchCharacters));
+  add("x".repeat(EXPORT_BATCH_CHARACTERS));
   await vi.advanceTimersByTimeAsync(DELIVERY_MILLIS);
   expect(received).toHaveLength(1);
 });
@@ -78,7 +77,7 @@ test("lines that are added during a delivery are gathered, too", async () => {
     add("x");
     await vi.advanceTimersByTimeAsync(1);
   }
-  expect(received.length).toBeLessThanOrEqual((seconds * 1_000) / EXPORT_LIMITS.exportGatheredMillis);
+  expect(received.length).toBeLessThanOrEqual((seconds * 1_000) / EXPORT_GATHERED_MILLIS);
 });
 
 test("a batch that failed is sent again before the next one", async () => {
@@ -106,7 +105,7 @@ test("a batch whose delivery the platform has ended is sent again", async () => 
 
 test("a receiver that fails gets no more requests because the buffer is full", async () => {
   const { received, add, pass } = makeExporter("failed");
-  const batch = "x".repeat(EXPORT_LIMITS.exportBatchCharacters);
+  const batch = "x".repeat(EXPORT_BATCH_CHARACTERS);
   for (let lines = 0; lines < 3; lines += 1) {
     add(batch);
     await vi.advanceTimersByTimeAsync(DELIVERY_MILLIS);
@@ -154,7 +153,7 @@ test("a receiver that asks for a pause gets not even a full batch, and no timer 
   add("a");
   await pass();
   await vi.advanceTimersByTimeAsync(100_000);
-  add("x".repeat(EXPORT_LIMITS.exportBatchCharacters));
+  add("x".repeat(EXPORT_BATCH_CHARACTERS));
   await pass();
   expect([received, vi.getTimerCount()]).toEqual([["a throttled"], 0]);
   await vi.advanceTimersByTimeAsync(15_000);

@@ -6,8 +6,8 @@ import { LIMITS } from "../../../config/limits.ts";
 import { type MeterPush, Tally } from "../../../config/runtime/metrics/tally.ts";
 import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
-import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { type RecordedResponse, RequestRecord } from "../../../edge/observe/record.ts";
+import { REPORTED_URL_CHARACTERS, type RecordedResponse, RequestRecord } from "../../../edge/observe/record.ts";
+import { SERIES_SENT_ALONG } from "../../../edge/observe/tally.worker.ts";
 import type { Answered } from "../../../edge/tier/wire.ts";
 import { given, recorded, type SentRequest } from "./recorded.ts";
 
@@ -93,7 +93,7 @@ test("a URL goes to no region that its route excludes, or might exclude", () => 
 
 test("a report has no signature, and a URL of limited length", () => {
   expect(report(REFUSAL, `${PAGE}?b=1&meridian-signature=secret`)?.url).not.toContain("secret");
-  expect(report(REFUSAL, PAGE + "a".repeat(5_000))?.url).toHaveLength(EDGE_LIMITS.reportedUrlCharacters);
+  expect(report(REFUSAL, PAGE + "a".repeat(5_000))?.url).toHaveLength(REPORTED_URL_CHARACTERS);
 });
 
 describe("on the way to the meter", () => {
@@ -115,7 +115,7 @@ describe("on the way to the meter", () => {
   test("a flood of refusals is bounded, and neither displaces nor delays a server error", () => {
     const flood = new Array<number>(1_000).fill(429);
     const statuses = [200, ...flood, 502, ...flood];
-    const sentAlong = tallyWith(statuses).takeDeltas(0, EDGE_LIMITS.seriesSentAlong);
+    const sentAlong = tallyWith(statuses).takeDeltas(0, SERIES_SENT_ALONG);
     expect(sentAlong?.responses?.map(({ status }) => status)).toEqual([502, 429, 429, 429]);
     expect(tallyWith(statuses).takeDeltas()?.responses).toHaveLength(LIMITS.talliedResponses + 2);
   });

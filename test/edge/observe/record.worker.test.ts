@@ -8,8 +8,7 @@ import { epochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { EXPORT_LIMITS } from "../../../edge/observe/limits.ts";
-import { record } from "../../../edge/observe/record.worker.ts";
+import { RECORD_MILLIS, record } from "../../../edge/observe/record.worker.ts";
 import { sendAlong } from "../../../edge/observe/tally.worker.ts";
 import { COUNTS_FIELD } from "../../../edge/tier/wire.ts";
 
@@ -35,7 +34,7 @@ async function countAfter(userAgent: string, region: RegionId, env: object): Pro
   } as const;
   const response = { route: "all", status: 400, answered: undefined, bytes: 0 } as const;
   record(request as never, { ...response, answeredAt: NOW, cacheStatus: undefined, region });
-  await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.recordMillis);
+  await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
   const { headers } = sendAlong({ region, shard: 0 }, {}).init;
   const counts = new Headers(headers).get(COUNTS_FIELD);
   const { counters = {} } = counts === null ? {} : (JSON.parse(counts) as MeterPush).deltas;

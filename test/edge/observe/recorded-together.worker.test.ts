@@ -6,9 +6,10 @@ import type { Environment } from "../../../config/runtime/node/environment.worke
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { EXPORT_LIMITS } from "../../../edge/observe/limits.ts";
+import { SHARED_TIMER_LATE_MILLIS } from "../../../edge/observe/background.worker.ts";
+import { EXPORT_GATHERED_MILLIS } from "../../../edge/observe/exporter.worker.ts";
 import { RequestRecord } from "../../../edge/observe/record.ts";
-import { record } from "../../../edge/observe/record.worker.ts";
+import { RECORD_MILLIS, RECORDED_TOGETHER, record } from "../../../edge/observe/record.worker.ts";
 
 const LOG = "https://logs.example/ingest";
 const envWith = (telemetry: object) =>
@@ -68,7 +69,7 @@ function answer(requestId: string, env = LOGGING): void {
 test("many requests share one timer, and each is logged once", async () => {
   for (let request = 0; request < 100; request += 1) answer(`${request}`);
   expect(timers).toBe(1);
-  await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.recordMillis + EXPORT_LIMITS.exportGatheredMillis);
+  await vi.advanceTimersByTimeAsync(RECORD_MILLIS + EXPORT_GATHERED_MILLIS);
   const line = { host: "shop.example", bytes: 5 };
   expect(logged).toEqual(Array.from({ length: 100 }, (_, request) => ({ requestId: `${request}`, ...line })));
 });
@@ -76,30 +77,30 @@ test("many requests share one timer, and each is logged once", async () => {
 test("if the request with the timer is cancelled, the next ones record the others", async () => {
   answer("cancelled");
   vi.clearAllTimers();
-  await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.recordMillis + EXPORT_LIMITS.sharedTimerLateMillis);
+  await vi.advanceTimersByTimeAsync(RECORD_MILLIS + SHARED_TIMER_LATE_MILLIS);
   answer("later");
   expect(timers).toBe(2);
-  await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.recordMillis + EXPORT_LIMITS.exportGatheredMillis);
+  await vi.advanceTimersByTimeAsync(RECORD_MILLIS + EXPORT_GATHERED_MILLIS);
   expect(logged).toMatchObject([{ requestId: "cancelled" }, { requestId: "later" }]);
 });
 
 test("however many requests come before the timer ends, few wait", async () => {
   answer("first");
   vi.clearAllTimers();
-  for (let request = 1; request < EXPORT_LIMITS.recordedTogether; request += 1) answer("next");
-  await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.exportGatheredMillis);
-  expect(logged).toHaveLength(EXPORT_LIMITS.recordedTogether);
+  for (let request = 1; request < RECORDED_TOGETHER; request += 1) answer("next");
+  await vi.advanceTimersByTimeAsync(EXPORT_GATHERED_MILLIS);
+  expect(logged).toHaveLength(RECORDED_TOGETHER);
 });
 
 test("nothing is built for a request that is in no sample", async () => {
   // The timer of an earlier test may have been cancelled.
-  await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.recordMillis + EXPORT_LIMITS.sharedTimerLateMillis);
+  await vi.advanceTimersByTimeAsync(RECORD_MILLIS + SHARED_TIMER_LATE_MILLIS);
   const line = vi.spyOn(RequestRecord.prototype, "line", "get");
   const env = envWith({ requestLog: { to: LOG, percent: 1 }, traces: { to: "https://otel.example/", percent: 1 } });
   answer("f".repeat(32), env);
-  await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.recordMillis);
+  await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
   expect(line).not.toHaveBeenCalled();
   answer("1", env);
-  await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.recordMillis);
+  await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
   expect(line).toHaveBeenCalled();
 });

@@ -4,8 +4,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 import { requestLogSchema } from "../../../config/schema/telemetry-schema.ts";
-import { logExporter } from "../../../edge/observe/exporter.worker.ts";
-import { EXPORT_LIMITS } from "../../../edge/observe/limits.ts";
+import { EXPORT_GATHERED_MILLIS, logExporter } from "../../../edge/observe/exporter.worker.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -16,10 +15,10 @@ test("a bucket that does not answer gets the same object again after a time", as
   const settings = requestLogSchema.parse({ to: { bucket: "LOGS" }, fields: ["path"] });
   const log = (line: string) => logExporter.add(line, settings, { region: "weur", env, waitUntil: () => undefined });
   log("/a");
-  await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.exportGatheredMillis + LIMITS.exportSendMillis);
+  await vi.advanceTimersByTimeAsync(EXPORT_GATHERED_MILLIS + LIMITS.exportSendMillis);
   put.mockImplementation(async () => undefined);
   log("/b");
-  await vi.advanceTimersByTimeAsync(EXPORT_LIMITS.exportGatheredMillis);
+  await vi.advanceTimersByTimeAsync(EXPORT_GATHERED_MILLIS);
   const keys = put.mock.calls.map(([key]) => key);
   expect(keys).toHaveLength(3);
   expect(keys[1]).toBe(keys[0]);

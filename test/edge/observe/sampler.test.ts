@@ -3,9 +3,8 @@
 import { describe, expect, test } from "vitest";
 import type { TailLine } from "../../../config/runtime/metrics/tail.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { RequestRecord } from "../../../edge/observe/record.ts";
-import { LineSample, Sampler } from "../../../edge/observe/sampler.ts";
+import { CLIENT_TRACES_BURST, CLIENT_TRACES_PER_SECOND, LineSample, Sampler } from "../../../edge/observe/sampler.ts";
 import { recorded } from "./recorded.ts";
 
 /** A sequence of request ids that is the same in each run. */
@@ -68,10 +67,10 @@ test("clients cannot have any number of requests traced, and do not displace Mer
     Array.from({ length: 1_000 }, () => sampler.trace(record, 50, epochMillis(now))).filter(Boolean).length;
   const ofClient = (flags: string) =>
     recorded({ requestId: "1", fields: { traceparent: `00-${"a".repeat(32)}-${"b".repeat(16)}-${flags}` } });
-  expect(count(ofClient("01"), 0)).toBe(EDGE_LIMITS.clientTracesBurst);
+  expect(count(ofClient("01"), 0)).toBe(CLIENT_TRACES_BURST);
   expect(count(answered("1"), 0)).toBe(1_000);
   expect(count(ofClient("00"), 1_000)).toBe(0);
-  expect(count(ofClient("01"), 1_000)).toBe(EDGE_LIMITS.clientTracesPerSecond);
+  expect(count(ofClient("01"), 1_000)).toBe(CLIENT_TRACES_PER_SECOND);
   expect(count(answered("f".repeat(32)), 1_000)).toBe(0);
 });
 

@@ -5,7 +5,13 @@ import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { addMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { RegionHealth } from "../../../edge/route/region-health.ts";
+import {
+  REGION_AVOIDED_MAX_MILLIS,
+  REGION_SUSPECT_MILLIS,
+  RegionHealth,
+  SLOW_TIMES,
+  VERY_SLOW_FROM_MILLIS,
+} from "../../../edge/route/region-health.ts";
 
 const START = epochMillis(1_800_000_000_000);
 const at = (offset: number) => addMillis(START, millis(offset));
@@ -59,7 +65,7 @@ describe("a failed region", () => {
       health.failed("weur", at(now + SUSPECT));
     }
     const doubled = Array.from({ length: 8 }, (_, failure) => FIRST * 2 ** failure);
-    expect(pauses).toEqual(doubled.map((pause) => Math.min(pause, EDGE_LIMITS.regionAvoidedMaxMillis)));
+    expect(pauses).toEqual(doubled.map((pause) => Math.min(pause, REGION_AVOIDED_MAX_MILLIS)));
     expect(health.avoided("weur", at(now + SUSPECT))).toMatchObject({ since: START, because: "lost" });
   });
 
@@ -68,9 +74,9 @@ describe("a failed region", () => {
     health.failed("weur", START);
     health.answered("weur", heard(10, 10));
     expect(health.unhealthy(at(10)).size).toBe(0);
-    expect(health.asked("weur", at(EDGE_LIMITS.regionSuspectMillis - 1))).toBe(SUSPECT);
-    health.answered("weur", heard(EDGE_LIMITS.regionSuspectMillis, 10));
-    expect(health.asked("weur", at(EDGE_LIMITS.regionSuspectMillis))).toBe(TRUSTED);
+    expect(health.asked("weur", at(REGION_SUSPECT_MILLIS - 1))).toBe(SUSPECT);
+    health.answered("weur", heard(REGION_SUSPECT_MILLIS, 10));
+    expect(health.asked("weur", at(REGION_SUSPECT_MILLIS))).toBe(TRUSTED);
   });
 
   test("is not avoided for longer if the clock was set back", () => {
@@ -90,7 +96,7 @@ test("a region that leaves requests unanswered is suspect before any of them has
 });
 
 describe("a slow region", () => {
-  const { slowFromMillis: SLOW, slowTimes: TIMES, verySlowFromMillis: VERY_SLOW, verySlowForMillis: FOR } = EDGE_LIMITS;
+  const { slowFromMillis: SLOW, verySlowForMillis: FOR } = EDGE_LIMITS;
 
   /**
    * The state after responses that spent these times on the way, each to a request that was sent after the one before.
@@ -112,13 +118,17 @@ describe("a slow region", () => {
     ["it has to be slower than any near region ever is", [20, ...times(9, SLOW)], "trusted"],
     ["very slow ones for a short time do not make it avoided", [20, ...times(FOR / 2_000, 2_000)], "suspect"],
     ["very slow ones for longer do", [20, ...times(2 + FOR / 2_000, 2_000)], "avoided"],
-    ["a better one in between starts the time again", [20, 2_000, 2_000, VERY_SLOW, 2_000, 2_000], "suspect"],
+    [
+      "a better one in between starts the time again",
+      [20, 2_000, 2_000, VERY_SLOW_FROM_MILLIS, 2_000, 2_000],
+      "suspect",
+    ],
     [
       "an overloaded region is slow, but not for so long: it is not avoided",
       [20, 2_000, 3_000, ...times(30, 700)],
       "suspect",
     ],
-    ["a region far away is usually slow", [300, ...times(9, 300 * TIMES)], "trusted"],
+    ["a region far away is usually slow", [300, ...times(9, 300 * SLOW_TIMES)], "trusted"],
     ["one that was never faster is as usual", times(9, 2_000), "trusted"],
   ] as const)("%s", (_case, responses, state) => {
     expect(after(...responses)).toBe(state);

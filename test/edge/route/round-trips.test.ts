@@ -7,7 +7,7 @@ import { dataCentre } from "../../../config/runtime/world/data-centres.ts";
 import type { Trip } from "../../../config/runtime/world/expected-trip.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { inOrder, RoundTrips } from "../../../edge/route/round-trips.ts";
+import { inOrder, RoundTrips, TRIP_KEPT_MILLIS } from "../../../edge/route/round-trips.ts";
 
 const LONDON = dataCentre("LHR") ?? expect.unreachable();
 const REGIONS: readonly RegionId[] = ["enam", "weur", "eeur"];
@@ -70,7 +70,7 @@ describe("the order of regions", () => {
     isolate.answers("weur", ...times(MINUTE, 120));
     isolate.answers("eeur", 40);
     expect(isolate.order()[0]).toBe("eeur");
-    isolate.now += EDGE_LIMITS.tripKeptMillis;
+    isolate.now += TRIP_KEPT_MILLIS;
     isolate.answers("eeur", 40);
     expect(isolate.order()[0]).toBe("weur");
     expect(isolate.tripTo("weur").source).toBe("published");

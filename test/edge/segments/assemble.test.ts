@@ -5,12 +5,12 @@
 import { describe, expect, test } from "vitest";
 import { once } from "../../../edge/body/body-parts.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
-import { SHARD_LIMITS } from "../../../edge/limits.ts";
-import { assemble, type OpenedSegment, SegmentError } from "../../../edge/segments/assemble.ts";
+import { assemble, type OpenedSegment, SEGMENTS_AHEAD, SegmentError } from "../../../edge/segments/assemble.ts";
+import { SEGMENT_BYTES } from "../../../edge/segments/segments.ts";
 import type { SegmentSet } from "../../../edge/tier/wire.ts";
 
-const SIZE = SHARD_LIMITS.segmentBytes;
-const MOST = SHARD_LIMITS.segmentsAhead;
+const SIZE = SEGMENT_BYTES;
+const MOST = SEGMENTS_AHEAD;
 const setOf = (count: number): SegmentSet => ({ total: count * SIZE, size: SIZE, etag: '"1"', variant: "", tags: [] });
 const FAILED = { kind: "failure", status: 503, code: "queue-full", detail: "", proxyError: "" } as const;
 

@@ -2,12 +2,12 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { SHARD_LIMITS } from "../../../edge/limits.ts";
+import { SEGMENT_BYTES } from "../../../edge/segments/segments.ts";
 import { segmentsWith, shareOf } from "../../../edge/segments/stored-share.ts";
 import { bytesOf, LargeOrigin, taken, untilDone } from "../../fixtures/large-origin.ts";
 import { ShardWorld, statusOf } from "../../fixtures/shard-world.ts";
 
-const SIZE = SHARD_LIMITS.segmentBytes;
+const SIZE = SEGMENT_BYTES;
 
 function large(total = 6 * SIZE) {
   const origin = new LargeOrigin(total);

@@ -2,8 +2,7 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { SHARD_LIMITS } from "../../../edge/limits.ts";
-import { Instances } from "../../../edge/shard/instances.ts";
+import { Instances, SILENT_INSTANCE_MILLIS } from "../../../edge/shard/instances.ts";
 
 function isolate() {
   const held = { flights: 0, coders: 0 };
@@ -11,7 +10,7 @@ function isolate() {
     hold: (bytes) => (held.flights += bytes),
     holdCoder: (bytes) => (held.coders += bytes),
   });
-  const checkAfter = (periods: number) => instances.check(epochMillis(periods * SHARD_LIMITS.silentInstanceMillis));
+  const checkAfter = (periods: number) => instances.check(epochMillis(periods * SILENT_INSTANCE_MILLIS));
   return { held, instances, checkAfter };
 }
 

@@ -4,8 +4,7 @@ import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { SHARD_LIMITS } from "../../../edge/limits.ts";
-import { Observed } from "../../../edge/shard/observed.ts";
+import { Observed, TRACED_HITS } from "../../../edge/shard/observed.ts";
 import type { TierRequest, TierResponse } from "../../../edge/tier/tier.ts";
 import type { Answered, RequestContext } from "../../../edge/tier/wire.ts";
 
@@ -76,7 +75,7 @@ test("a response is found by its request's id, with its cause and age, and witho
 test("many hits displace the oldest hits, and no other responses", () => {
   const observed = new Observed();
   release(observed, "miss", "miss");
-  for (let hit = 0; hit <= SHARD_LIMITS.tracedHits; hit += 1) release(observed, `hit ${hit}`, "hit");
+  for (let hit = 0; hit <= TRACED_HITS; hit += 1) release(observed, `hit ${hit}`, "hit");
   expect(["miss", "hit 0", "hit 1"].map((id) => observed.find(id).length)).toEqual([1, 0, 1]);
 });
 

@@ -9,11 +9,11 @@ import { type ActiveVersions, COMPILED, type VersionId } from "../../../config/v
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
+import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
 import { IsolateKnowledge } from "../../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../../edge/shard/purges/purge-knowledge.ts";
-import { ShardVersions, type VersionRules } from "../../../edge/shard/shard-versions.ts";
+import { ShardVersions, VERSION_LATE_MILLIS, type VersionRules } from "../../../edge/shard/shard-versions.ts";
 import type { TierRequest } from "../../../edge/tier/tier.ts";
 import { KnownVersions } from "../../../edge/version/known-versions.ts";
 
@@ -136,11 +136,11 @@ test("a shard stores what a new version is the first to cache only once no edge 
   shard.change({ weur: "v1", enam: "v1" });
   await shard.handle("v1");
   shard.change({ weur: "v1", enam: "v2" });
-  shard.pass(SHARD_LIMITS.versionLateMillis);
+  shard.pass(VERSION_LATE_MILLIS);
   expect([await shard.mayStore("v2", url), await shard.mayStore("v2")]).toEqual([false, true]);
   shard.change({ weur: "v2", enam: "v2" });
   expect(await shard.mayStore("v2", url)).toBe(false);
-  shard.pass(SHARD_LIMITS.versionLateMillis);
+  shard.pass(VERSION_LATE_MILLIS);
   expect(await shard.mayStore("v2", url)).toBe(true);
 });
 
@@ -154,7 +154,7 @@ test("a second change does not shorten the wait for edges that use the version b
     shard.pass(3_000);
   }
   expect(await shard.mayStore("v3", url)).toBe(false);
-  shard.pass(SHARD_LIMITS.versionLateMillis);
+  shard.pass(VERSION_LATE_MILLIS);
   expect(await shard.mayStore("v3", url)).toBe(true);
 });
 
@@ -163,7 +163,7 @@ test("under a version that is no longer in use, only changes of URLs that the pr
   const shard = new ShardOfVersions({ v1: [PAGES], v2: [live, PAGES] });
   shard.change({ weur: "v2", enam: "v2" });
   await shard.handle("v2");
-  shard.pass(SHARD_LIMITS.versionLateMillis);
+  shard.pass(VERSION_LATE_MILLIS);
   expect(await shard.isReported("v1", "https://h.example/live/1")).toBe(false);
   expect(await shard.isReported("v1", "https://h.example/a")).toBe(true);
 });

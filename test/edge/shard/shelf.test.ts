@@ -7,9 +7,15 @@ import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { policyOf } from "../../../edge/http/terms.ts";
-import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { idsOfKey, rowId } from "../../../edge/shard/shelf/row.ts";
-import { rememberAbsent } from "../../../edge/shard/shelf/shelf.ts";
+import {
+  rememberAbsent,
+  SHELF_BATCH_BYTES,
+  SHELF_FIRST_WRITE_BURST,
+  SHELF_FIRST_WRITES_PER_SECOND,
+  SHELF_WRITE_BURST,
+  SHELF_WRITES_PER_SECOND,
+} from "../../../edge/shard/shelf/shelf.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
 import { MemoryRows } from "../../fixtures/memory-rows.ts";
 import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
@@ -309,9 +315,10 @@ describe("limits", () => {
       await answer;
       await world.pass(100);
     }
-    const { shelfFirstWriteBurst, shelfFirstWritesPerSecond } = SHARD_LIMITS;
-    expect(world.shelf.counts.written).toBeGreaterThan(shelfFirstWriteBurst / 2);
-    expect(world.shelf.counts.written).toBeLessThanOrEqual(shelfFirstWriteBurst + 30 * shelfFirstWritesPerSecond);
+    expect(world.shelf.counts.written).toBeGreaterThan(SHELF_FIRST_WRITE_BURST / 2);
+    expect(world.shelf.counts.written).toBeLessThanOrEqual(
+      SHELF_FIRST_WRITE_BURST + 30 * SHELF_FIRST_WRITES_PER_SECOND,
+    );
   });
 
   test("a shield takes the requests that one client causes for one use, and writes a page when another client comes", async () => {
@@ -322,7 +329,7 @@ describe("limits", () => {
       for (const asked of world.asked.splice(0)) asked.answer(200, FRESH, "page");
       await answer;
     };
-    for (let index = 0; index < SHARD_LIMITS.shelfFirstWriteBurst; index += 1) await ask(`/${index}`, "earlier");
+    for (let index = 0; index < SHELF_FIRST_WRITE_BURST; index += 1) await ask(`/${index}`, "earlier");
     await world.pass(1_000);
     await ask("/page", "first");
     await world.pass(1_000);
@@ -355,9 +362,8 @@ describe("limits", () => {
       await world.send(`/${index}`);
       await world.pass(20);
     }
-    const { shelfWriteBurst, shelfWritesPerSecond } = SHARD_LIMITS;
-    expect(world.shelf.counts.written).toBeGreaterThan(shelfWriteBurst);
-    expect(world.shelf.counts.written).toBeLessThanOrEqual(shelfWriteBurst + 30 * shelfWritesPerSecond);
+    expect(world.shelf.counts.written).toBeGreaterThan(SHELF_WRITE_BURST);
+    expect(world.shelf.counts.written).toBeLessThanOrEqual(SHELF_WRITE_BURST + 30 * SHELF_WRITES_PER_SECOND);
   });
 });
 
@@ -367,7 +373,7 @@ test("what waits to be written is limited in bytes, URLs included, because clien
     const path = `/?${index}${"x".repeat(8 * KiB)}`;
     await textOf(await fetched(world, path, "page"));
     await world.send(path);
-    expect(world.offered).toBeLessThan(SHARD_LIMITS.shelfBatchBytes);
+    expect(world.offered).toBeLessThan(SHELF_BATCH_BYTES);
   }
   // The clock stands still, so only full batches were written.
   expect(world.shelf.counts.written).toBeGreaterThan(100);

@@ -3,16 +3,15 @@
 import { expect, test } from "vitest";
 import { epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { policyOf } from "../../../edge/http/terms.ts";
-import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { Frequencies } from "../../../edge/shard/shelf/frequencies.ts";
-import { ShelfShell } from "../../../edge/shard/shelf/shelf.worker.ts";
+import { SHELF_SEGMENT_BURST } from "../../../edge/shard/shelf/shelf.ts";
+import { SHELF_AFTER_MILLIS, SHELF_PAUSE_MILLIS, ShelfShell } from "../../../edge/shard/shelf/shelf.worker.ts";
 import { plainEntry } from "../../fixtures/plain-entry.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
 
 const [ROUTE] = new ShardWorld().config.routes;
 if (ROUTE === undefined) throw new Error("no route");
 const POLICY = policyOf(ROUTE, 3_600);
-const { shelfAfterMillis, shelfPauseMillis, shelfSegmentBurst } = SHARD_LIMITS;
 const SEGMENT = new Uint8Array(MiB);
 
 /** A shelf on a disk that counts, with a controlled clock. */
@@ -76,7 +75,7 @@ test("a shard writes only once the response before it has had time to arrive", a
   const disk = new Disk();
   disk.offer("page");
   disk.shell.answered();
-  await disk.pass(shelfAfterMillis - 1);
+  await disk.pass(SHELF_AFTER_MILLIS - 1);
   expect(disk.rows).toBe(0);
   await disk.pass(1);
   expect(disk.rows).toBe(1);
@@ -86,7 +85,7 @@ test.each([4_000, 300_000])("a burst of pages of %i bytes is written though no r
   const disk = new Disk();
   for (const rows of [201, 402]) {
     disk.offer("page", 201, new Uint8Array(size));
-    await disk.pass(shelfAfterMillis);
+    await disk.pass(SHELF_AFTER_MILLIS);
     expect(disk).toMatchObject({ rows, held: 0, timers: [] });
   }
 });
@@ -99,17 +98,17 @@ test("a busy shard writes once a second, and the rest in its first pause", async
     await disk.pass(10);
   }
   expect(disk.transactions).toBe(3);
-  await disk.pass(shelfAfterMillis);
+  await disk.pass(SHELF_AFTER_MILLIS);
   expect(disk).toMatchObject({ transactions: 4, rows: 250, timers: [] });
 });
 
 test("segments are written as they arrive, up to a budget that pages do not share", async () => {
   const disk = new Disk();
-  disk.offer("segment", shelfSegmentBurst + 10);
-  expect(disk).toMatchObject({ rows: shelfSegmentBurst, held: 0, timers: [] });
+  disk.offer("segment", SHELF_SEGMENT_BURST + 10);
+  expect(disk).toMatchObject({ rows: SHELF_SEGMENT_BURST, held: 0, timers: [] });
   disk.offer("page");
-  await disk.pass(shelfAfterMillis);
-  expect(disk.rows).toBe(shelfSegmentBurst + 1);
+  await disk.pass(SHELF_AFTER_MILLIS);
+  expect(disk.rows).toBe(SHELF_SEGMENT_BURST + 1);
 });
 
 test.each(["an error", "a reset"])("after a write has ended in %s, the shard pauses its writes", async (failure) => {
@@ -117,7 +116,7 @@ test.each(["an error", "a reset"])("after a write has ended in %s, the shard pau
   disk.offer("segment");
   disk.confirm = () => (failure === "a reset" ? new Promise(() => undefined) : Promise.reject(new Error("disk full")));
   disk.offer("segment");
-  await disk.pass(shelfPauseMillis - 1);
+  await disk.pass(SHELF_PAUSE_MILLIS - 1);
   if (failure === "a reset") disk.shell = disk.newInstance();
   disk.offer("segment");
   disk.offer("page");

@@ -3,7 +3,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { SHARING_LIMITS } from "../../../edge/sharing/limits.ts";
+import { RELOAD_SHARED_MILLIS } from "../../../edge/shard/judge.ts";
+import { PREDICTOR_BYTES, PRIVATE_IDLE_MILLIS, PRIVATE_URLS_OF_PATH } from "../../../edge/shard/store/predictor.ts";
 import { fetchFields, navigationFields, subresourceFields, withCookie } from "../../fixtures/browser-fields.ts";
 import { ShardWorld, statusOf } from "../../fixtures/shard-world.ts";
 import { type Got, type Said, type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
@@ -71,7 +72,7 @@ describe("a crowd on a cacheable page", () => {
   test("gets one more revalidation for its reloads each second", async () => {
     const world = new TwoTiers({}, () => ({ fields: PAGE }));
     await world.get("/a");
-    for (const pause of [0, SHARING_LIMITS.reloadSharedMillis - 1, 1]) {
+    for (const pause of [0, RELOAD_SHARED_MILLIS - 1, 1]) {
       await world.pass(pause);
       await world.get("/a", { ...visitor(1), "cache-control": "max-age=0" });
     }
@@ -132,7 +133,7 @@ describe("a private page", () => {
     await world.get("/a", visitor(1));
     fields = PAGE;
     if (event === "a purge") world.purge(EVERYTHING);
-    else await world.pass(SHARING_LIMITS.privateIdleMillis);
+    else await world.pass(PRIVATE_IDLE_MILLIS);
     await crowd(world);
     expect(world.seen).toHaveLength(3);
   });
@@ -148,7 +149,7 @@ describe("a private page", () => {
     const world = new TwoTiers({}, ({ path }) => ({ fields: path.includes("page") ? PAGE : PRIVATE }));
     await world.get("/mixed?page=1", fetchFields(1));
     for (const [path, expected] of Object.entries({ "/poll": "fwd=bypass", "/mixed": "fwd=uri-miss" })) {
-      for (let t = 0; t < SHARING_LIMITS.privateUrlsOfPath; t += 1) await world.get(`${path}?t=${t}`, fetchFields(1));
+      for (let t = 0; t < PRIVATE_URLS_OF_PATH; t += 1) await world.get(`${path}?t=${t}`, fetchFields(1));
       expect((await world.get(`${path}?t=new`, fetchFields(1))).cache).toContain(expected);
     }
   });
@@ -363,7 +364,7 @@ test("URLs that clients make up push old hints out, instead of filling the memor
   await cacheOfKnown();
   expect(await cacheOfKnown()).toContain("fwd=bypass");
   const long = "x".repeat(7_000);
-  for (let number = 0; number * long.length < SHARING_LIMITS.predictorBytes / 2; number += 1) {
+  for (let number = 0; number * long.length < PREDICTOR_BYTES / 2; number += 1) {
     await world.get(`/${number}/${long}`, visitor(1));
   }
   expect(await cacheOfKnown()).toContain("fwd=uri-miss");

@@ -4,8 +4,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytes, KiB } from "../../../config/runtime/units.ts";
-import { SHARD_LIMITS } from "../../../edge/limits.ts";
-import { EntryStore } from "../../../edge/store/entries.ts";
+import { EntryStore, MOST_VARIANTS } from "../../../edge/store/entries.ts";
 import type { Entry } from "../../../edge/store/entry.ts";
 import { plainEntry } from "../../fixtures/plain-entry.ts";
 
@@ -53,9 +52,9 @@ test("a changed Vary deletes the variants that were selected by other fields", (
 test("the number of variants per key is limited, and the oldest is deleted first", () => {
   const store = new EntryStore(bytes(1_024 * KiB));
   const put = (index: number) => store.put({ ...PLACE, vary: ["accept"], variant: `accept:${index}\n` }, entry(1));
-  for (let index = 0; index < SHARD_LIMITS.variants; index += 1) put(index);
-  expect(store.heldBy("s0").entries).toBe(SHARD_LIMITS.variants);
-  put(SHARD_LIMITS.variants);
-  expect(store.heldBy("s0").entries).toBe(SHARD_LIMITS.variants);
+  for (let index = 0; index < MOST_VARIANTS; index += 1) put(index);
+  expect(store.heldBy("s0").entries).toBe(MOST_VARIANTS);
+  put(MOST_VARIANTS);
+  expect(store.heldBy("s0").entries).toBe(MOST_VARIANTS);
   expect(store.get("s0", "k", "accept:0\n")).toBeUndefined();
 });

@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { Shedding } from "../../../edge/upstream/shedding.ts";
+import { LATE_RESPONSES, Shedding } from "../../../edge/upstream/shedding.ts";
 
 const COST_MILLIS = 10;
 const WAY_MILLIS = 20;
@@ -96,8 +96,7 @@ describe.each([1, 10])("a node with requests from %d isolates", (senders) => {
 
 test("a few late responses are no overload", () => {
   const shedding = new Shedding();
-  for (let index = 1; index < EDGE_LIMITS.lateResponses; index += 1)
-    shedding.answered(millis(5_000), epochMillis(index * 1_000));
+  for (let index = 1; index < LATE_RESPONSES; index += 1) shedding.answered(millis(5_000), epochMillis(index * 1_000));
   for (let index = 0; index < 100; index += 1) expect(shedding.admits(epochMillis(10_000))).toBe(true);
 });
 

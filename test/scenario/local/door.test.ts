@@ -8,7 +8,7 @@ import { millis } from "../../../config/runtime/units.ts";
 import { closeDoor, createDoor, openOn } from "../../../control-plane/tools/local/door/door.node.ts";
 import { LOCAL_LIMITS } from "../../../control-plane/tools/local/limits.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { ORIGIN_LIMITS } from "../../../origin/limits.ts";
+import { ORIGIN_HEADER_BYTES } from "../../../origin/failure.ts";
 
 /** The edge behind the door: it answers as the test says, and records what it receives. */
 let reply = "";
@@ -142,7 +142,7 @@ const filler = (kibibytes: number): string[] =>
 
 describe("heads", () => {
   it("pass up to the product's own limits", async () => {
-    answerWith(filler(ORIGIN_LIMITS.originHeaderBytes / 1024));
+    answerWith(filler(ORIGIN_HEADER_BYTES / 1024));
     const answer = await exchange(get(filler(EDGE_LIMITS.requestFieldBytes / 1024)));
     expect(statusOf(answer)).toBe(200);
     expect(answer).toContain("X-Line-095: ");

@@ -6,10 +6,9 @@ import { millis } from "../../../../config/runtime/units.ts";
 import { Cancellation } from "../../../../edge/body/in-flight.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../../../edge/limits.ts";
-import { Flights } from "../../../../edge/shard/fill/flights.ts";
+import { BURST_SCOUTS, Flights, POSTPONED_MILLIS } from "../../../../edge/shard/fill/flights.ts";
 import { type ShardRequest, shardRequestOf } from "../../../../edge/shard/request/shard-request.ts";
 import { Predictor } from "../../../../edge/shard/store/predictor.ts";
-import { SHARING_LIMITS } from "../../../../edge/sharing/limits.ts";
 import { navigationFields } from "../../../fixtures/browser-fields.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
 
@@ -161,7 +160,7 @@ test("fails if the next tier rejects against its contract, and cannot be joined 
 
 test.each(["the last scout", "a bounded time"])("in a burst of cold pages, fills wait for %s", async (end) => {
   const world = new ShardWorld();
-  for (let page = 0; page <= SHARING_LIMITS.burstScouts; page += 1) void world.send(`/${page}`, navigationFields(page));
+  for (let page = 0; page <= BURST_SCOUTS; page += 1) void world.send(`/${page}`, navigationFields(page));
   await world.settle();
   const [last, ...others] = world.asked.splice(0);
   for (const scout of others) {
@@ -170,6 +169,6 @@ test.each(["the last scout", "a bounded time"])("in a burst of cold pages, fills
   }
   expect(world.asked).toHaveLength(0);
   if (end === "the last scout") last?.answer(200, { "cache-control": "private" });
-  await world.pass(end === "the last scout" ? 0 : SHARING_LIMITS.postponedMillis);
+  await world.pass(end === "the last scout" ? 0 : POSTPONED_MILLIS);
   expect(world.asked).toHaveLength(others.length);
 });

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import { millis } from "../../../../config/runtime/units.ts";
-import { SHARD_LIMITS } from "../../../../edge/limits.ts";
+import { STALE_AFTER_MILLIS } from "../../../../edge/shard/cached-request.ts";
 import { ShardWorld, textOf } from "../../../fixtures/shard-world.ts";
 
 async function revalidating(directive: string) {
@@ -18,7 +18,7 @@ async function revalidating(directive: string) {
 
 test("the client gets the stale response after ten seconds, and the fill is still stored", async () => {
   const { world, again, asked } = await revalidating("stale-if-error=600");
-  await world.pass(SHARD_LIMITS.staleAfterMillis);
+  await world.pass(STALE_AFTER_MILLIS);
   expect(await textOf(await again)).toBe("old");
   await world.pass(30_000);
   expect(asked.request.signal?.aborted).toBe(false);
@@ -33,7 +33,7 @@ test.each([
 ])("the client keeps waiting if the stale response %s", async (_, directive, tag) => {
   const { world, again, asked } = await revalidating(directive);
   world.purge({ kind: "tag", tag });
-  await world.pass(SHARD_LIMITS.staleAfterMillis);
+  await world.pass(STALE_AFTER_MILLIS);
   asked.answer(200, { "cache-control": "max-age=600" }, "new");
   expect(await textOf(await again)).toBe("new");
 });

@@ -8,10 +8,11 @@ import { sharesOf } from "../../../../config/runtime/memory-budget.ts";
 import { MiB } from "../../../../config/runtime/units.ts";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
 import { SHARD_LIMITS } from "../../../../edge/limits.ts";
+import { SEGMENT_BYTES } from "../../../../edge/segments/segments.ts";
 import { bodyOf, bytesOf, LargeOrigin, taken, untilDone } from "../../../fixtures/large-origin.ts";
 import { CONFIG, ShardWorld, statusOf } from "../../../fixtures/shard-world.ts";
 
-const SIZE = SHARD_LIMITS.segmentBytes;
+const SIZE = SEGMENT_BYTES;
 const URL_A = { kind: "url", url: "http://site.test/a" } as const;
 
 /** A world with a large object at the origin, and one way to request it. */

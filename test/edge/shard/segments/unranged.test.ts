@@ -4,7 +4,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { MiB } from "../../../../config/runtime/units.ts";
-import { SHARD_LIMITS } from "../../../../edge/limits.ts";
+import { SEGMENT_BYTES } from "../../../../edge/segments/segments.ts";
+import { UNRANGED_LINGERS_MILLIS } from "../../../../edge/shard/segments/passing-bodies.ts";
 import type { TierResponse } from "../../../../edge/tier/tier.ts";
 import {
   bytesOf,
@@ -16,7 +17,7 @@ import {
 } from "../../../fixtures/large-origin.ts";
 import { CONFIG, ShardWorld } from "../../../fixtures/shard-world.ts";
 
-const SIZE = SHARD_LIMITS.segmentBytes;
+const SIZE = SEGMENT_BYTES;
 
 /** An origin with one large object, behind a shard alone or behind a shard and its shield. */
 function large(tiers: "shard" | "shield", total = 4 * SIZE + 1) {
@@ -128,7 +129,7 @@ describe.each(tiers)("from an origin that ignores every range, behind a %s", (be
       await shield.settle();
     }
     expect(origin.bytesTaken).toBeLessThanOrEqual(4 * SIZE);
-    for (const one of [world, shield]) await one.pass(SHARD_LIMITS.unrangedLingersMillis);
+    for (const one of [world, shield]) await one.pass(UNRANGED_LINGERS_MILLIS);
     expect([origin.bytesTaken <= 4 * SIZE, origin.givenUp]).toEqual([true, 1]);
   });
 

@@ -4,8 +4,8 @@
 import { expect, test } from "vitest";
 import type { Scope } from "../../../../control-plane/purge/event.ts";
 import type { RegionRing } from "../../../../control-plane/purge/wire.ts";
-import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import { OwnRing } from "../../../../edge/ring/own-ring.ts";
+import { SEGMENT_BYTES } from "../../../../edge/segments/segments.ts";
 import type { OtherShards } from "../../../../edge/shard/upstream/moved-keys.ts";
 import type { ShardReply, TierRequest, TierResponse } from "../../../../edge/tier/tier.ts";
 import type { RequestContext } from "../../../../edge/tier/wire.ts";
@@ -158,7 +158,7 @@ test("a shard that has waited for a lost owner beyond its lease renews that befo
 
 test("the segments of a large object move like objects", async () => {
   const region = new Region();
-  const size = SHARD_LIMITS.segmentBytes;
+  const size = SEGMENT_BYTES;
   const set = { total: 3 * size, size, etag: '"1"', variant: "", tags: [] };
   const fields = { ...PAGE, "content-range": `bytes 0-${size - 1}/${3 * size}` };
   const bytes = "s".repeat(size);
