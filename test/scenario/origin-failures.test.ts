@@ -25,7 +25,7 @@ beforeAll(async () => {
     bundle: true,
     format: "esm",
     target: "es2024",
-    external: ["cloudflare:workers"],
+    external: ["cloudflare:workers", "node:*"],
     write: false,
   });
   script = bundle.outputFiles[0]?.text ?? "";
