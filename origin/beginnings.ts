@@ -7,7 +7,7 @@ import { millis } from "../config/runtime/units.ts";
 import type { OriginError } from "./failure.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type { OriginPorts, OriginRequest } from "./ports.ts";
-import { Turns } from "./turns.ts";
+import { Turns } from "./slots.ts";
 
 type Begun<Body> =
   | { readonly kind: "begun"; readonly request: OriginRequest<Body> }

@@ -8,7 +8,7 @@ import { LIMITS } from "../config/limits.ts";
 import { millis } from "../config/runtime/units.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type { CancelSignal, OriginPorts } from "./ports.ts";
-import { type TurnOutcome, Turns } from "./turns.ts";
+import { type TurnOutcome, Turns } from "./slots.ts";
 
 /** Requests that wait for a connection: as many as a shard has flights. */
 const CONNECTION_QUEUE = 4_096;

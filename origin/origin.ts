@@ -24,7 +24,7 @@ import type { Share } from "./gate.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type { OriginCheck, OriginOutcome, OriginPorts, OriginRequest } from "./ports.ts";
 import { sendInTime } from "./send-in-time.ts";
-import { type TurnOutcome, Turns } from "./turns.ts";
+import { type TurnOutcome, Turns } from "./slots.ts";
 
 /**
  * How long an answer proves that an origin works. Afterwards, a request that must not be repeated is preceded by a

@@ -9,7 +9,7 @@ import Table from "cli-table3";
 import { seconds, toMillis } from "../../config/runtime/units.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { OriginClient } from "../../origin/origin.ts";
-import { Turns } from "../../origin/turns.ts";
+import { Turns } from "../../origin/slots.ts";
 import { answer, type Received, World } from "../origin/world.ts";
 import { quantile } from "./ratios.ts";
 

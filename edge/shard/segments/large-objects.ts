@@ -15,10 +15,10 @@ import type { HeadFacts, SegmentAsked } from "../../tier/wire.ts";
 import type { Judge } from "../judge.ts";
 import { detailsOf } from "../request/lookup-result.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import { PassingBodies } from "./passing-bodies.ts";
 import type { SegmentAnswer } from "./segment-answer.ts";
 import { type OwnerPorts, SegmentOwner } from "./segment-owner.ts";
 import { SegmentStore } from "./segment-store.ts";
+import { PassingBodies } from "./streaming-bodies.ts";
 import { type ObjectRequest, type SegmentPorts, wantedOf, withIndex } from "./wanted-segment.ts";
 
 export interface LargePorts extends OwnerPorts {

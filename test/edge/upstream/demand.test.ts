@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
 import type { Upstream } from "../../../edge/tier/tier.ts";
 import { clientToCharge, rankOf } from "../../../edge/upstream/demand.ts";
-import { Turns } from "../../../origin/turns.ts";
+import { Turns } from "../../../origin/slots.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=600, stale-while-revalidate=60" };

@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { MiB } from "../../../../config/runtime/units.ts";
 import { SEGMENT_BYTES } from "../../../../edge/segments/segments.ts";
-import { UNRANGED_LINGERS_MILLIS } from "../../../../edge/shard/segments/passing-bodies.ts";
+import { UNRANGED_LINGERS_MILLIS } from "../../../../edge/shard/segments/streaming-bodies.ts";
 import type { TierResponse } from "../../../../edge/tier/tier.ts";
 import {
   bytesOf,

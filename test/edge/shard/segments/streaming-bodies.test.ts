@@ -5,7 +5,7 @@ import { LIMITS } from "../../../../config/limits.ts";
 import { sharesOf } from "../../../../config/runtime/memory-budget.ts";
 import { KiB } from "../../../../config/runtime/units.ts";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
-import { PassingBody } from "../../../../edge/shard/segments/passing-bodies.ts";
+import { PassingBody } from "../../../../edge/shard/segments/streaming-bodies.ts";
 
 const SIZE = 1024 * KiB;
 const SHARES = sharesOf(LIMITS.memoryMiB.default);
