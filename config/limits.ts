@@ -129,7 +129,7 @@ export const LIMITS = {
   /** Backups of an origin: each may cost a request its whole header timeout. */
   originBackups: 7,
   /**
-   * An upload gets a turn at the origin once this much, or all of it, has arrived in this time (2.2 KB/s): a slow
+   * An upload gets a slot at the origin once this much, or all of it, has arrived in this time (2.2 KB/s): a slow
    * client holds none.
    */
   uploadHeadBytes: 64 * KiB,

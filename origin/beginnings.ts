@@ -1,13 +1,14 @@
-// Uploads before their turn at the origin: the beginning of each is read first, so that a slow client delays no other.
-// The number of concurrent reads is limited, also per client. This file does not read bodies itself. **Decided:** an
-// upload that fails or is too slow before its turn is the client's fault (408, RFC 9110 section 15.5.9).
+// Uploads that have no slot at the origin yet: the beginning of each is read first, so that a slow client delays no
+// other. The number of concurrent reads is limited, also per client. This file does not read bodies itself.
+// **Decided:** an upload that fails or is too slow before it has a slot is the client's fault (408, RFC 9110 section
+// 15.5.9).
 
 import { LIMITS } from "../config/limits.ts";
 import { millis } from "../config/runtime/units.ts";
 import type { OriginError } from "./failure.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type { OriginPorts, OriginRequest } from "./ports.ts";
-import { Turns } from "./slots.ts";
+import { Slots } from "./slots.ts";
 
 type Begun<Body> =
   | { readonly kind: "begun"; readonly request: OriginRequest<Body> }
@@ -15,11 +16,11 @@ type Begun<Body> =
 
 export class Beginnings<Body> {
   readonly #ports: Pick<OriginPorts<Body, never>, "now" | "after" | "count" | "gather">;
-  readonly #places: Turns;
+  readonly #places: Slots;
 
   constructor(ports: Pick<OriginPorts<Body, never>, "now" | "after" | "count" | "gather">) {
     this.#ports = ports;
-    this.#places = new Turns(
+    this.#places = new Slots(
       { maxConcurrent: ORIGIN_LIMITS.uploadHeads, maxQueued: 0, queueTimeout: millis(0) },
       ports,
     );

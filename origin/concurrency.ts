@@ -27,7 +27,7 @@ const LEAST_LATENCY_MILLIS = 25;
 const FAILURE_COST = 10;
 /** Rounds of slower answers before a trial with fewer requests: a burst is over by then. */
 const SLOW_ROUNDS = 3;
-/** A trial also begins when requests have queued for this long, and this share of the turns waits for headers. */
+/** A trial also begins when requests have queued for this long, and this share of the slots waits for headers. */
 const BUSY_MILLIS = 10_000;
 const BUSY_SHARE = 1 / 3;
 /** How long a trial lasts, in latencies of the origin: until the other shards' trials have taken effect too. */
@@ -96,7 +96,7 @@ export class ConcurrencyLimit {
   #answeredAt = 0;
   /** Consecutive rounds that looked like an overload. */
   #suspectRounds = 0;
-  /** The latest round if it kept many turns busy, and when the queue was last empty. */
+  /** The latest round if it kept many slots busy, and when the queue was last empty. */
   #busyRound: Performance | undefined;
   #roomAt = 0;
   #restriction: Restriction | undefined;
@@ -118,7 +118,7 @@ export class ConcurrencyLimit {
     let limit = Math.floor(this.#restriction.limit);
     for (const { sentAt } of this.#pending) {
       if (now - sentAt < HELD_REQUEST_MILLIS) break;
-      // Their page and their client have only a share of each turn.
+      // Their page and their client have only a share of the slots.
       limit += 1 / ORIGIN_LIMITS.largestShare;
     }
     return Math.min(this.#most, Math.ceil(limit));

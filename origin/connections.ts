@@ -8,7 +8,7 @@ import { LIMITS } from "../config/limits.ts";
 import { millis } from "../config/runtime/units.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type { CancelSignal, OriginPorts } from "./ports.ts";
-import { type TurnOutcome, Turns } from "./slots.ts";
+import { type SlotOutcome, Slots } from "./slots.ts";
 
 /** Requests that wait for a connection: as many as a shard has flights. */
 const CONNECTION_QUEUE = 4_096;
@@ -32,12 +32,12 @@ interface ConnectionWanted {
   readonly signal: CancelSignal | undefined;
 }
 
-const AT_ONCE: TurnOutcome = { kind: "admitted", leave: () => undefined };
+const AT_ONCE: SlotOutcome = { kind: "admitted", leave: () => undefined };
 
 /** Shares an object's connections among its requests to origins and shields. */
 export class Connections {
   readonly #ports: ConnectionPorts;
-  readonly #turns: Turns;
+  readonly #slots: Slots;
   #supply: ConnectionSupply = "scarce";
   /** The earliest time for a measurement; undefined during one, and after the last. */
   #measureAt: number | undefined = 0;
@@ -51,25 +51,25 @@ export class Connections {
       maxQueued: CONNECTION_QUEUE,
       queueTimeout: millis(LIMITS.requestBudgetMillis),
     };
-    this.#turns = new Turns(limits, { ...ports, count: () => undefined });
+    this.#slots = new Slots(limits, { ...ports, count: () => undefined });
   }
 
   /** Waits for a connection. An admitted request calls `leave` when its response's header has arrived. */
-  async take({ to, page, rank, signal }: ConnectionWanted): Promise<TurnOutcome> {
+  async take({ to, page, rank, signal }: ConnectionWanted): Promise<SlotOutcome> {
     if (this.#supply === "ample") return AT_ONCE;
     const { platformConnections } = ORIGIN_LIMITS;
-    const turn = this.#turns.take(signal, rank, [
+    const slot = this.#slots.take(signal, rank, [
       { name: to, most: platformConnections - 2, mostWaiting: CONNECTION_QUEUE },
       { name: `${to} ${page}`, most: platformConnections - 3, mostWaiting: CONNECTION_QUEUE },
     ]);
     this.#planMeasurement();
-    return turn.finally(() => this.#planMeasurement());
+    return slot.finally(() => this.#planMeasurement());
   }
 
   /** Measures only while requests wait, so that no timer keeps an idle object billed. */
   #planMeasurement(): void {
     this.#cancelPlan?.();
-    if (this.#turns.waiting === 0 || this.#measureAt === undefined) return;
+    if (this.#slots.waiting === 0 || this.#measureAt === undefined) return;
     const left = millis(this.#measureAt - this.#ports.now());
     if (left <= 0) void this.#measure();
     else this.#cancelPlan = this.#ports.after(left, () => this.#planMeasurement());
@@ -79,7 +79,7 @@ export class Connections {
   async #measure(): Promise<void> {
     this.#measureAt = undefined;
     this.#supply = await this.#ports.measure();
-    if (this.#supply === "ample") return this.#turns.limit(Number.POSITIVE_INFINITY);
+    if (this.#supply === "ample") return this.#slots.limit(Number.POSITIVE_INFINITY);
     this.#measureAt = this.#ports.now() + this.#pause;
     this.#pause = Math.min(2 * this.#pause, MEASURE_AGAIN_MOST_MILLIS);
     this.#planMeasurement();

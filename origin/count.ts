@@ -6,7 +6,7 @@ import type { Tally } from "../config/runtime/metrics/tally.ts";
 import { type ReadableFields, signOfCache } from "../config/runtime/sign-of-cache.ts";
 import type { OriginError } from "./failure.ts";
 import type { OriginState } from "./origin.ts";
-import type { BreakerChange, OriginMetric } from "./ports.ts";
+import type { BreakerTransition, OriginMetric } from "./ports.ts";
 
 type FailureLabel = (typeof LABEL_VALUES.failure)[number];
 
@@ -51,7 +51,7 @@ export function countFailure(tally: Tally, origin: string, error: OriginError): 
   if (failure !== undefined) tally.count("meridian_origin_failures_total", { origin, failure });
 }
 
-const TRANSITIONS: Readonly<Record<BreakerChange, (typeof BREAKER_STATES)[number]>> = {
+const TRANSITIONS: Readonly<Record<BreakerTransition, (typeof BREAKER_STATES)[number]>> = {
   "breaker-opened": "open",
   "breaker-half-open": "half-open",
   "breaker-closed": "closed",
@@ -60,7 +60,7 @@ const TRANSITIONS: Readonly<Record<BreakerChange, (typeof BREAKER_STATES)[number
 /** Counts a breaker's transition. Other events of an origin client are counted by their outcome. */
 export function countTransition(tally: Tally, origin: string, metric: OriginMetric): void {
   if (!Object.hasOwn(TRANSITIONS, metric)) return;
-  const to = TRANSITIONS[metric as BreakerChange];
+  const to = TRANSITIONS[metric as BreakerTransition];
   tally.count("meridian_origin_breaker_transitions_total", { origin, to });
 }
 

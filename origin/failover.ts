@@ -61,7 +61,7 @@ interface SiteAnswer<Answer> {
  * The last response, or the last failure if no origin has responded. So an origin's own 404 or maintenance page reaches
  * the client although a backup is down. `candidates` are in order; there must be one at least.
  */
-export async function askInTurn<Answer>(
+export async function askWithFailover<Answer>(
   candidates: readonly Candidate<Answer>[],
   { kind, hasTime, isResponse, discard, waitUntil }: FailoverRules<Answer>,
 ): Promise<SiteAnswer<Answer>> {

@@ -12,7 +12,7 @@ import { now } from "../config/runtime/node/timers.worker.ts";
 import type { After } from "../config/runtime/timers.ts";
 import { millis, seconds, toMillis } from "../config/runtime/units.ts";
 import { originBinding } from "../config/schema/origin-binding.ts";
-import { passesFor } from "../config/schema/reserved-fields.ts";
+import { readsAs } from "../config/schema/reserved-fields.ts";
 import type { Origin } from "../config/schema/schema.ts";
 import { watchBody } from "./body.worker.ts";
 import { bindingOf } from "./bucket.worker.ts";
@@ -157,7 +157,7 @@ function headersFor(environment: Environment, origin: Origin, request: OriginReq
   try {
     for (const [name, value] of request.fields) {
       // A gateway could read the client's own field as ours, in any spelling that it considers equivalent.
-      if (secretName === undefined || !passesFor(name.toLowerCase(), secretName)) headers.append(name, value);
+      if (secretName === undefined || !readsAs(name.toLowerCase(), secretName)) headers.append(name, value);
     }
   } catch {
     // HTTP does not allow this name or value. Client fields are valid, so it comes from the configuration.

@@ -1,8 +1,8 @@
 // Limits concurrent requests to an origin: a limit, a bounded queue and a maximum wait. The highest rank goes first, so
-// that after a purge of everything the most wanted responses return soonest; but every fourth turn goes to the longest
+// that after a purge of everything the most wanted responses return soonest; but every fourth slot goes to the longest
 // waiter, so that no request starves. A full queue refuses the lowest rank. Requests with a common property (client,
-// page, upload) are limited to a share of the turns and of the queue, so that one slow page, one client or many uploads
-// leave turns for all others. It does not look at requests, keeps no timer and reads no clock: `step` takes an event
+// page, upload) are limited to a share of the slots and of the queue, so that one slow page, one client or many uploads
+// leave slots for all others. It does not look at requests, keeps no timer and reads no clock: `step` takes an event
 // and the time, and returns which requests are admitted and refused. Invariants: the limit and the shares are never
 // exceeded; a request waits only while all slots, or one of its shares, are taken; every arrival is admitted, refused
 // or cancelled, once.
@@ -18,13 +18,13 @@ export interface GateLimits {
   readonly timeoutFrom?: "arrival" | "progress";
 }
 
-/** Every this many turns the longest waiter gets one, regardless of rank. */
-const TURNS_BY_RANK = 3;
+/** Every this many slots the longest waiter gets one, regardless of rank. */
+const SLOTS_BY_RANK = 3;
 
 /** A property that several requests share, and how much of the gate they may use together. `most` is at least 1. */
 export interface Share {
   readonly name: string;
-  /** Turns at once, of `maxConcurrent`. */
+  /** Slots at once, of `maxConcurrent`. */
   readonly most: number;
   /** Places in the queue. */
   readonly mostWaiting: number;
@@ -79,7 +79,7 @@ export class Gate {
   readonly #waiting = new Map<number, Waiting>();
   readonly #turnsHeld = new GateTally();
   readonly #placesHeld = new GateTally();
-  /** Consecutive turns that were decided by rank. */
+  /** Consecutive slots that were decided by rank. */
   #byRank = 0;
   #latestDeadline = epochMillis(0);
   /** No waiter times out before this, because the queue has moved. */
@@ -160,7 +160,7 @@ export class Gate {
 
   #mayRun(shares: readonly Share[]): boolean {
     if (this.#running.size >= this.#limit) return false;
-    // A smaller limit leaves smaller shares, so that one slow page still cannot take all turns.
+    // A smaller limit leaves smaller shares, so that one slow page still cannot take all slots.
     const part = this.#limit / this.#limits.maxConcurrent;
     return shares.every((share) => this.#turnsHeld.of(share) < Math.max(1, Math.floor(share.most * part)));
   }
@@ -169,7 +169,7 @@ export class Gate {
   #next(): GateEffect[] {
     if (this.#running.size >= this.#limit) return [];
     let chosen: readonly [number, Waiting] | undefined;
-    const isByAge = this.#byRank >= TURNS_BY_RANK;
+    const isByAge = this.#byRank >= SLOTS_BY_RANK;
     for (const waiter of this.#waiting) {
       if ((chosen !== undefined && waiter[1].rank <= chosen[1].rank) || !this.#mayRun(waiter[1].shares)) continue;
       chosen = waiter;

@@ -5,7 +5,7 @@ import { KiB } from "../config/runtime/units.ts";
 export const ORIGIN_LIMITS = {
   /** How long a request for an origin's `checkPath` may take: longer than a new connection across the world. */
   checkMillis: 5_000,
-  /** The part of the turns and of the queue that one page, one client or all uploads may take. */
+  /** The part of the slots and of the queue that one page, one client or all uploads may take. */
   largestShare: 3 / 4,
   /** The shortest round of answers by which the concurrency limit moves: one pause must not look like a slow origin. */
   latencyRoundMillis: 250,

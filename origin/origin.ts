@@ -24,19 +24,19 @@ import type { Share } from "./gate.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type { OriginCheck, OriginOutcome, OriginPorts, OriginRequest } from "./ports.ts";
 import { sendInTime } from "./send-in-time.ts";
-import { type TurnOutcome, Turns } from "./slots.ts";
+import { type SlotOutcome, Slots } from "./slots.ts";
 
 /**
  * How long an answer proves that an origin works. Afterwards, a request that must not be repeated is preceded by a
  * check, if the site has other origins.
  */
 export const ALIVE_MILLIS = 10_000;
-/** Without `queueTimeoutSeconds`, waiting requests are refused once none has got a turn for this long. */
+/** Without `queueTimeoutSeconds`, waiting requests are refused once none has got a slot for this long. */
 const QUEUE_STALLED_MILLIS = 10_000;
 /** The most retries that can accumulate: enough for a pool of stale connections, too few to add load. */
 export const ORIGIN_RETRIES_IN_STORE = 10;
 /**
- * Slow responses of one origin client that continue without a turn, each on its own connection: common servers accept
+ * Slow responses of one origin client that continue without a slot, each on its own connection: common servers accept
  * a few hundred in all.
  */
 export const DRIPPING_ANSWERS = 256;
@@ -47,7 +47,7 @@ type Attempt<Body, Socket> =
 
 /** The state of an origin's client. */
 export interface OriginState {
-  /** Requests that hold a turn, and those that wait for one. */
+  /** Requests that hold a slot, and those that wait for one. */
   readonly running: number;
   readonly waiting: number;
   /** The most requests at a time now: up to `maxConcurrent`, and fewer while the origin is overloaded. */
@@ -72,7 +72,7 @@ export class OriginClient<Body, Socket = never> {
   readonly name: string;
   readonly #origin: Origin;
   readonly #ports: OriginPorts<Body, Socket>;
-  readonly #turns: Turns;
+  readonly #slots: Slots;
   /** Absent without a queue: what the gate otherwise delays, it would then refuse. */
   readonly #concurrency: ConcurrencyLimit | undefined;
   readonly #connections: Connections | undefined;
@@ -92,7 +92,7 @@ export class OriginClient<Body, Socket = never> {
   /** Checks under way. */
   #checks = 0;
   #latestCheck = Promise.resolve(true);
-  /** Responses below the minimum rate that continue without a turn. */
+  /** Responses below the minimum rate that continue without a slot. */
   #dripping = 0;
 
   /** `connections`: those of the Durable Object, if the client belongs to one. */
@@ -104,7 +104,7 @@ export class OriginClient<Body, Socket = never> {
     const { maxConcurrent, maxQueued, queueTimeoutSeconds: timeout } = origin;
     this.#queueTimeout = timeout === undefined ? millis(QUEUE_STALLED_MILLIS) : toMillis(seconds(timeout));
     const timeoutFrom = timeout === undefined ? "progress" : "arrival";
-    this.#turns = new Turns({ maxConcurrent, maxQueued, queueTimeout: this.#queueTimeout, timeoutFrom }, ports);
+    this.#slots = new Slots({ maxConcurrent, maxQueued, queueTimeout: this.#queueTimeout, timeoutFrom }, ports);
     this.#limit = maxConcurrent;
     this.#concurrency = maxQueued > 0 ? new ConcurrencyLimit(maxConcurrent) : undefined;
     this.#beginnings = new Beginnings(ports);
@@ -117,7 +117,7 @@ export class OriginClient<Body, Socket = never> {
 
   /** The load of the origin's gate, its current limit, and the breaker's state. */
   get state(): OriginState {
-    const { running, waiting } = this.#turns;
+    const { running, waiting } = this.#slots;
     return {
       running,
       waiting,
@@ -138,7 +138,7 @@ export class OriginClient<Body, Socket = never> {
 
   /**
    * Whether the origin has answered within `ALIVE_MILLIS`, or answers this request for its `checkPath`
-   * now. It needs no turn, and its breaker counts the result.
+   * now. It needs no slot, and its breaker counts the result.
    */
   async isAlive(check: OriginCheck = { fields: [] }): Promise<boolean> {
     const now = this.#ports.now();
@@ -171,9 +171,9 @@ export class OriginClient<Body, Socket = never> {
       return this.#fail(begun.error, begun.error === "uploads-full" ? millis(1000) : undefined);
     const { request } = begun;
     const { signal, rank, path } = request;
-    const turn = this.#turns.take(signal, rank, this.#sharesOf(request));
+    const slot = this.#slots.take(signal, rank, this.#sharesOf(request));
     this.#updateLimit();
-    const admission = await turn;
+    const admission = await slot;
     if (admission.kind !== "admitted") return this.#refuse(admission.kind);
 
     let holder: Promise<unknown> | undefined;
@@ -196,7 +196,7 @@ export class OriginClient<Body, Socket = never> {
     }
   }
 
-  #refuse(reason: Exclude<TurnOutcome["kind"], "admitted">): OriginOutcome<Body, Socket> {
+  #refuse(reason: Exclude<SlotOutcome["kind"], "admitted">): OriginOutcome<Body, Socket> {
     switch (reason) {
       case "queue-timeout":
         return this.#fail("connection_limit_reached", this.#queueTimeout);
@@ -208,8 +208,8 @@ export class OriginClient<Body, Socket = never> {
   }
 
   /**
-   * No page, client or group of uploads can take all turns: a quarter of the turns and of the queue always remains for
-   * others. That is impossible for an origin with a single turn.
+   * No page, client or group of uploads can take all slots: a quarter of the slots and of the queue always remains for
+   * others. That is impossible for an origin with a single slot.
    */
   #sharesOf({ path, client, body }: OriginRequest<Body>): Share[] {
     const { maxConcurrent, maxQueued } = this.#origin;
@@ -246,7 +246,7 @@ export class OriginClient<Body, Socket = never> {
     const requestAt = this.#ports.now();
     // The client determines how long an upload takes.
     const isMeasured = !request.isCheck && (request.body === undefined || request.body === null);
-    const endAttempt = isMeasured ? this.#concurrency?.begin(requestAt, this.#turns.waiting) : undefined;
+    const endAttempt = isMeasured ? this.#concurrency?.begin(requestAt, this.#slots.waiting) : undefined;
     let isRefused = false;
     try {
       const { reply, upload, cancel } = await sendInTime(request, {
@@ -297,17 +297,17 @@ export class OriginClient<Body, Socket = never> {
   /** Passes the concurrency limit to the gate. A lowered limit also changes with time alone. */
   #updateLimit(): void {
     const limit = this.#concurrency?.at(this.#ports.now()) ?? this.#limit;
-    if (limit !== this.#limit) this.#turns.limit(limit);
+    if (limit !== this.#limit) this.#slots.limit(limit);
     this.#limit = limit;
     this.#cancelUpdate?.();
-    const isBinding = limit < this.#origin.maxConcurrent && this.#turns.waiting > 0;
+    const isBinding = limit < this.#origin.maxConcurrent && this.#slots.waiting > 0;
     const later = millis(ORIGIN_LIMITS.latencyRoundMillis);
     this.#cancelUpdate = isBinding ? this.#ports.after(later, () => this.#updateLimit()) : undefined;
   }
 
   /**
-   * How long a response keeps its turn: until it ends, its reader pauses, or it falls below the minimum rate. If too
-   * many slow responses already continue without a turn, it is aborted.
+   * How long a response keeps its slot: until it ends, its reader pauses, or it falls below the minimum rate. If too
+   * many slow responses already continue without a slot, it is aborted.
    */
   #busyUntil({ ended, resting, dripping, cancel }: Busy): Promise<unknown> {
     const drips = dripping?.then(() => {
@@ -322,8 +322,8 @@ export class OriginClient<Body, Socket = never> {
   }
 
   #settle(permit: Permit, result: BreakerResult, place: string | undefined): void {
-    const change = this.#breaker.settle(permit, result, this.#ports.now(), place);
-    if (change !== "unchanged") this.#ports.count(`breaker-${change}`);
+    const transition = this.#breaker.settle(permit, result, this.#ports.now(), place);
+    if (transition !== "unchanged") this.#ports.count(`breaker-${transition}`);
   }
 
   #fail(error: OriginError, retryIn?: Millis): OriginOutcome<Body, Socket> {

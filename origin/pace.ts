@@ -12,7 +12,7 @@ export interface LeastRate {
   readonly within: Millis;
 }
 
-/** The minimum rate of uploads, and of responses that keep a turn. */
+/** The minimum rate of uploads, and of responses that keep a slot. */
 const LEAST_RATE: LeastRate = { bytes: LIMITS.leastRateBytes, within: millis(LIMITS.leastRateMillis) };
 
 export class Pace {

@@ -43,7 +43,7 @@ export interface OriginRequest<Body> {
    * The caller can use a short body as a value. It gets `whole` instead of `body` if all of it arrives with the header.
    */
   readonly takesWhole?: boolean | undefined;
-  /** The client, if known: an address or a network. All its requests share a limited part of the origin's turns. */
+  /** The client, if known: an address or a network. All its requests share a limited part of the origin's slots. */
   readonly client?: string | undefined;
   /** It is an `OriginCheck`, so its failure is evidence against the whole origin. */
   readonly isCheck?: true;
@@ -53,11 +53,11 @@ export interface OriginRequest<Body> {
    */
   readonly check?: OriginCheck | undefined;
   /**
-   * When its client gives up. It is not sent after that: a request that waited for a turn too long must not change
+   * When its client gives up. It is not sent after that: a request that waited for a slot too long must not change
    * anything.
    */
   readonly until?: EpochMillis | undefined;
-  /** Requests that wait for a turn are admitted by rank, highest first; 0 if absent. */
+  /** Requests that wait for a slot are admitted by rank, highest first; 0 if absent. */
   readonly rank?: number | undefined;
 }
 
@@ -75,7 +75,7 @@ export type OriginReply<Body, Socket> =
       readonly ended: Promise<unknown>;
       /** Resolves when the body's reader has paused for so long that the origin has nothing to do. */
       readonly resting?: Promise<unknown>;
-      /** Resolves when the body has been too slow for too long to keep a turn. */
+      /** Resolves when the body has been too slow for too long to keep a slot. */
       readonly dripping?: Promise<unknown>;
     }
   | { readonly kind: "error"; readonly error: OriginError };
@@ -93,17 +93,17 @@ export interface Sending<Body, Socket> {
   cancel(): void;
 }
 
-/** An upload whose beginning is read before it takes a turn. `cancel` aborts that. */
+/** An upload whose beginning is read before it takes a slot. `cancel` aborts that. */
 export interface Gathering<Body> {
   /** The complete body, or undefined if it failed. Never rejects. */
   readonly body: Promise<Body | undefined>;
   cancel(): void;
 }
 
-export type OriginMetric = "request" | "queued" | "retry" | BreakerChange | OriginError;
+export type OriginMetric = "request" | "queued" | "retry" | BreakerTransition | OriginError;
 
 /** A transition of a breaker; `half-open` when its probe is sent. */
-export type BreakerChange = "breaker-opened" | "breaker-half-open" | "breaker-closed";
+export type BreakerTransition = "breaker-opened" | "breaker-half-open" | "breaker-closed";
 
 export interface OriginPorts<Body, Socket> {
   now(): EpochMillis;

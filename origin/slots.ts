@@ -1,19 +1,19 @@
 // Lets requests wait for the gate's decisions: a promise for each request, one timer for the queue, and a way to
-// cancel. It decides nothing itself. Invariant: an admitted request returns its turn exactly once.
+// cancel. It decides nothing itself. Invariant: an admitted request returns its slot exactly once.
 
 import { between, millis } from "../config/runtime/units.ts";
 import { Gate, type GateEvent, type GateLimits, type Share } from "./gate.ts";
 import type { CancelSignal, OriginPorts } from "./ports.ts";
 
-export type TurnOutcome =
-  /** `leave` returns the turn. */
+export type SlotOutcome =
+  /** `leave` returns the slot. */
   | { readonly kind: "admitted"; readonly leave: () => void }
   | { readonly kind: "cancelled" | "queue-full" | "queue-timeout" };
 
-export class Turns {
+export class Slots {
   readonly #gate: Gate;
   readonly #ports: Pick<OriginPorts<never, never>, "now" | "after" | "count">;
-  readonly #waiters = new Map<number, (decided: TurnOutcome["kind"]) => void>();
+  readonly #waiters = new Map<number, (decided: SlotOutcome["kind"]) => void>();
   #lastId = 0;
   #cancelWake: (() => void) | undefined;
 
@@ -30,16 +30,16 @@ export class Turns {
     return this.#gate.waiting;
   }
 
-  /** Changes the number of concurrent turns, which is at least 1. */
+  /** Changes the number of concurrent slots, which is at least 1. */
   limit(limit: number): void {
     this.#step({ kind: "limit", limit });
   }
 
   /**
-   * Waits for a turn, within all of the request's shares; a higher `rank` waits less. An admitted request must call
+   * Waits for a slot, within all of the request's shares; a higher `rank` waits less. An admitted request must call
    * `leave` once.
    */
-  take(signal: CancelSignal | undefined, rank = 0, shares: readonly Share[] = []): Promise<TurnOutcome> {
+  take(signal: CancelSignal | undefined, rank = 0, shares: readonly Share[] = []): Promise<SlotOutcome> {
     if (signal?.aborted) return Promise.resolve({ kind: "cancelled" });
     this.#lastId += 1;
     const id = this.#lastId;

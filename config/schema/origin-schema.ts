@@ -73,9 +73,9 @@ export const originSchema = z.strictObject({
     .optional(),
   /** The most concurrent requests per shield shard. An overloaded origin gets fewer. */
   maxConcurrent: z.int().min(1).max(256).default(96),
-  /** Requests queued for a turn, per shield shard; further ones are refused with 503. */
+  /** Requests queued for a slot, per shield shard; further ones are refused with 503. */
   maxQueued: z.int().min(0).max(10_000).default(1024),
-  /** How long a request may wait for a turn. By default it waits until the queue has not moved for ten seconds. */
+  /** How long a request may wait for a slot. By default it waits until the queue has not moved for ten seconds. */
   queueTimeoutSeconds: durationSeconds.optional(),
   /** Timeout for the origin's response head. It must exceed the site's long polls. */
   headerTimeoutSeconds: durationSeconds.default(90),

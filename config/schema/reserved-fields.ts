@@ -48,7 +48,7 @@ const asGatewaysRead = (name: string): string => name.replace(/[^0-9a-z]/g, "-")
  * Whether a client's field could be mistaken for `own`, a lower-case name that only Meridian may set: directly, or in
  * the spelling that gateways forward.
  */
-export const passesFor = (name: string, own: string): boolean => asGatewaysRead(name) === asGatewaysRead(own);
+export const readsAs = (name: string, own: string): boolean => asGatewaysRead(name) === asGatewaysRead(own);
 
 /**
  * Whether a field with this lower-case name identifies or locates a client, so that only Meridian may set it. A

@@ -4,7 +4,7 @@
 
 import { LIMITS } from "../limits.ts";
 import { originGroup } from "./origin-group.ts";
-import { passesFor } from "./reserved-fields.ts";
+import { readsAs } from "./reserved-fields.ts";
 import { placesOf, type Report } from "./rules.ts";
 import type { Config, Route } from "./schema.ts";
 
@@ -31,7 +31,7 @@ export function checkActions(route: Route, config: Config, report: Report): void
   for (const kind of ["set", "add"] as const) {
     for (const [name, value] of Object.entries(request?.[kind] ?? {})) {
       const lower = name.toLowerCase();
-      if (secrets.some((secret) => passesFor(lower, secret))) {
+      if (secrets.some((secret) => readsAs(lower, secret))) {
         report(`must not be ${lower}: it is the origin's secretHeader`, "request", kind, name);
       }
       const unkeyed = typeof value === "string" ? undefined : whyUnkeyed(route, value.client);

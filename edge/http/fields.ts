@@ -33,10 +33,10 @@ export class Fields implements Iterable<FieldLine> {
     return fields;
   }
 
-  /** A copy of the lines whose names pass. */
-  only(passes: (name: string) => boolean): Fields {
+  /** A copy of the lines whose names `keeps` accepts. */
+  only(keeps: (name: string) => boolean): Fields {
     const fields = new Fields();
-    fields.#lines = this.#lines.filter((line) => passes(line[0]));
+    fields.#lines = this.#lines.filter((line) => keeps(line[0]));
     return fields;
   }
 

@@ -49,8 +49,8 @@ export function conditionsOf(stored: Pick<StoredResponse, "fields">): Fields | u
 export function evaluateConditions(
   request: Fields,
   stored: Validated,
-): "pass" | "not-modified" | "precondition-failed" {
-  if (stored.status < 200 || stored.status >= 300) return "pass";
+): "proceed" | "not-modified" | "precondition-failed" {
+  if (stored.status < 200 || stored.status >= 300) return "proceed";
   const tag = stored.fields.get("etag");
   const ifMatch = request.get("if-match");
   if (ifMatch !== undefined) {
@@ -63,12 +63,12 @@ export function evaluateConditions(
     }
   }
   const ifNoneMatch = request.get("if-none-match");
-  if (ifNoneMatch !== undefined) return matches(ifNoneMatch, tag, equalsWeakly) ? "not-modified" : "pass";
+  if (ifNoneMatch !== undefined) return matches(ifNoneMatch, tag, equalsWeakly) ? "not-modified" : "proceed";
   const ifModifiedSince = parseHttpDate(request.get("if-modified-since"));
-  if (ifModifiedSince === undefined) return "pass";
+  if (ifModifiedSince === undefined) return "proceed";
   // Without Last-Modified, Date is used instead (RFC 9111 section 4.3.2).
   const modifiedAt = parseHttpDate(stored.fields.get("last-modified") ?? stored.fields.get("date"));
-  return modifiedAt !== undefined && modifiedAt <= ifModifiedSince ? "not-modified" : "pass";
+  return modifiedAt !== undefined && modifiedAt <= ifModifiedSince ? "not-modified" : "proceed";
 }
 
 function matches(value: string, tag: string | undefined, equals: (left: string, right: string) => boolean): boolean {
@@ -154,6 +154,8 @@ export function withoutOwnFields(request: Fields): Fields {
   return fields;
 }
 
-/** Names a response's version. A weak tag and a strong one with the same text name the same (RFC 9110 section 8.8.3.2). */
+/**
+ * Names a response's version. A weak tag and a strong one with the same text name the same (RFC 9110 section 8.8.3.2).
+ */
 export const versionOf = (fields: Fields): string | undefined =>
   fields.get("etag")?.replace(/^W\//, "") ?? fields.get("last-modified");

@@ -5,7 +5,7 @@ import { sleep } from "../../config/runtime/node/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 
 /** How late a timer may be that several requests share, before another request starts a new one. */
-export const SHARED_TIMER_LATE_MILLIS = 1_000;
+export const TIMER_LATE_MILLIS = 1_000;
 
 export interface Background {
   /** The region for which the request counts. */
@@ -31,7 +31,7 @@ export class BatchTimer {
    */
   start(now: number, waitUntil: (work: Promise<unknown>) => void, act: () => unknown): void {
     // The timer of a cancelled request never ends, so another one replaces it.
-    if (now < this.#endsAt + SHARED_TIMER_LATE_MILLIS) return;
+    if (now < this.#endsAt + TIMER_LATE_MILLIS) return;
     this.#endsAt = now + this.#delay;
     waitUntil(
       sleep(this.#delay).then(() => {

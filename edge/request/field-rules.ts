@@ -4,7 +4,7 @@
 // callers of `toOrigin` pass only those, and an unknown fact sets nothing.
 
 import type { Actions } from "../../config/schema/action-schema.ts";
-import { passesFor } from "../../config/schema/reserved-fields.ts";
+import { readsAs } from "../../config/schema/reserved-fields.ts";
 import { Fields } from "../http/fields.ts";
 import type { Device } from "./device.ts";
 
@@ -28,7 +28,7 @@ export function toOrigin(fields: Fields, rules: NonNullable<Actions["request"]>,
   for (const [name, value] of Object.entries(rules.set ?? {})) {
     const text = typeof value === "string" ? value : facts[value.client];
     // Also removes other spellings by the client, which gateways in front of an origin would read as the same field.
-    for (const [other] of [...fields]) if (passesFor(other, name.toLowerCase())) fields.delete(other);
+    for (const [other] of [...fields]) if (readsAs(other, name.toLowerCase())) fields.delete(other);
     if (text !== undefined) fields.set(name, text);
   }
   for (const [name, value] of Object.entries(rules.add ?? {})) {

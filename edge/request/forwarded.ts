@@ -125,8 +125,8 @@ function allFields(input: ForwardInput): Fields {
   if (extent === undefined && route.mode === "cache" && obeysSurrogateControl(route)) {
     fields.append("surrogate-capability", SURROGATE_CAPABILITY);
   }
-  const passed = request.get("cdn-loop")?.trim();
-  fields.append("cdn-loop", passed ? `${passed}, ${loop}` : loop);
+  const earlier = request.get("cdn-loop")?.trim();
+  fields.append("cdn-loop", earlier ? `${earlier}, ${loop}` : loop);
   fields.append("via", via(request.get("via")));
   const trace = request.get("traceparent");
   // It says more about the client's trace, and means nothing in another one (Trace Context section 3.3).
@@ -136,8 +136,8 @@ function allFields(input: ForwardInput): Fields {
 }
 
 /**
- * Cloudflare takes the `CF-Connecting-IP` of a Worker's request from this field (its documents, "HTTP headers"). Servers
- * behind Cloudflare read the visitor's address there.
+ * Cloudflare takes the `CF-Connecting-IP` of a Worker's request from this field (its documents, "HTTP headers").
+ * Servers behind Cloudflare read the visitor's address there.
  */
 const REAL_IP = "x-real-ip";
 

@@ -29,12 +29,12 @@ export class SpreadKeys {
   }
 
   /**
-   * `copies`: over how many shards besides the owner the owner wants requests to be spread; undefined if it does not
+   * `replicas`: over how many shards besides the owner the owner wants requests to be spread; undefined if it does not
    * say.
    */
-  learn(region: RegionId, ring: Ring, key: string, copies: number | undefined, now: EpochMillis): void {
-    if (copies === undefined) return;
-    const shards = [ring.owner(key), ...ring.successors(key, copies)];
+  learn(region: RegionId, ring: Ring, key: string, replicas: number | undefined, now: EpochMillis): void {
+    if (replicas === undefined) return;
+    const shards = [ring.owner(key), ...ring.successors(key, replicas)];
     const spread = { shards, until: addMillis(now, millis(SPREAD_MILLIS)) };
     setLatest(this.#spread, nameOf(region, key), spread, SPREAD_KEYS);
   }

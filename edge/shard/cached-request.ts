@@ -21,7 +21,7 @@ import { onlyIfCached } from "../http/reuse.ts";
 import { isOriginError } from "../http/store.ts";
 import { ttlOf } from "../http/terms.ts";
 import { SHARD_LIMITS } from "../limits.ts";
-import { type PrivateReason, standsForWhole, type Travel } from "../sharing/decision.ts";
+import { type PrivateReason, type SharingDecision, standsForWhole } from "../sharing/decision.ts";
 import { mayAnswer } from "../sharing/recipient.ts";
 import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
@@ -31,7 +31,7 @@ import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./ans
 import type { Relayed, Releaser } from "./answer/releaser.ts";
 import { withShare } from "./answer/share-grant.ts";
 import { type ErrorMadeFor, type FillResult, type Flight, isCurrent, withWholeBody } from "./fill/flight.ts";
-import { type Flights, type JoinedFlight, joinFailure, type Sharing } from "./fill/flights.ts";
+import { type FlightKind, type Flights, type JoinedFlight, joinFailure } from "./fill/flights.ts";
 import { fillForOthers } from "./fill/for-others.ts";
 import { applyHead } from "./fill/freshen-by-head.ts";
 import { lessonOfAnswer } from "./fill/learn.ts";
@@ -58,7 +58,7 @@ type RequestState =
 interface FillState {
   readonly at: "fill";
   readonly found: Found;
-  readonly sharing: Sharing;
+  readonly flightKind: FlightKind;
   /** Why the request is private, if that is known. */
   readonly privateBy?: PrivateReason;
 }
@@ -81,9 +81,9 @@ type Decision =
   /** `learned`: fields that select variants of this URL, as far as the response has shown. */
   | { readonly do: "retry"; readonly learned?: readonly string[] | undefined }
   /** The result was not for this request, which needs a fill of this kind unless a lookup finds a better way. */
-  | { readonly do: "retry-as"; readonly sharing: Sharing; readonly failedFor?: string }
+  | { readonly do: "retry-as"; readonly flightKind: FlightKind; readonly failedFor?: string }
   /** The result is a shared response that does not suit this visitor. */
-  | { readonly do: "travel"; readonly travel: Travel }
+  | { readonly do: "redecide"; readonly sharing: SharingDecision }
   | { readonly do: "fail"; readonly failure: UpstreamFailure };
 
 export interface CacheParts {
@@ -102,7 +102,7 @@ export class CachedRequest {
   readonly #signal: CancelSignal | undefined;
   #request: ShardRequest;
   /** The kind of its next fill, if an earlier one has decided that. */
-  #sharing: Sharing | undefined;
+  #nextKind: FlightKind | undefined;
   #scoutsLeft: number = SCOUT_WAITS;
   #learned: readonly string[] = [];
   /** The fields that selected the variant at the last lookup. */
@@ -156,12 +156,12 @@ export class CachedRequest {
   #look(): RequestState {
     const shardRequest = this.#request;
     const { ports, judge, flights } = this.#parts;
-    const { found, travel, vary } = judge.plan(shardRequest);
+    const { found, sharing, vary } = judge.plan(shardRequest);
     this.#vary = ports.store.varyOf(shardRequest.key) ?? [];
     this.#joinableAt = ports.now();
     this.#learned = [...new Set([...this.#learned, ...vary])];
     if (found.kind !== "entry" || !answersFromPart(shardRequest.request, found.entry))
-      return this.#toFill(travel, found);
+      return this.#toFill(sharing, found);
     const { entry, reuse } = found;
     // mutant: hits-while-the-lease-is-pending
     if (this.#isPending && (reuse.kind === "fresh" || reuse.kind === "stale-while-revalidate")) {
@@ -176,7 +176,7 @@ export class CachedRequest {
         return this.#stale(entry, "refreshing", reuse.ttl);
       case "revalidate":
       case "unusable":
-        return this.#toFill(travel, found);
+        return this.#toFill(sharing, found);
     }
   }
 
@@ -208,22 +208,23 @@ export class CachedRequest {
     return this.#attemptsLeft === 0 ? this.#fail(FAILURES.alwaysPurged) : LOOK;
   }
 
-  /** The fill for a request that travels this way. */
-  #toFill(travel: Travel, found: Found): FillState {
+  /** The kind of flight for a request, by the decision on sharing and by what its earlier flights have shown. */
+  #toFill(sharing: SharingDecision, found: Found): FillState {
     const shardRequest = this.#request;
-    const as = (sharing: Sharing): FillState => ({ at: "fill", found, sharing });
-    if (travel.kind === "private") return { ...as("whole"), privateBy: travel.reason };
-    if (this.#sharing === "whole" || this.#parts.judge.passes(shardRequest, this.#learned)) return as("whole");
-    if (travel.kind === "scout" && this.#sharing === undefined) {
+    const as = (flightKind: FlightKind): FillState => ({ at: "fill", found, flightKind });
+    if (sharing.kind === "private") return { ...as("own-request"), privateBy: sharing.reason };
+    if (this.#nextKind === "own-request" || this.#parts.judge.passes(shardRequest, this.#learned))
+      return as("own-request");
+    if (sharing.kind === "scout" && this.#nextKind === undefined) {
       this.#scoutsLeft -= 1;
       // The response to a HEAD shows nothing that others could wait for.
-      return as(this.#scoutsLeft < 0 || shardRequest.request.method === "HEAD" ? "whole" : "scout");
+      return as(this.#scoutsLeft < 0 || shardRequest.request.method === "HEAD" ? "own-request" : "scout");
     }
-    return as(this.#sharing === "alone" || shardRequest.personal || this.#changed > 1 ? "alone" : "shared");
+    return as(this.#nextKind === "own-fill" || shardRequest.personal || this.#changed > 1 ? "own-fill" : "shared-fill");
   }
 
   /** Joins a fill, or begins one, and waits for the header of its response. */
-  async #fill({ found, sharing, privateBy }: FillState): Promise<RequestState> {
+  async #fill({ found, flightKind, privateBy }: FillState): Promise<RequestState> {
     const { ports, judge, flights, releaser } = this.#parts;
     const shardRequest = this.#request;
     const { fields, context } = shardRequest.request;
@@ -240,9 +241,9 @@ export class CachedRequest {
     if (left === 0) return this.#staleOrFail(found, FAILURES.tooLate, "late");
     const joined = flights.joinOrBegin(withDemand(shardRequest, { uses: usesOf(found), waits: true }), {
       confirm: judge.entryToConfirm(shardRequest, found),
-      sharing,
+      flightKind,
       learned: this.#learned,
-      how: howToFill(shardRequest, found, sharing === "shared" ? "shared" : "alone", this.#changed),
+      how: howToFill(shardRequest, found, flightKind === "shared-fill" ? "shared-fill" : "own-fill", this.#changed),
     });
     if (joined === undefined) return this.#staleOrFail(found, joinFailure(shardRequest));
     const mayLeaveEarly = joined.flight.shared && left > STALE_AFTER_MILLIS && this.#mayServeStale(found);
@@ -328,12 +329,12 @@ export class CachedRequest {
         return joined.flight.isWhole && !joined.isLeader ? LOOK : this.#lookAgain();
       case "retry-as":
         discardUnused(outcome);
-        this.#sharing = decision.sharing;
+        this.#nextKind = decision.flightKind;
         this.#failedFor = decision.failedFor ?? this.#failedFor;
         return LOOK;
-      case "travel":
-        this.#sharing = undefined;
-        return this.#toFill(decision.travel, { kind: "miss", reason: "vary-miss" });
+      case "redecide":
+        this.#nextKind = undefined;
+        return this.#toFill(decision.sharing, { kind: "miss", reason: "vary-miss" });
       case "fail":
         discardUnused(outcome);
         if (!isForAll || result?.kind !== "failed" || result.failure !== decision.failure)
@@ -364,8 +365,8 @@ export class CachedRequest {
       if (!judge.mayRelease(shardRequest, result)) return { do: "retry", learned: result.vary };
       // The next tier has judged a whole request itself.
       if (joined.isLeader && joined.flight.isWhole) return { do: "release", result };
-      const travel = judge.travel(shardRequest, result.entry);
-      return travel.kind === "stored" ? { do: "release", result } : { do: "travel", travel };
+      const sharing = judge.decideSharing(shardRequest, result.entry);
+      return sharing.kind === "stored" ? { do: "release", result } : { do: "redecide", sharing };
     }
     const error = errorOf(result);
     if (error !== undefined && this.#mayServeStale(found)) {
@@ -373,7 +374,8 @@ export class CachedRequest {
     }
     if (result === undefined) return { do: "fail", failure: FAILURES.tooLate };
     // A scout's own input may have caused its error. One shared fill spares a failing origin a request for each client.
-    if (error !== undefined && joined.flight.isWhole && !joined.isLeader) return { do: "retry-as", sharing: "shared" };
+    if (error !== undefined && joined.flight.isWhole && !joined.isLeader)
+      return { do: "retry-as", flightKind: "shared-fill" };
     if (result.kind === "failed") return { do: "fail", failure: result.failure };
     if (judge.isPurgedRelay(shardRequest, result)) return { do: "retry" };
     return this.#decideUnstored(joined, result);
@@ -391,8 +393,8 @@ export class CachedRequest {
     // mutant: fill-as-own-response
     const isEnough = standsForWhole(answer, visitor);
     if (madeFor !== undefined) {
-      const travel = this.#parts.judge.travel(shardRequest, undefined);
-      if (travel.kind === "private" && !isEnough) return { do: "travel", travel };
+      const sharing = this.#parts.judge.decideSharing(shardRequest, undefined);
+      if (sharing.kind === "private" && !isEnough) return { do: "redecide", sharing };
       return this.#insteadOfError(joined, result, madeFor) ?? relay;
     }
     // A HEAD or a part that all may have is only fetched separately.
@@ -402,7 +404,7 @@ export class CachedRequest {
     // If the response was for one client only because of a field it varies by, this request may not have that field.
     if (vary !== undefined) return { do: "retry", learned: vary };
     const staysFill = isForAll || isOfRange || visitor.isFill || (isError && isEnough);
-    return { do: "retry-as", sharing: staysFill ? "alone" : "whole" };
+    return { do: "retry-as", flightKind: staysFill ? "own-fill" : "own-request" };
   }
 
   /** What a request does that must not take a shared fill's error; undefined if the error is its own too. */
@@ -411,14 +413,14 @@ export class CachedRequest {
     // mutant: errors-for-all-waiters
     const verdict = mayAnswer(answer, visitor, { asked: request.fields, madeFor });
     if (verdict === "other-variant") return { do: "retry", learned: madeFor.vary };
-    if (verdict !== "yes") return { do: "retry-as", sharing: "whole" };
+    if (verdict !== "yes") return { do: "retry-as", flightKind: "own-request" };
     const { sender } = madeFor;
     if (sender === undefined || isLeader) return undefined;
     // Rate limits go by the client's address, and say so in no `Vary`. So the waiting requests share one more fill. Its
     // error is for all of them, unless the same client has caused it again.
     const isRepeated = this.#failedFor !== undefined && (this.#failedFor !== sender || sender === senderOf(request));
     // mutant: one-clients-error-for-all
-    if (!isRepeated) return { do: "retry-as", sharing: "shared", failedFor: sender };
+    if (!isRepeated) return { do: "retry-as", flightKind: "shared-fill", failedFor: sender };
     return undefined;
   }
 

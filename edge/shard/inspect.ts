@@ -96,10 +96,10 @@ export function inspect(
 /** The same decisions as those of a request (cached-request.ts), in the same order. */
 function whyWhole(judge: Judge, shardRequest: ShardRequest, own: Entry | undefined): string | undefined {
   const usable = own !== undefined && judge.entryVerdict(own) !== "hard" ? own : undefined;
-  const { travel, vary } = judge.planWith(shardRequest, usable);
-  if (travel.kind === "private") return travel.reason;
-  if (travel.kind !== "stored" && judge.passes(shardRequest, vary)) return "vary-withheld";
-  return travel.kind === "scout" ? "scout" : undefined;
+  const { sharing, vary } = judge.planWith(shardRequest, usable);
+  if (sharing.kind === "private") return sharing.reason;
+  if (sharing.kind !== "stored" && judge.passes(shardRequest, vary)) return "vary-withheld";
+  return sharing.kind === "scout" ? "scout" : undefined;
 }
 
 function lookupOf(judge: Judge, shardRequest: ShardRequest, entry: Entry): Lookup {

@@ -55,11 +55,11 @@ export function entriesOfIsolate({ memoryMiB }: Config): EntryStore {
 }
 
 export function inIsolate(region: RegionId, compiled: Config): InIsolate {
-  let shared = byRegion.get(region);
-  if (shared === undefined) {
+  let isolate = byRegion.get(region);
+  if (isolate === undefined) {
     const versions = new KnownVersions(compiled, () => purges.respell());
     const purges = new PurgeSet(versions.canonicalUrls);
-    shared = {
+    isolate = {
       knowledge: new IsolateKnowledge(purges),
       versions,
       shards: new Map(),
@@ -67,9 +67,9 @@ export function inIsolate(region: RegionId, compiled: Config): InIsolate {
       observed: new Observed(),
       folds: undefined,
     };
-    byRegion.set(region, shared);
+    byRegion.set(region, isolate);
   }
-  return shared;
+  return isolate;
 }
 
 /** Under this key a shard stores the name of the isolate in which it started last. */
@@ -81,21 +81,21 @@ const LAST_ISOLATE = "isolate";
  * predictions are dropped. Purges, leases and versions stay: they come from the hub, and are valid only under a lease.
  * A row is written only for a change of isolate.
  */
-export function dropIfMoved(name: string, stored: Pick<SyncKvStorage, "get" | "put">, shared: InIsolate): void {
+export function dropIfMoved(name: string, stored: Pick<SyncKvStorage, "get" | "put">, isolate: InIsolate): void {
   const last = stored.get<string>(LAST_ISOLATE);
   if (last === isolateName()) return;
   stored.put(LAST_ISOLATE, isolateName());
-  if (last !== undefined) shared.permits.assumeCopies();
-  if (![...shared.shards.values()].includes(name)) return;
+  if (last !== undefined) isolate.permits.assumeCopies();
+  if (![...isolate.shards.values()].includes(name)) return;
   entries?.deleteWhere(name, () => true);
   predictor.clear();
 }
 
 /** Counts the purges that were folded since the last call. */
-export function countFolds(region: RegionId, shared: InIsolate): void {
-  const { folds } = shared.knowledge.purges;
+export function countFolds(region: RegionId, isolate: InIsolate): void {
+  const { folds } = isolate.knowledge.purges;
   for (const into of LABEL_VALUES.into) {
-    shardTally(region).count("meridian_purge_folds_total", { into }, folds[into] - (shared.folds?.[into] ?? 0));
+    shardTally(region).count("meridian_purge_folds_total", { into }, folds[into] - (isolate.folds?.[into] ?? 0));
   }
-  shared.folds = folds;
+  isolate.folds = folds;
 }

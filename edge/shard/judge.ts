@@ -11,7 +11,7 @@ import { Fields } from "../http/fields.ts";
 import { decideReuse, type Reuse } from "../http/reuse.ts";
 import { tagsOf } from "../http/tags.ts";
 import { learnable, passedFor, selectingNames } from "../request/withheld.ts";
-import { decideTravel, type Travel } from "../sharing/decision.ts";
+import { decideSharing, type SharingDecision } from "../sharing/decision.ts";
 import { mayAnswer } from "../sharing/recipient.ts";
 import type { Entry } from "../store/entry.ts";
 import type { TierRequest } from "../tier/tier.ts";
@@ -35,9 +35,9 @@ export interface JudgePorts {
   readonly now: () => EpochMillis;
 }
 
-/** How a request travels. `found` is an entry only if that may answer the request, now or after its revalidation. */
-export interface TravelPlan {
-  readonly travel: Travel;
+/** What a request may share. `found` is an entry only if that may answer the request, now or after its revalidation. */
+export interface LookupPlan {
+  readonly sharing: SharingDecision;
   readonly found: Found;
   /** The fields that are expected to select variants of its URL. */
   readonly vary: readonly string[];
@@ -69,16 +69,16 @@ export class Judge {
     return trustOf(leaseState, route, request.context.tier, this.#ports.now());
   }
 
-  /** Looks a request up, and decides how it travels. */
-  plan(shardRequest: ShardRequest): TravelPlan {
+  /** Looks a request up, and decides what it may share. */
+  plan(shardRequest: ShardRequest): LookupPlan {
     const found = this.look(shardRequest);
-    const { travel, vary } = this.planWith(shardRequest, found.kind === "entry" ? found.entry : undefined);
-    const isUnsuited = found.kind === "entry" && travel.kind !== "stored";
-    return { travel, vary, found: isUnsuited ? { kind: "miss", reason: "vary-miss" } : found };
+    const { sharing, vary } = this.planWith(shardRequest, found.kind === "entry" ? found.entry : undefined);
+    const isUnsuited = found.kind === "entry" && sharing.kind !== "stored";
+    return { sharing, vary, found: isUnsuited ? { kind: "miss", reason: "vary-miss" } : found };
   }
 
   /** The plan for a request whose lookup finds `stored`. An explanation uses it without counting as a lookup. */
-  planWith(shardRequest: ShardRequest, stored: Entry | undefined): Omit<TravelPlan, "found"> {
+  planWith(shardRequest: ShardRequest, stored: Entry | undefined): Omit<LookupPlan, "found"> {
     const { store, predictor, knowledge, now } = this.#ports;
     const { key, route, visitor, policy } = shardRequest;
     const prediction = predictor.predict(shardRequest, knowledge.purges, now());
@@ -86,14 +86,14 @@ export class Judge {
     // A bucket has named Origin only in its response to a request that had one, which no fill has had yet.
     const isOtherVariant =
       visitor.isCrossOrigin && learnable(route, vary).includes("origin") && !store.varyOf(key)?.includes("origin");
-    return { travel: decideTravel(visitor, isOtherVariant ? undefined : stored, prediction, policy), vary };
+    return { sharing: decideSharing(visitor, isOtherVariant ? undefined : stored, prediction, policy), vary };
   }
 
-  /** How a request travels if `entry` is the response for its key and variant, stored or still arriving. */
-  travel(shardRequest: ShardRequest, entry: Entry | undefined): Travel {
+  /** What a request may share if `entry` is the response for its key and variant, stored or still arriving. */
+  decideSharing(shardRequest: ShardRequest, entry: Entry | undefined): SharingDecision {
     const { predictor, knowledge, now } = this.#ports;
     const { visitor, policy } = shardRequest;
-    return decideTravel(visitor, entry, predictor.predict(shardRequest, knowledge.purges, now()), policy);
+    return decideSharing(visitor, entry, predictor.predict(shardRequest, knowledge.purges, now()), policy);
   }
 
   /** Looks up what is stored for a request, and how it may be used. */
@@ -141,7 +141,7 @@ export class Judge {
     if (this.isOutdated(shardRequest, result)) return false;
     if (result.spool !== undefined && !result.spool.joinable) return false;
     if (!answersFromPart(shardRequest.request, result.entry)) return false;
-    // Another variant needs another fill. After any other mismatch, `travel` says how the request goes on.
+    // Another variant needs another fill. After any other mismatch, `decideSharing` says how the request goes on.
     const pairing = { asked: shardRequest.request.fields, madeFor: result };
     return mayAnswer(result.entry.response, shardRequest.visitor, pairing) !== "other-variant";
   }

@@ -111,7 +111,7 @@ export class ShardCore {
     signal?: CancelSignal,
     known: Pick<Knowledge, "changes"> = this.#ports.knowledge,
   ): Promise<TierResponse | BehindResponse> {
-    // The beginning of an upload is held while the request waits for its turn at the origin.
+    // The beginning of an upload is held while the request waits for a slot at the origin.
     const content = request.upload === undefined ? (request.content?.byteLength ?? 0) : LIMITS.uploadHeadBytes;
     const held = REQUEST_BYTES + content;
     this.#ports.hold(held);

@@ -75,7 +75,7 @@ export class Shard extends NodeObject {
   readonly #region: RegionId;
   readonly #index: number;
   readonly #entries: EntryStore;
-  readonly #shared: ReturnType<typeof inIsolate>;
+  readonly #isolate: ReturnType<typeof inIsolate>;
   readonly #knowledge: Knowledge;
   readonly #recall: CopyRecall;
   readonly #shelf: ShelfShell | undefined;
@@ -97,10 +97,10 @@ export class Shard extends NodeObject {
     this.#region = region;
     this.#index = index;
     this.#entries = entriesOfIsolate(config);
-    this.#shared = inIsolate(region, config);
-    dropIfMoved(this.#name, ctx.storage.kv, this.#shared);
-    this.#shared.shards.set(index, this.#name);
-    const { knowledge, permits, versions: known } = this.#shared;
+    this.#isolate = inIsolate(region, config);
+    dropIfMoved(this.#name, ctx.storage.kv, this.#isolate);
+    this.#isolate.shards.set(index, this.#name);
+    const { knowledge, permits, versions: known } = this.#isolate;
     const after = this.after;
     this.#knowledge = new Knowledge(
       (...asked) => askHub({ env, region, shard: index, after, appliesIn: this.#knowledge.appliesIn }, ...asked),
@@ -164,7 +164,7 @@ export class Shard extends NodeObject {
         return this.#held(request);
       case "/dry-run": {
         const { scopes } = await request.json<{ scopes: Scope[] }>();
-        const { canonicalUrls } = this.#shared.versions;
+        const { canonicalUrls } = this.#isolate.versions;
         return Response.json(dryRun(scopes, this.#entries.of(this.#name), this.#knowledge.purges, canonicalUrls));
       }
       case "/inspect":
@@ -175,13 +175,13 @@ export class Shard extends NodeObject {
         return Response.json(collected(this.#region, await request.json()));
       case "/watch": {
         const watch = await request.json<TailWatch>();
-        this.#shared.observed.listen(watch, now());
+        this.#isolate.observed.listen(watch, now());
         // The edge may be in the same isolate, as it always is in the local run.
         learnWatch(this.#region, watch);
         return new Response(null, { status: 204 });
       }
       case "/trace":
-        return Response.json(this.#shared.observed.find(await request.json()));
+        return Response.json(this.#isolate.observed.find(await request.json()));
       case "/connections":
         return this.#probe.answer();
       case "/alive":
@@ -221,12 +221,12 @@ export class Shard extends NodeObject {
       lease,
       drained,
       version: this.#versions.newsFor(request),
-      watch: this.#shared.observed.watch(now()),
+      watch: this.#isolate.observed.watch(now()),
     };
   }
 
   #apply(news: ApplyRequest): ApplyResponse {
-    const parts = { name: this.#name, entries: this.#entries, knowledge: this.#knowledge, shared: this.#shared };
+    const parts = { name: this.#name, entries: this.#entries, knowledge: this.#knowledge, isolate: this.#isolate };
     const answer = applyPurges(parts, news);
     if (news.versions !== undefined) this.ctx.waitUntil(this.#versions.takeOver());
     return answer;
@@ -248,7 +248,7 @@ export class Shard extends NodeObject {
       if (answer.facts.head !== undefined && !takesHead(tierRequest.context)) return ofOtherRelease();
       const version = this.#versions.newsFor(tierRequest.context);
       const told = version === undefined ? answer : { ...answer, facts: { ...answer.facts, version } };
-      return toNodeResponse(this.#shared.observed.released(tierRequest, told, now()));
+      return toNodeResponse(this.#isolate.observed.released(tierRequest, told, now()));
     } catch (cause) {
       // A tier that throws looks lost, so the request would be tried in other regions and reach the origin each time.
       const { method, context } = tierRequest;
@@ -286,7 +286,7 @@ export class Shard extends NodeObject {
 
   /** Deletes what has changed, under whichever version it was stored. */
   #forget({ urls, ...rest }: Change): Promise<EdgesBefore> {
-    const everyUrl = [...new Set(urls.flatMap((url) => [url, ...this.#shared.versions.otherUrls(url)]))];
+    const everyUrl = [...new Set(urls.flatMap((url) => [url, ...this.#isolate.versions.otherUrls(url)]))];
     const change = { ...rest, urls: everyUrl };
     return this.#recall.change(change, () =>
       this.#versions.all.map(({ core, upstream }) => {
@@ -319,7 +319,7 @@ export class Shard extends NodeObject {
     tally.set("meridian_shard_entries", { shard }, entries);
     tally.set("meridian_shard_bytes", { shard }, bytes);
     this.#shelf?.count(tally, shard);
-    countFolds(this.#region, this.#shared);
+    countFolds(this.#region, this.#isolate);
     instances.check(now());
     this.#announce();
   }
@@ -343,16 +343,16 @@ interface ApplyingShard {
   readonly name: string;
   readonly entries: EntryStore;
   readonly knowledge: Knowledge;
-  readonly shared: ReturnType<typeof inIsolate>;
+  readonly isolate: ReturnType<typeof inIsolate>;
 }
 
-function applyPurges({ name, entries, knowledge, shared }: ApplyingShard, news: ApplyRequest): ApplyResponse {
+function applyPurges({ name, entries, knowledge, isolate }: ApplyingShard, news: ApplyRequest): ApplyResponse {
   const { version } = knowledge.purges;
   const count = (of: string): number =>
-    countPurged(news, entries.of(of), knowledge.purges, shared.versions.canonicalUrls);
+    countPurged(news, entries.of(of), knowledge.purges, isolate.versions.canonicalUrls);
   // For each of the region's shards in this isolate.
   const counted =
-    news.count === true ? [...shared.shards].map(([shard, of]) => [shard, count(of)] as const) : undefined;
+    news.count === true ? [...isolate.shards].map(([shard, of]) => [shard, count(of)] as const) : undefined;
   knowledge.apply(news);
   // If another shard of this isolate applied the purge first, that one has counted for all that had entries.
   const isFirst = knowledge.purges.version !== version;

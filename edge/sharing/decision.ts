@@ -1,8 +1,9 @@
-// How a request on a cached route travels, and who may share its response. docs/caching.md shows it as a table.
+// What a request on a cached route may share, and who may share its response. docs/caching.md shows it as a table.
 // Two rules pull against each other. A shared response must be made from the key alone, or one client could poison the
 // cache. A private response must be made from the whole request, or the site would behave differently. Only a response
 // shows which of the two a URL has. So the first request for an unknown URL goes whole, as a *scout*, and its response
-// decides how the others travel. A wrong prediction costs a request. It never lets a response reach the wrong client.
+// decides what the others may share. A wrong prediction costs a request. It never lets a response reach the wrong
+// client.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { equalsWeakly } from "../http/entity-tag.ts";
@@ -21,7 +22,8 @@ import type { VisitorFacts } from "./visitor.ts";
 /** Why a visitor gets a response of their own; these words appear in `Cache-Status` details. */
 export type PrivateReason = StoreRefusal | "bypass-cookie" | "cross-origin" | "parameters" | "fill-fails";
 
-export type Travel =
+/** What a visitor may share with others. The shard decides that after its lookup. */
+export type SharingDecision =
   /** The stored response answers. If it is stale, a shared fill renews it. */
   | { readonly kind: "stored" }
   /** It joins a shared fill, or begins one. */
@@ -49,37 +51,37 @@ export interface SharedResponse {
   readonly storedAt: EpochMillis;
 }
 
-const STORED: Travel = { kind: "stored" };
-const FILL: Travel = { kind: "fill" };
-const SCOUT: Travel = { kind: "scout" };
-const alone = (reason: PrivateReason): Travel => ({ kind: "private", reason });
+const STORED: SharingDecision = { kind: "stored" };
+const FILL: SharingDecision = { kind: "fill" };
+const SCOUT: SharingDecision = { kind: "scout" };
+const own = (reason: PrivateReason): SharingDecision => ({ kind: "private", reason });
 
-/** How a request travels, by what is stored for its key and variant, and by what is known of its URL. */
-export function decideTravel(
+/** What a request may share, by what is stored for its key and variant, and by what is known of its URL. */
+export function decideSharing(
   visitor: VisitorFacts,
   stored: SharedResponse | undefined,
   { isShareable, privateBy, sample }: Prediction,
   policy: Policy,
-): Travel {
+): SharingDecision {
   const { wants, unkeyed, isCrossOrigin, isFill, isTrusted } = visitor;
-  if (isOwnPage(visitor)) return alone("bypass-cookie");
+  if (isOwnPage(visitor)) return own("bypass-cookie");
   const objection = stored && objectionTo(stored.response, visitor, policy);
   // A response that answers no second request counts as absent. Releases up to 0.4.0 have stored such responses.
   if (stored !== undefined && objection !== "vary") {
-    if (objection !== undefined) return alone(objection);
+    if (objection !== undefined) return own(objection);
     const doubt = isFill ? undefined : doubtAbout(stored.response, visitor);
     if (doubt === undefined) return STORED;
     if (sample !== undefined && resembles(stored.response, sample.outline, visitor)) return STORED;
-    if (privateBy !== undefined) return alone(privateBy);
+    if (privateBy !== undefined) return own(privateBy);
     // An older sample may differ only because the content has changed.
-    return sample === undefined || sample.at < stored.storedAt ? SCOUT : alone(doubt);
+    return sample === undefined || sample.at < stored.storedAt ? SCOUT : own(doubt);
   }
   if (isFill) return FILL;
-  if (privateBy !== undefined) return alone(privateBy);
+  if (privateBy !== undefined) return own(privateBy);
   const needsSample = isLoggedIn(visitor) && !asksForFile(visitor);
   if (isShareable && (sample !== undefined || !needsSample)) return FILL;
   // An event stream never ends, so no request may wait for it.
-  if (wants === "events") return alone("event-stream");
+  if (wants === "events") return own("event-stream");
   const isAnonymousFile = wants === "file" && unkeyed === "usual" && !isCrossOrigin;
   // mutant: no-scouts
   return unkeyed === "nothing" || isAnonymousFile || isTrusted ? FILL : SCOUT;

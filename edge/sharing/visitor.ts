@@ -1,4 +1,4 @@
-// The facts about a request that decide how it travels (decision.ts): what it asks for, and what a shared fill would
+// The facts about a request that decide what it may share (decision.ts): what it asks for, and what a shared fill would
 // withhold from the origin. Every tier derives the same facts from the same request.
 
 import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
@@ -29,7 +29,9 @@ export interface VisitorFacts {
   readonly hasOwnCookie: boolean;
   /** The names of its fields that are removed from shared fills as credentials. */
   readonly credentials: readonly string[];
-  /** The fields in which Meridian tells the origin about this visitor, beyond the key. They depend on the route alone. */
+  /**
+   * The fields in which Meridian tells the origin about this visitor, beyond the key. They depend on the route alone.
+   */
   readonly clientFields: readonly string[];
   /** Whether shared fills have these fields too (`forward: "all"`). */
   readonly isForwarded: boolean;

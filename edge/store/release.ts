@@ -105,7 +105,7 @@ export function answerFrom(request: Selecting, stored: StoredResponse, body: Bod
       return bodiless(304, notModifiedFields(stored.fields), body);
     case "precondition-failed":
       return bodiless(412, new Fields(), body);
-    case "pass":
+    case "proceed":
       return selectContent(request, stored, body);
   }
 }

@@ -10,7 +10,7 @@ import { epochMillis, millis } from "../../config/runtime/units.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";
 import { countFailure, countReply, countTransition } from "../../origin/count.ts";
-import { askInTurn, type Tried } from "../../origin/failover.ts";
+import { askWithFailover, type Tried } from "../../origin/failover.ts";
 import { FAILURES } from "../../origin/failure.ts";
 import type { WorkerOriginClient } from "../../origin/fetch.worker.ts";
 import type { OriginCheck, OriginMetric, OriginRequest } from "../../origin/ports.ts";
@@ -53,7 +53,7 @@ export async function askOrigin(request: UpstreamRequest, route: Route, access: 
   return answer;
 }
 
-/** Sends a copy of a safe request to an origin that is being tried out, unless that one is busy. */
+/** Sends a safe request also to an origin that is being tried out, unless that one is busy. */
 function sendShadow(
   shadow: NonNullable<Origin["shadow"]>,
   status: number,
@@ -66,9 +66,9 @@ function sendShadow(
   const isSafe = (method === "GET" || method === "HEAD") && !fields.has("upgrade");
   if (!isSafe || !isShadowed(shadow, context.requestId)) return;
   if (!hasRoomFor(access.clientOf(origin).state, context.tier)) return;
-  const copy = { ...request, signal: undefined, context: { ...context, demand: { uses: 0, waits: false } } };
+  const mirrored = { ...request, signal: undefined, context: { ...context, demand: { uses: 0, waits: false } } };
   const compare = async (): Promise<void> => {
-    const { answer } = await attempt(origin, copy, route, access);
+    const { answer } = await attempt(origin, mirrored, route, access);
     access.tally.count("meridian_shadow_requests_total", { origin, compared: compareStatus(status, answer) });
     discardAnswer(answer);
   };
@@ -93,7 +93,7 @@ async function askSite(
       : resendable(upload as ReadableStream<Uint8Array>, request.fields.get("content-length"));
   const whole = (): UpstreamRequest => (reopen === undefined ? request : { ...request, upload: reopen() });
   const isSafe = upload === undefined && (method === "GET" || method === "HEAD");
-  const { answer, by } = await askInTurn(
+  const { answer, by } = await askWithFailover(
     names.map((name) => ({
       name,
       readiness: () => clientOf(name).readiness,

@@ -31,9 +31,9 @@ export function rankOf(demand: Demand | undefined): number {
 }
 
 /**
- * The client whose share of the origin's turns a fill uses: the one that began it, by address or IPv6 /64; none for a
+ * The client whose share of the origin's slots a fill uses: the one that began it, by address or IPv6 /64; none for a
  * refresh. Loopback addresses do not count as clients. All clients of a local run have one, so they would share a
- * single turn and leave the others idle.
+ * single slot and leave the others idle.
  */
 export function clientToCharge({ client, demand }: Pick<RequestContext, "client" | "demand">): string | undefined {
   const { address } = client;

@@ -2,7 +2,7 @@
 // `balance` are ordered by weighted rendezvous hashing of a key: equal keys have equal orders, and if an origin is
 // added, removed or failing, only its own share of the keys moves. Backups follow in the configured order. **Decided: a
 // shared fill goes by its cache key.** Revalidations and segments then reach the origin that sent the entity tag,
-// although copies of a site often differ in their tags. The cache key itself does not depend on the origin.
+// although mirrors of a site often differ in their tags. The cache key itself does not depend on the origin.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import { clientNetwork } from "../../config/runtime/world/ip-network.ts";

@@ -17,7 +17,7 @@ const MOST_SHADOWS = 1;
 export const isShadowed = ({ percent }: NonNullable<Origin["shadow"]>, requestId: string): boolean =>
   hash32(requestId, SEED) / 2 ** 32 < percent / 100;
 
-/** Whether the shadow's origin takes another copy at once. What would have to wait is dropped. */
+/** Whether the shadow's origin takes another request at once. What would have to wait is dropped. */
 export const hasRoomFor = ({ running, limit }: Pick<OriginState, "running" | "limit">, tier: Tier): boolean =>
   running < (tier === "edge" ? limit : Math.min(limit, MOST_SHADOWS));
 
@@ -33,5 +33,5 @@ export function compareStatus(own: number, shadow: UpstreamResult): "same" | "di
   return wholeStatus(own) === wholeStatus(shadow.status) ? "same" : "different";
 }
 
-/** The status for the whole response: 200 for a part of it (206), and for the client's own copy (304). */
+/** The status for the whole response: 200 for a part of it (206), and for the client's cached one (304). */
 export const wholeStatus = (status: number): number => (status === 206 || status === 304 ? 200 : status);

@@ -9,7 +9,7 @@ import Table from "cli-table3";
 import { seconds, toMillis } from "../../config/runtime/units.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { OriginClient } from "../../origin/origin.ts";
-import { Turns } from "../../origin/slots.ts";
+import { Slots } from "../../origin/slots.ts";
 import { answer, type Received, World } from "../origin/world.ts";
 import { quantile } from "./ratios.ts";
 
@@ -72,16 +72,16 @@ async function run(kind: "adaptive" | "fixed"): Promise<Phase[]> {
   const origin = originSchema.parse({ url: "http://shop.example", maxConcurrent, queueTimeoutSeconds });
   const client = new OriginClient("shop", origin, world.ports);
   const { maxQueued } = origin;
-  const turns = new Turns(
+  const slots = new Slots(
     { maxConcurrent, maxQueued, queueTimeout: toMillis(seconds(queueTimeoutSeconds)) },
     world.ports,
   );
   /** A client without the limit that follows latency. */
   const plain = async (path: string): Promise<boolean> => {
-    const turn = await turns.take(undefined);
-    if (turn.kind !== "admitted") return false;
+    const slot = await slots.take(undefined);
+    if (slot.kind !== "admitted") return false;
     await world.ports.send({ method: "GET", path, fields: [] }).reply;
-    turn.leave();
+    slot.leave();
     return true;
   };
   const random = randomly(7);

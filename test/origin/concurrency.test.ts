@@ -73,7 +73,7 @@ describe("an overloaded origin", () => {
     expect(await site.run(5, 100, () => 100)).toMatchObject({ failed: 0, leastLimit: MOST });
   });
 
-  test("is not blocked by long polls that take all turns of the lowered limit", async () => {
+  test("is not blocked by long polls that take all slots of the lowered limit", async () => {
     const site = new LoadedSite(pool(8));
     site.ask(600, 100);
     expect((await site.run(8)).leastLimit).toBe(4);

@@ -23,7 +23,7 @@ function setUp() {
   return { world, client, ask };
 }
 
-test("a response below the minimum rate returns its turn, once, and continues", async () => {
+test("a response below the minimum rate returns its slot, once, and continues", async () => {
   const { world, client, ask } = setUp();
   const slow = await ask();
   expect(client.state.running).toBe(1);
@@ -58,7 +58,7 @@ test("one slow response too many is aborted, and another may continue once one h
 test.each([
   ["event streams", {}, [["content-type", "text/event-stream"]]],
   ["answers that pass to one client", { holdSlot: "header" }, []],
-] as const)("%s keep no turn and may drip in any number", async (_what, request, fields) => {
+] as const)("%s keep no slot and may drip in any number", async (_what, request, fields) => {
   const { world, client, ask } = setUp();
   const all = [];
   for (let index = 0; index < 2 * DRIPPING_ANSWERS; index += 1) {

@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Readiness } from "../../origin/breaker.ts";
-import { askInTurn, type Elsewhere, type FailoverRules } from "../../origin/failover.ts";
+import { askWithFailover, type Elsewhere, type FailoverRules } from "../../origin/failover.ts";
 
 /** An origin as one request finds it. */
 interface Found {
@@ -36,7 +36,7 @@ async function ask(kind: FailoverRules<string>["kind"], found: readonly Found[],
       },
     };
   });
-  const { answer, by } = await askInTurn(candidates, {
+  const { answer, by } = await askWithFailover(candidates, {
     kind,
     hasTime: () => asked.length < attempts,
     isResponse: (name) => found[name.charCodeAt(0) - 97]?.responds ?? true,

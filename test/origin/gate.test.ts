@@ -188,7 +188,7 @@ describe("shares of a gate", () => {
   const share = (name: string, most: number, mostWaiting = 10): Share => ({ name, most, mostWaiting });
   const slow = [share("page /slow", 3)];
 
-  test("shrink with the limit, so that a slow page still leaves a turn for others", () => {
+  test("shrink with the limit, so that a slow page still leaves a slot for others", () => {
     const gate = gateOf(4, 10);
     gate.step({ kind: "limit", limit: 2 }, at(0));
     expect(gate.step({ kind: "arrive", id: 1, shares: slow }, at(0))).toEqual([admit(1)]);

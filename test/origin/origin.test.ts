@@ -15,7 +15,7 @@ import { get, lost, setUp, start } from "./one-origin.ts";
 import { answer } from "./world.ts";
 
 describe("a request to an origin", () => {
-  test("is not sent if its client gives up while it waits for a turn", async () => {
+  test("is not sent if its client gives up while it waits for a slot", async () => {
     const { world, client } = setUp({ maxConcurrent: 1 });
     await start(world, client);
     const post = { ...get("/order"), method: "POST", until: epochMillis(world.now + 2_000) };
@@ -92,7 +92,7 @@ describe("a request to an origin", () => {
     expect(client.state.running).toBe(0);
   });
 
-  test("is refused with 503 when the queue is full, and when its turn comes too late", async () => {
+  test("is refused with 503 when the queue is full, and when a slot comes too late", async () => {
     const { world, client } = setUp({
       maxConcurrent: 1,
       maxQueued: 1,

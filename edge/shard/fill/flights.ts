@@ -1,7 +1,7 @@
 // The fills that a shard has under way. A request joins one where it may, or begins its own, both within limits.
 // Requests may join while the body is still arriving, and a body that will be stored is read to its end even when its
 // last reader has left. **Decided: a flight whose head has not arrived is cancelled once no request has waited for it
-// for `SHARD_LIMITS.abandonedAfterMillis`**, and frees its turn at the origin's gate. Until the head arrives it is
+// for `SHARD_LIMITS.abandonedAfterMillis`**, and frees its slot at the origin's gate. Until the head arrives it is
 // unknown whether the answer can be stored, and clients that leave could otherwise occupy the origin at no cost to
 // themselves. During the pause a client that tries again joins the flight. A background refresh goes on though no
 // request waits for it. **Decided: a shared fill gets the full time, whatever its first client has left**, because a
@@ -46,16 +46,16 @@ export interface JoinedFlight {
 }
 
 /**
- * `shared`: a fill that others may join. `alone`: the same fill for one request. `whole`: the client's whole request,
- * for a response of its own. `scout`: the same, and others wait for what its response shows.
+ * `shared-fill`: a fill that others may join. `own-fill`: the same fill for one request. `own-request`: the client's
+ * whole request, for a response of its own. `scout`: the same, and others wait for what its response shows.
  */
-export type Sharing = "shared" | "alone" | "whole" | "scout";
+export type FlightKind = "shared-fill" | "own-fill" | "own-request" | "scout";
 
 /** How a request joins a flight. */
 export interface JoinOptions {
   /** The stored response that the next tier is asked to confirm. */
   readonly confirm: Entry | undefined;
-  readonly sharing: Sharing;
+  readonly flightKind: FlightKind;
   /** Fields that select variants, by an answer that is not in the store yet. */
   readonly learned?: readonly string[];
   /** What the fill asks for, if not for everything. */
@@ -108,23 +108,24 @@ export class Flights {
   /** Joins a flight, or begins one. Undefined if a limit is reached. */
   joinOrBegin(
     asked: ShardRequest,
-    { confirm, sharing, learned = [], how = {} }: JoinOptions,
+    { confirm, flightKind, learned = [], how = {} }: JoinOptions,
   ): JoinedFlight | undefined {
-    const shardRequest = sharing === "shared" ? withoutUnsent(asked) : asked;
+    const shardRequest = flightKind === "shared-fill" ? withoutUnsent(asked) : asked;
     const stored = this.#ports.store.varyOf(shardRequest.key) ?? [];
     const names = this.#learn(shardRequest.key, [...stored, ...learned]);
-    const key = keyToJoin(shardRequest, sharing, names);
+    const key = keyToJoin(shardRequest, flightKind, names);
     const known = key === undefined ? undefined : this.#inFlight.find(key);
     if (known !== undefined) {
       // 1. A request begins this flight, which asks the origin.
       // 2. The origin asks for the same URL, through here again.
       // 3. That request would wait for the flight, and the flight for it.
-      if (known.waiting >= MOST_FOLLOWERS || flightMemory.isFull || hasPassedHere(shardRequest)) return undefined;
+      if (known.waiting >= MOST_FOLLOWERS || flightMemory.isFull || hasLooped(shardRequest)) return undefined;
       known.waiting += 1;
       return { flight: known, isLeader: false };
     }
     if (this.#inFlight.isFull) return undefined;
-    const sent: SentFor = sharing === "whole" || sharing === "scout" ? { own: "whole" } : sentFor(shardRequest, names);
+    const sent: SentFor =
+      flightKind === "own-request" || flightKind === "scout" ? { own: "whole" } : sentFor(shardRequest, names);
     return { flight: this.#begin(shardRequest, { key, names }, { confirm, ...how, ...sent }), isLeader: true };
   }
 
@@ -134,7 +135,7 @@ export class Flights {
    */
   refresh(shardRequest: ShardRequest, stored?: Entry, learned: readonly string[] = []): void {
     if (this.#mayChangeUnreported(shardRequest)) return;
-    const joined = this.joinOrBegin(shardRequest, { confirm: stored, sharing: "shared", learned });
+    const joined = this.joinOrBegin(shardRequest, { confirm: stored, flightKind: "shared-fill", learned });
     // A new flight keeps counting one waiting request, so that it is never abandoned.
     if (joined?.isLeader === false) joined.flight.waiting -= 1;
     if (joined?.isLeader === true) discardUnread(joined.flight);
@@ -287,12 +288,12 @@ export class Flights {
 }
 
 /** The key under which others find a flight; undefined if it is for one request. */
-function keyToJoin(shardRequest: ShardRequest, sharing: Sharing, names: readonly string[]): string | undefined {
+function keyToJoin(shardRequest: ShardRequest, flightKind: FlightKind, names: readonly string[]): string | undefined {
   const { key, route, request } = shardRequest;
   // One scout serves all codings and request directives.
   // mutant: a-scout-for-each
-  if (sharing === "scout") return `scout ${key}\n${variantKey(ownNames(route), request.fields)}`;
-  return sharing === "shared" ? flightKeyOf(shardRequest, names) : undefined;
+  if (flightKind === "scout") return `scout ${key}\n${variantKey(ownNames(route), request.fields)}`;
+  return flightKind === "shared-fill" ? flightKeyOf(shardRequest, names) : undefined;
 }
 
 const contentOf = ({ request }: ShardRequest): number => request.content?.byteLength ?? 0;
@@ -300,11 +301,11 @@ const contentOf = ({ request }: ShardRequest): number => request.content?.byteLe
 /**
  * Whether a request has passed through Meridian before (RFC 8586), so that a flight under way may be waiting for it.
  */
-const hasPassedHere = ({ request }: ShardRequest): boolean => loopOf(request.fields.get("cdn-loop")) > 0;
+const hasLooped = ({ request }: ShardRequest): boolean => loopOf(request.fields.get("cdn-loop")) > 0;
 
 /** Why a request may not join: it may be part of what it would wait for, or there is no room. */
 export const joinFailure = (shardRequest: ShardRequest): UpstreamFailure =>
-  hasPassedHere(shardRequest) ? FAILURES.loop : FAILURES.overloaded;
+  hasLooped(shardRequest) ? FAILURES.loop : FAILURES.overloaded;
 
 // Postpones the fills that follow scouts while many scouts are still under way, as after a cold start. Visitors wait
 // for the scouts, and nobody waits for these fills, which would double the work of the shard and of its origin.

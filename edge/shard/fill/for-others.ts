@@ -16,15 +16,15 @@ interface FillingParts {
 export function fillForOthers(parts: FillingParts, own: ShardRequest, length?: number): void {
   const mayBeLarge = own.request.fields.has("range") || (length ?? 0) > EDGE_LIMITS.entryBytes;
   // A large object is fetched when its next client reads it.
-  if (mayBeLarge && parts.judge.travel(own, undefined).kind === "fill") return;
+  if (mayBeLarge && parts.judge.decideSharing(own, undefined).kind === "fill") return;
   const shared = impersonal(own);
   parts.flights.scouts.afterwards(() => fillUnlessStored(parts, shared));
 }
 
 function fillUnlessStored({ ports, judge, flights }: FillingParts, shared: ShardRequest): void {
-  const { travel, found, vary } = judge.plan(shared);
+  const { sharing, found, vary } = judge.plan(shared);
   // A response that needs a guest cookie stays while it is fresh. Then a fill shows whether it still needs one.
-  const stored = travel.kind === "private" ? judge.look(shared) : found;
+  const stored = sharing.kind === "private" ? judge.look(shared) : found;
   if ((stored.kind === "entry" && stored.reuse.kind === "fresh") || judge.passes(shared, vary)) return;
   if (ports.predictor.mayTryFill(shared, ports.now()))
     flights.refresh(shared, judge.entryToConfirm(shared, found), vary);

@@ -34,7 +34,7 @@ export function applyHead(
   // A response fetched by a GET since then is newer than this.
   if (bornAt < entry.response.terms.bornAt) return;
   const place = { key: shardRequest.key, url: shardRequest.url, vary: names, variant };
-  const put = (changed: Partial<Entry>): void => store.update(place, { ...entry, ...changed });
+  const put = (update: Partial<Entry>): void => store.update(place, { ...entry, ...update });
   const { response } = entry;
 
   switch (headSays(response, answer)) {

@@ -46,15 +46,15 @@ export async function concludePart(
     ports.finished(fill.flight);
     return { kind: "relay", answer, seen, shared: false, reason: "status" };
   }
-  const passedOn = (reason: string): Promise<FillResult> | AskAgain =>
+  const relayed = (reason: string): Promise<FillResult> | AskAgain =>
     part.kind === "verbatim"
       ? relay(ports, fill, fetched, { reason, isShareable: false })
       : fetchAgain(fill, answer, "verbatim");
-  if (where === undefined || answer.body.kind !== "stream" || fill.unsegmented) return passedOn("status");
+  if (where === undefined || answer.body.kind !== "stream" || fill.unsegmented) return relayed("status");
   const fields = fieldsOfWhole(answer.fields, where.total);
   const decision = decideWhole(fill, fields, answer, bornAt);
   if (decision.kind === "refuse" || answer.facts?.personal === true) {
-    return passedOn(decision.kind === "refuse" ? decision.reason : "personal");
+    return relayed(decision.kind === "refuse" ? decision.reason : "personal");
   }
   const response = { status: 200, fields, terms: decision.terms };
   if (where.first === 0 && where.last === where.total - 1) {
@@ -69,7 +69,7 @@ export async function concludePart(
     return { kind: "relay", answer, seen, shared: false, reason: "settling" };
   }
   if (listed.entry.segments !== undefined) return keepInSegments(ports, fill, listed, { answer, covered: where });
-  if (where.total > ports.wholeUpTo) return passedOn("part");
+  if (where.total > ports.wholeUpTo) return relayed("part");
   switch (part.kind) {
     case "aligned":
       return fetchAgain(fill, answer, "whole");

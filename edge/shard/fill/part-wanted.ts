@@ -34,14 +34,14 @@ export interface HowToFill {
 export function howToFill(
   { request, route, visitor }: Pick<ShardRequest, "request" | "route" | "visitor">,
   found: Found,
-  sharing: "shared" | "alone",
+  flightKind: "shared-fill" | "own-fill",
   changed: number,
 ): HowToFill {
   if (found.kind === "entry") {
     if (found.reuse.kind !== "revalidate") return { part: restToAsk(found.entry) };
     return found.reuse.reason === "request" && !visitor.isFill ? { isReload: true } : {};
   }
-  const part = partToAsk(request, sharing === "alone" ? "all" : route.forward);
+  const part = partToAsk(request, flightKind === "own-fill" ? "all" : route.forward);
   return changed > 1 ? { part, unsegmented: true } : { part };
 }
 

@@ -10,7 +10,7 @@ import { SHARD_LIMITS } from "../../limits.ts";
 const HOT_KEYS_COUNTED = 256;
 /** A key is spread until each shard has less of it than its other requests divided by this. */
 const HOT_KEY_PART = 16;
-/** Other shards that answer for one key. */
+/** The most replicas of one key: other shards that answer for it. */
 const HOT_KEY_REPLICAS = 63;
 
 export class HotKeys {
@@ -20,7 +20,7 @@ export class HotKeys {
   #sampled = 0;
   #endsAt: EpochMillis | undefined;
   /** Over how many other shards a key's requests are spread now. */
-  #copies: ReadonlyMap<number, number> = new Map();
+  #replicas: ReadonlyMap<number, number> = new Map();
 
   /**
    * Counts a request that the owner of the key answers. Returns how many other shards should answer for it as well:
@@ -31,21 +31,21 @@ export class HotKeys {
     if (now >= this.#endsAt) this.#judge(now);
     this.#requests += 1;
     const isSampled = this.#requests % SHARD_LIMITS.hotKeySampling === 0;
-    if (!isSampled && this.#copies.size === 0) return 0;
+    if (!isSampled && this.#replicas.size === 0) return 0;
     const hash = hash32(key);
     if (isSampled) {
       this.#sampled += 1;
       const before = this.#counts.get(hash);
       if (before !== undefined || this.#counts.size < HOT_KEYS_COUNTED) this.#counts.set(hash, (before ?? 0) + 1);
     }
-    return this.#copies.get(hash) ?? 0;
+    return this.#replicas.get(hash) ?? 0;
   }
 
   #judge(now: EpochMillis): void {
     const end = this.#endsAt ?? now;
     const seconds = (SHARD_LIMITS.hotKeyWindowMillis + Math.max(0, between(end, now))) / 1_000;
     const isBusy = this.#requests / seconds >= SHARD_LIMITS.busyPerSecond;
-    this.#copies = isBusy ? this.#spread() : new Map();
+    this.#replicas = isBusy ? this.#spread() : new Map();
     this.#counts.clear();
     this.#requests = 0;
     this.#sampled = 0;
@@ -54,14 +54,14 @@ export class HotKeys {
 
   /** A key is spread until each shard's part of it is small beside its other requests. */
   #spread(): ReadonlyMap<number, number> {
-    const copies = new Map<number, number>();
+    const replicas = new Map<number, number>();
     for (const [hash, count] of this.#counts) {
       // The other shards have answered as many requests for it as this one.
-      const all = count * ((this.#copies.get(hash) ?? 0) + 1);
+      const all = count * ((this.#replicas.get(hash) ?? 0) + 1);
       const part = Math.max(1, (this.#sampled - count) / HOT_KEY_PART);
       const wanted = Math.min(HOT_KEY_REPLICAS, Math.ceil(all / part) - 1);
-      if (wanted > 0) copies.set(hash, wanted);
+      if (wanted > 0) replicas.set(hash, wanted);
     }
-    return copies;
+    return replicas;
   }
 }

@@ -18,7 +18,7 @@ import type { ShardRequest } from "../request/shard-request.ts";
 import type { SegmentAnswer } from "./segment-answer.ts";
 import { type OwnerPorts, SegmentOwner } from "./segment-owner.ts";
 import { SegmentStore } from "./segment-store.ts";
-import { PassingBodies } from "./streaming-bodies.ts";
+import { StreamingBodies } from "./streaming-bodies.ts";
 import { type ObjectRequest, type SegmentPorts, wantedOf, withIndex } from "./wanted-segment.ts";
 
 export interface LargePorts extends OwnerPorts {
@@ -33,7 +33,7 @@ export class LargeObjects {
   readonly #judge: Judge;
   readonly #store: SegmentStore;
   readonly #owner: SegmentOwner;
-  readonly #passes: PassingBodies;
+  readonly #bodies: StreamingBodies;
 
   constructor(ports: LargePorts, judge: Judge) {
     this.#ports = ports;
@@ -41,7 +41,7 @@ export class LargeObjects {
     this.wholeUpTo = segmentedAbove(sharesOf(ports.config.memoryMiB).entries);
     this.#store = new SegmentStore(ports);
     this.#owner = new SegmentOwner(ports, this.#store);
-    this.#passes = new PassingBodies({ ...ports, upstream: ports.above }, this.#store);
+    this.#bodies = new StreamingBodies({ ...ports, upstream: ports.above }, this.#store);
   }
 
   /** Number of segment fetches in progress. */
@@ -60,17 +60,17 @@ export class LargeObjects {
   ): void {
     const wanted = wantedOf(object, { ...head.segments, index: 0 });
     const above = answer.facts?.head;
-    if (above?.arrivingUpTo !== undefined) this.#passes.markAbove(wanted, above.arrivingUpTo);
+    if (above?.arrivingUpTo !== undefined) this.#bodies.markAbove(wanted, above.arrivingUpTo);
     // The next tier has the segments, and their owners will ask it. This body has not been opened.
     if (above !== undefined || answer.body.kind !== "stream") return;
-    if (isUnranged) this.#passes.markUnranged(wanted);
+    if (isUnranged) this.#bodies.markUnranged(wanted);
     const source = received(answer.body, object.route.origin, this.#ports);
-    this.#passes.take(wanted, { source, covered, stamp: { seen: head.seen, bornAt: head.response.terms.bornAt } });
+    this.#bodies.take(wanted, { source, covered, stamp: { seen: head.seen, bornAt: head.response.terms.bornAt } });
   }
 
   /** What the receiver of a head must know. `ttl`: the head's freshness left. */
   factsOf(asked: ShardRequest, { segments }: Head, ttl: Millis): HeadFacts {
-    const arrivingUpTo = this.#passes.arrivingUpTo(wantedOf(asked, { ...segments, index: 0 }));
+    const arrivingUpTo = this.#bodies.arrivingUpTo(wantedOf(asked, { ...segments, index: 0 }));
     return { segments, arrivingUpTo, details: { ttl, ...detailsOf(asked) } };
   }
 
@@ -85,7 +85,7 @@ export class LargeObjects {
   /** Answers a request for a segment. */
   async answer(asked: ShardRequest, { headSeen, ...segment }: SegmentAsked): Promise<SegmentAnswer> {
     const wanted = wantedOf(asked, segment);
-    const answer = await (segment.fromWhole === undefined ? this.#owner : this.#passes).answer(wanted);
+    const answer = await (segment.fromWhole === undefined ? this.#owner : this.#bodies).answer(wanted);
     if (headSeen === undefined || answer.kind !== "segment") return answer;
     // 1. The head is released under a lease, and its first segment is requested.
     // 2. The lease expires, or a purge of this object arrives.

@@ -43,30 +43,30 @@ interface ArrivingBody {
   readonly stamp: Stamp;
 }
 
-interface Pass {
-  readonly body: PassingBody;
+interface StampedBody {
+  readonly body: StreamingBody;
   readonly stamp: Stamp;
 }
 
 /** A body that streams through the next tier, up to the segment `last`. */
-interface PassAbove {
+interface BodyAbove {
   readonly last: number;
   readonly until: EpochMillis;
 }
 
 const ABSENT = { kind: "absent" } as const;
 
-export class PassingBodies {
+export class StreamingBodies {
   readonly #ports: SegmentPorts;
   readonly #store: SegmentStore;
   /** By their objects' `setId`. Readers at different places of an object may each have a body. */
-  readonly #passes = new Map<Pass, string>();
+  readonly #bodies = new Map<StampedBody, string>();
   /** Bodies requested but not yet started, so that readers of one object share one request. */
   readonly #requested = new Map<string, Promise<unknown>>();
   /** Objects whose origins ignore ranges, by hash. A wrong or missing entry costs time, but never correctness. */
   readonly #unranged = new Map<number, true>();
   /** By the same hash, and as harmless. */
-  readonly #above = new Map<number, PassAbove>();
+  readonly #above = new Map<number, BodyAbove>();
 
   constructor(ports: SegmentPorts, store: SegmentStore) {
     this.#ports = ports;
@@ -74,18 +74,18 @@ export class PassingBodies {
   }
 
   /** Takes a streaming body of the object to which `wanted` belongs. */
-  take(wanted: WantedSegment, { source, covered, stamp }: ArrivingBody): Pass {
+  take(wanted: WantedSegment, { source, covered, stamp }: ArrivingBody): StampedBody {
     const { after, hold } = this.#ports;
-    const body = new PassingBody(source, wanted.segment, covered, {
+    const body = new StreamingBody(source, wanted.segment, covered, {
       after,
       hold,
       lingerFor: () => this.#lingerFor(wanted),
       store: (index, bytes) => this.#store.put(withIndex(wanted, index), stamp, bytes),
     });
-    const pass = { body, stamp };
-    this.#passes.set(pass, wanted.setId);
-    void body.run().then(() => this.#passes.delete(pass));
-    return pass;
+    const stamped = { body, stamp };
+    this.#bodies.set(stamped, wanted.setId);
+    void body.run().then(() => this.#bodies.delete(stamped));
+    return stamped;
   }
 
   /** Records that this object's origin ignored a range. */
@@ -95,7 +95,7 @@ export class PassingBodies {
 
   /** Records that a body of this object streams through the next tier, up to the segment `last`. */
   markAbove({ setId }: WantedSegment, last: number): void {
-    const until = addMillis(this.#ports.now(), millis(SHARD_LIMITS.passLingersMillis));
+    const until = addMillis(this.#ports.now(), millis(SHARD_LIMITS.bodyLingersMillis));
     setLatest(this.#above, hash32(setId), { last, until }, REMEMBERED_OBJECTS);
   }
 
@@ -130,29 +130,29 @@ export class PassingBodies {
 
   /** Starting a body again makes an origin without ranges send everything before it again. */
   #lingerFor(wanted: WantedSegment): Millis {
-    if (this.#passes.size > LINGERING_BODIES) return millis(CROWDED_LINGERS_MILLIS);
-    return millis(this.#isUnranged(wanted) ? UNRANGED_LINGERS_MILLIS : SHARD_LIMITS.passLingersMillis);
+    if (this.#bodies.size > LINGERING_BODIES) return millis(CROWDED_LINGERS_MILLIS);
+    return millis(this.#isUnranged(wanted) ? UNRANGED_LINGERS_MILLIS : SHARD_LIMITS.bodyLingersMillis);
   }
 
   /** The object's bodies that no purge has invalidated. Later responses must not contain older bytes. */
-  #current({ setId, target }: WantedSegment): readonly Pass[] {
+  #current({ setId, target }: WantedSegment): readonly StampedBody[] {
     const { purges } = this.#ports.knowledge;
-    const own = [...this.#passes].filter(([, id]) => id === setId).map(([pass]) => pass);
+    const own = [...this.#bodies].filter(([, id]) => id === setId).map(([stamped]) => stamped);
     return own.filter(({ stamp }) => purges.verdict(target, stamp.seen) !== "hard");
   }
 
   /** The segment from the body that is nearest to it. If that is far away, a range is better, where possible. */
   #fromNearest(wanted: WantedSegment): SegmentAnswer | undefined {
-    let nearest: Pass | undefined;
+    let nearest: StampedBody | undefined;
     let least = this.#isUnranged(wanted) ? Number.POSITIVE_INFINITY : SKIPPED_SEGMENTS;
-    for (const pass of this.#current(wanted)) {
-      const distance = pass.body.distanceTo(wanted.segment.index);
-      if (distance !== undefined && distance <= least) [nearest, least] = [pass, distance];
+    for (const stamped of this.#current(wanted)) {
+      const distance = stamped.body.distanceTo(wanted.segment.index);
+      if (distance !== undefined && distance <= least) [nearest, least] = [stamped, distance];
     }
     return nearest && this.#from(nearest, wanted);
   }
 
-  #from({ body, stamp }: Pass, wanted: WantedSegment): SegmentAnswer {
+  #from({ body, stamp }: StampedBody, wanted: WantedSegment): SegmentAnswer {
     const { first, last } = rangeOf(wanted.segment, wanted.segment.index);
     const source = body.segment(wanted.segment.index);
     return {
@@ -204,11 +204,11 @@ export class PassingBodies {
 const failed = (failure: UpstreamFailure): NoSegment => ({ kind: "failed", failure });
 
 // One large body that streams through a shard, read segment by segment as their owners request them. A segment that has
-// to pass unrequested, on the way to a later one, is stored by this shard. So any number of readers cost one fetch and
-// a few segments of memory. If no segment is requested for a while, the body is cancelled. A truncated body always ends
-// with an error.
+// to stream by unrequested, on the way to a later one, is stored by this shard. So any number of readers cost one fetch
+// and a few segments of memory. If no segment is requested for a while, the body is cancelled. A truncated body always
+// ends with an error.
 
-interface PassingPorts {
+interface StreamingPorts {
   readonly after: After;
   readonly hold: Hold;
   /** How long to wait for the next request. */
@@ -217,11 +217,11 @@ interface PassingPorts {
   readonly store: (index: number, bytes: Uint8Array) => void;
 }
 
-export class PassingBody {
+export class StreamingBody {
   readonly #source: ByteSource;
   readonly #set: SegmentSet;
   readonly #covered: ByteRange;
-  readonly #ports: PassingPorts;
+  readonly #ports: StreamingPorts;
   /** Segments that have been requested, and the one being received. */
   readonly #spools = new Map<number, Spool>();
   readonly #requested = new Set<number>();
@@ -233,7 +233,7 @@ export class PassingBody {
   #wake: (() => void) | undefined;
 
   /** `covered`: the bytes of the object that `source` provides. */
-  constructor(source: ByteSource, set: SegmentSet, covered: ByteRange, ports: PassingPorts) {
+  constructor(source: ByteSource, set: SegmentSet, covered: ByteRange, ports: StreamingPorts) {
     this.#source = source;
     this.#set = set;
     this.#covered = covered;
@@ -243,7 +243,7 @@ export class PassingBody {
     this.last = whole?.last ?? -1;
   }
 
-  /** How many segments have to pass before this one; undefined if the body cannot provide it from its first byte. */
+  /** How many segments come before this one; undefined if the body cannot provide it from its first byte. */
   distanceTo(index: number): number | undefined {
     if (this.#hasEnded || index < this.#position || index > this.last) return undefined;
     return this.#spools.get(index)?.joinable === false ? undefined : index - this.#position;

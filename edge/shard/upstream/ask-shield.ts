@@ -51,7 +51,7 @@ export class ShieldAsker {
   readonly #health: RegionHealth;
   readonly #rings: KnownRings;
 
-  /** `health` and `rings` may be shared with other callers of regions. */
+  /** `health` and `rings` may belong to the isolate, for all its callers of regions. */
   constructor(ports: ShieldPorts, health = new RegionHealth(), rings = new KnownRings()) {
     this.#ports = ports;
     this.#health = health;

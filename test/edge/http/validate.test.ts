@@ -42,28 +42,28 @@ describe("RFC 9110 section 13.2.2: clients' conditions, in their order", () => {
   const STORED: Values = { etag: '"a"', "last-modified": dateIn(-60), date: dateIn(0) };
   const WEAK: Values = { ...STORED, etag: 'W/"a"' };
   test.each<[string, Values, Values, ReturnType<typeof evaluateConditions>]>([
-    ["none", {}, STORED, "pass"],
+    ["none", {}, STORED, "proceed"],
     ["If-None-Match that matches", { "if-none-match": '"a"' }, STORED, "not-modified"],
     ["If-None-Match on another line", { "if-none-match": ['"x"', '"a"'] }, STORED, "not-modified"],
     ["If-None-Match in the middle", { "if-none-match": '"x", "a" , "y"' }, STORED, "not-modified"],
     ["If-None-Match with a comma in a tag", { "if-none-match": '"x,", "a,b"' }, { etag: '"a,b"' }, "not-modified"],
-    ["If-None-Match of another", { "if-none-match": '"b"' }, STORED, "pass"],
+    ["If-None-Match of another", { "if-none-match": '"b"' }, STORED, "proceed"],
     ["If-None-Match, weak against strong", { "if-none-match": 'W/"a"' }, STORED, "not-modified"],
     ["If-None-Match, strong against weak", { "if-none-match": '"a"' }, WEAK, "not-modified"],
     ["If-None-Match: *", { "if-none-match": " * " }, STORED, "not-modified"],
-    ["If-None-Match of what has no tag", { "if-none-match": '"a"' }, {}, "pass"],
+    ["If-None-Match of what has no tag", { "if-none-match": '"a"' }, {}, "proceed"],
     ["If-None-Match without quotes", { "if-none-match": "a" }, { etag: "a" }, "not-modified"],
-    ["If-None-Match without quotes is not the same with", { "if-none-match": "a" }, STORED, "pass"],
+    ["If-None-Match without quotes is not the same with", { "if-none-match": "a" }, STORED, "proceed"],
     ["If-None-Match beyond ASCII", { "if-none-match": '"ü"' }, { etag: '"ü"' }, "not-modified"],
     ["If-Modified-Since that matches", { "if-modified-since": dateIn(-60) }, STORED, "not-modified"],
     ["If-Modified-Since that is later", { "if-modified-since": dateIn(-30) }, STORED, "not-modified"],
-    ["If-Modified-Since that is earlier", { "if-modified-since": dateIn(-90) }, STORED, "pass"],
-    ["If-Modified-Since that is none", { "if-modified-since": "yesterday" }, STORED, "pass"],
+    ["If-Modified-Since that is earlier", { "if-modified-since": dateIn(-90) }, STORED, "proceed"],
+    ["If-Modified-Since that is none", { "if-modified-since": "yesterday" }, STORED, "proceed"],
     [
       "If-Modified-Since beside a tag that differs",
       { "if-none-match": '"b"', "if-modified-since": dateIn(0) },
       STORED,
-      "pass",
+      "proceed",
     ],
     [
       "If-Modified-Since beside a tag that matches",
@@ -75,7 +75,7 @@ describe("RFC 9110 section 13.2.2: clients' conditions, in their order", () => {
       "If-Modified-Since before the Date of what has no other",
       { "if-modified-since": dateIn(-30) },
       { date: dateIn(0) },
-      "pass",
+      "proceed",
     ],
     [
       "If-Modified-Since after the Date of what has no other",
@@ -83,11 +83,11 @@ describe("RFC 9110 section 13.2.2: clients' conditions, in their order", () => {
       { date: dateIn(0) },
       "not-modified",
     ],
-    ["If-Modified-Since of what has no date", { "if-modified-since": dateIn(0) }, {}, "pass"],
-    ["If-Match that matches", { "if-match": '"x", "a"' }, STORED, "pass"],
+    ["If-Modified-Since of what has no date", { "if-modified-since": dateIn(0) }, {}, "proceed"],
+    ["If-Match that matches", { "if-match": '"x", "a"' }, STORED, "proceed"],
     ["If-Match of another", { "if-match": '"b"' }, STORED, "precondition-failed"],
     ["If-Match is strong", { "if-match": 'W/"a"' }, WEAK, "precondition-failed"],
-    ["If-Match: *", { "if-match": "*" }, STORED, "pass"],
+    ["If-Match: *", { "if-match": "*" }, STORED, "proceed"],
     ["If-Match of what has no tag", { "if-match": '"a"' }, {}, "precondition-failed"],
     ["If-Match before all others", { "if-match": '"b"', "if-none-match": '"a"' }, STORED, "precondition-failed"],
     [
@@ -96,11 +96,16 @@ describe("RFC 9110 section 13.2.2: clients' conditions, in their order", () => {
       STORED,
       "not-modified",
     ],
-    ["If-Unmodified-Since that holds", { "if-unmodified-since": dateIn(-60) }, STORED, "pass"],
+    ["If-Unmodified-Since that holds", { "if-unmodified-since": dateIn(-60) }, STORED, "proceed"],
     ["If-Unmodified-Since that does not", { "if-unmodified-since": dateIn(-61) }, STORED, "precondition-failed"],
-    ["If-Unmodified-Since behind If-Match", { "if-match": '"a"', "if-unmodified-since": dateIn(-61) }, STORED, "pass"],
-    ["If-Unmodified-Since that is none", { "if-unmodified-since": "x" }, STORED, "pass"],
-    ["If-Unmodified-Since of what has no date", { "if-unmodified-since": dateIn(-61) }, {}, "pass"],
+    [
+      "If-Unmodified-Since behind If-Match",
+      { "if-match": '"a"', "if-unmodified-since": dateIn(-61) },
+      STORED,
+      "proceed",
+    ],
+    ["If-Unmodified-Since that is none", { "if-unmodified-since": "x" }, STORED, "proceed"],
+    ["If-Unmodified-Since of what has no date", { "if-unmodified-since": dateIn(-61) }, {}, "proceed"],
   ])("%s", (_name, request, stored, expected) => {
     expect(evaluateConditions(fieldsOf(request), storedWith(stored))).toBe(expected);
   });
@@ -108,7 +113,7 @@ describe("RFC 9110 section 13.2.2: clients' conditions, in their order", () => {
   test.each([301, 404, 500])("do not apply to a %d, which is not a success", (status) => {
     expect(
       evaluateConditions(fieldsOf({ "if-none-match": '"a"', "if-match": '"b"' }), storedWith(STORED, {}, status)),
-    ).toBe("pass");
+    ).toBe("proceed");
   });
 });
 

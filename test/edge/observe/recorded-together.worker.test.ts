@@ -6,7 +6,7 @@ import type { Environment } from "../../../config/runtime/node/environment.worke
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { SHARED_TIMER_LATE_MILLIS } from "../../../edge/observe/background.worker.ts";
+import { TIMER_LATE_MILLIS } from "../../../edge/observe/background.worker.ts";
 import { EXPORT_GATHERED_MILLIS } from "../../../edge/observe/exporter.worker.ts";
 import { RequestRecord } from "../../../edge/observe/record.ts";
 import { RECORD_MILLIS, RECORDED_TOGETHER, record } from "../../../edge/observe/record.worker.ts";
@@ -77,7 +77,7 @@ test("many requests share one timer, and each is logged once", async () => {
 test("if the request with the timer is cancelled, the next ones record the others", async () => {
   answer("cancelled");
   vi.clearAllTimers();
-  await vi.advanceTimersByTimeAsync(RECORD_MILLIS + SHARED_TIMER_LATE_MILLIS);
+  await vi.advanceTimersByTimeAsync(RECORD_MILLIS + TIMER_LATE_MILLIS);
   answer("later");
   expect(timers).toBe(2);
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS + EXPORT_GATHERED_MILLIS);
@@ -94,7 +94,7 @@ test("however many requests come before the timer ends, few wait", async () => {
 
 test("nothing is built for a request that is in no sample", async () => {
   // The timer of an earlier test may have been cancelled.
-  await vi.advanceTimersByTimeAsync(RECORD_MILLIS + SHARED_TIMER_LATE_MILLIS);
+  await vi.advanceTimersByTimeAsync(RECORD_MILLIS + TIMER_LATE_MILLIS);
   const line = vi.spyOn(RequestRecord.prototype, "line", "get");
   const env = envWith({ requestLog: { to: LOG, percent: 1 }, traces: { to: "https://otel.example/", percent: 1 } });
   answer("f".repeat(32), env);

@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
 import type { Upstream } from "../../../edge/tier/tier.ts";
 import { clientToCharge, rankOf } from "../../../edge/upstream/demand.ts";
-import { Turns } from "../../../origin/slots.ts";
+import { Slots } from "../../../origin/slots.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=600, stale-while-revalidate=60" };
@@ -14,12 +14,12 @@ const FRESH = { "cache-control": "max-age=600, stale-while-revalidate=60" };
 /** A shard directly in front of an origin that takes one request at a time. */
 function worldBeforeGate(): ShardWorld {
   const world = new ShardWorld();
-  const turns = new Turns(
+  const slots = new Slots(
     { maxConcurrent: 1, maxQueued: 100, queueTimeout: millis(60_000) },
     { now: () => world.now, after: (delay, act) => world.after(delay, act), count: () => undefined },
   );
   const gated: Upstream = async (request) => {
-    const admission = await turns.take(undefined, rankOf(request.context.demand));
+    const admission = await slots.take(undefined, rankOf(request.context.demand));
     if (admission.kind !== "admitted") throw new Error(admission.kind);
     const answer = await world.asking(request);
     admission.leave();
@@ -121,7 +121,7 @@ test.each([
   ["127.8.9.1", undefined, undefined],
   ["::1", undefined, undefined],
   [undefined, undefined, undefined],
-])("a fill for %s that is wanted by %j takes turns of %s", (address, demand, expected) => {
+])("a fill for %s that is wanted by %j takes slots of %s", (address, demand, expected) => {
   const client = { scheme: "https", host: "site.test", ...(address && { address }) } as const;
   expect(clientToCharge({ client, ...(demand && { demand }) })).toBe(expected);
 });

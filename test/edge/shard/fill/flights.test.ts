@@ -13,7 +13,7 @@ import { navigationFields } from "../../../fixtures/browser-fields.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
 
 const PATIENCE = millis(10_000);
-const SHARED = { confirm: undefined, sharing: "shared" } as const;
+const SHARED = { confirm: undefined, flightKind: "shared-fill" } as const;
 
 function begin() {
   const world = new ShardWorld();
@@ -99,7 +99,7 @@ describe("a request", () => {
   test("that must not share gets its own flight, even if one for its key exists", () => {
     const { flights, asked, join } = begin();
     join(asked("/a"));
-    expect(flights.joinOrBegin(asked("/a"), { confirm: undefined, sharing: "alone" })?.isLeader).toBe(true);
+    expect(flights.joinOrBegin(asked("/a"), { confirm: undefined, flightKind: "own-fill" })?.isLeader).toBe(true);
     expect(flights.size).toBe(2);
   });
 

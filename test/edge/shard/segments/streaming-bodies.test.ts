@@ -5,7 +5,7 @@ import { LIMITS } from "../../../../config/limits.ts";
 import { sharesOf } from "../../../../config/runtime/memory-budget.ts";
 import { KiB } from "../../../../config/runtime/units.ts";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
-import { PassingBody } from "../../../../edge/shard/segments/streaming-bodies.ts";
+import { StreamingBody } from "../../../../edge/shard/segments/streaming-bodies.ts";
 
 const SIZE = 1024 * KiB;
 const SHARES = sharesOf(LIMITS.memoryMiB.default);
@@ -24,7 +24,7 @@ test("while memory is short, a client that has paused does not stop those that w
   flightMemory.hold(held);
   const source = { read: async () => new Uint8Array(64 * KiB), cancel: () => undefined };
   const set = { size: SIZE, total: 3 * SIZE, etag: '"1"', index: 0, variant: "", tags: [] };
-  const passing = new PassingBody(
+  const passing = new StreamingBody(
     source,
     set as never,
     { first: 0, last: 3 * SIZE - 1 },
