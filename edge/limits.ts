@@ -95,9 +95,7 @@ export const EDGE_LIMITS = {
   queuedMillis: 600,
 
   // --- requests of an edge that wait for each other
-  /**
-   * Requests for one object that go to its shard at once if its hits are not copied. Others wait for the next of them.
-   */
+  /** Requests for one object that go to its shard at once if its hits are not copied. Others wait for the next. */
   leadersOfHits: 16,
   /** The same if each needs its own response: an eighth of the requests that a shard has memory for. */
   leadersOfOwn: 256,
@@ -108,9 +106,7 @@ export const EDGE_LIMITS = {
   leaderAttempts: 3,
   /** The longest pause between a follower's checks for that, in a long line. */
   lineCheckedMillis: 10_000,
-  /**
-   * How long a leader without a client keeps its place. The platform ends it after 30 s, and another must be waiting.
-   */
+  /** How long a leader without a client keeps its place. The platform ends it after 30 s; another must be waiting. */
   leadsWithoutClientMillis: 20_000,
   /** Followers that are answered before the isolate does other work: they take it about 50 ms. */
   calledTogether: 256,
@@ -179,10 +175,7 @@ export const EDGE_LIMITS = {
   storePauseMillis: 10_000,
   /** The largest record, with its head. It is decrypted in one piece. */
   storeRecordBytes: 3 * MiB,
-  /**
-   * All records that an isolate is reading, within the flights' share, and as much for writes. Further ones are
-   * skipped.
-   */
+  /** Records that an isolate is reading, within the flights' share, and as much for writes. Others are skipped. */
   storeTransitBytes: 8 * MiB,
   /** What a call takes of that besides its record, which limits the calls to about 500. */
   storeCallBytes: 16 * KiB,
@@ -193,9 +186,7 @@ export const EDGE_LIMITS = {
    * segments need the rest.
    */
   storeSegments: 480,
-  /**
-   * Large bodies that an edge holds for its clients, within the flights' share. Further ones stream from their shards.
-   */
+  /** Large bodies that an edge holds for its clients, within the flights' share. Others stream from their shards. */
   bodyLoansBytes: 12 * MiB,
   /** A client that reads nothing for this long loses its part of that, as it would lose a web server's connection. */
   bodyLoanMillis: 60_000,

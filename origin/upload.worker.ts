@@ -89,7 +89,7 @@ export function watchUpload(
 }
 
 /**
- * Reads the first `LIMITS.uploadHeadBytes` of an upload before it takes a turn at its origin, so that a slow client
+ * Reads the first `LIMITS.uploadHeadBytes` of an upload before it takes a slot at its origin, so that a slow client
  * occupies none. The resulting body is complete, with the beginning as one chunk.
  */
 export function gatherUpload(source: ReadableStream<Uint8Array>): Gathering<ReadableStream<Uint8Array>> {

@@ -154,8 +154,6 @@ export function withoutOwnFields(request: Fields): Fields {
   return fields;
 }
 
-/**
- * Names a response's version. A weak tag and a strong one with the same text name the same (RFC 9110 section 8.8.3.2).
- */
+/** Names a response's version. Weak and strong tags with the same text name the same (RFC 9110 section 8.8.3.2). */
 export const versionOf = (fields: Fields): string | undefined =>
   fields.get("etag")?.replace(/^W\//, "") ?? fields.get("last-modified");

@@ -5,7 +5,7 @@
 //   learned    Accept, Accept-Language and Origin, and with `detectVary` all others: later fills of this URL send them,
 //              and its variants are stored by them. That is safe, because everything that a fill sends is a part of its
 //              variant.
-//   passed     any other field: the whole request goes to the origin, and the response to its client alone.
+//   unlisted   any other field: the whole request goes to the origin, and the response to its client alone.
 //              `Cache-Status` has `detail=vary-withheld`, and a metric counts it by route and field: the route should
 //              list the field. Every request has the fields that Meridian sets for its client (client-fields.ts).
 //   constant   User-Agent, which differs between all clients: the origin gets ours, the response is stored for all, and
@@ -37,7 +37,7 @@ export interface Withheld {
   /** Will be sent, and select variants from now on. */
   readonly learned: readonly string[];
   /** Requires that the whole request is sent, for a response to its client alone. */
-  readonly passed: readonly string[];
+  readonly unlisted: readonly string[];
   /** Never sent. */
   readonly constant: readonly string[];
 }
@@ -78,14 +78,14 @@ export const isNeverSent = (route: Route, name: string): boolean =>
   !route.detectVary;
 
 /** The fields in `vary` that a request has and that no fill may send. */
-export function passedFor(route: Route, vary: readonly string[], request: Fields): string[] {
+export function unlistedIn(route: Route, vary: readonly string[], request: Fields): string[] {
   if (route.forward === "all") return [];
   const kept = new Set(keptOf(route));
   const learned = new Set(learnable(route, vary));
   const isSent = (name: string) => kept.has(name) || (learned.has(name) && !isTooLong(request, name));
-  const isPassed = (name: string) =>
+  const isUnlisted = (name: string) =>
     selects(route, name) && !isCredential(route, name) && !isSent(name) && has(request, name);
-  return vary.filter((name) => clientFieldsOf(route).includes(name) || isPassed(name));
+  return vary.filter((name) => clientFieldsOf(route).includes(name) || isUnlisted(name));
 }
 
 /**
@@ -97,12 +97,12 @@ export function withheldFrom(
   request: Fields,
   sent: readonly string[],
 ): Withheld {
-  if (route.forward === "all") return { learned: [], passed: [], constant: [] };
-  const passed = passedFor(route, vary, request);
+  if (route.forward === "all") return { learned: [], unlisted: [], constant: [] };
+  const unlisted = unlistedIn(route, vary, request);
   const known = new Set([...sent, ...keptOf(route)]);
   const learned = learnable(route, vary).filter((name) => !known.has(name) && has(request, name));
   const isConstant = vary.includes("user-agent") && request.has("user-agent") && !knowsAgent(route);
-  return { learned, passed, constant: isConstant ? ["user-agent"] : [] };
+  return { learned, unlisted, constant: isConstant ? ["user-agent"] : [] };
 }
 
 const keptByRoute = new WeakMap<Route, readonly string[]>();

@@ -213,7 +213,7 @@ export class CachedRequest {
     const shardRequest = this.#request;
     const as = (flightKind: FlightKind): FillState => ({ at: "fill", found, flightKind });
     if (sharing.kind === "private") return { ...as("own-request"), privateBy: sharing.reason };
-    if (this.#nextKind === "own-request" || this.#parts.judge.passes(shardRequest, this.#learned))
+    if (this.#nextKind === "own-request" || this.#parts.judge.hasUnlistedField(shardRequest, this.#learned))
       return as("own-request");
     if (sharing.kind === "scout" && this.#nextKind === undefined) {
       this.#scoutsLeft -= 1;

@@ -98,7 +98,7 @@ function whyWhole(judge: Judge, shardRequest: ShardRequest, own: Entry | undefin
   const usable = own !== undefined && judge.entryVerdict(own) !== "hard" ? own : undefined;
   const { sharing, vary } = judge.planWith(shardRequest, usable);
   if (sharing.kind === "private") return sharing.reason;
-  if (sharing.kind !== "stored" && judge.passes(shardRequest, vary)) return "vary-withheld";
+  if (sharing.kind !== "stored" && judge.hasUnlistedField(shardRequest, vary)) return "vary-withheld";
   return sharing.kind === "scout" ? "scout" : undefined;
 }
 

@@ -10,7 +10,7 @@ import type { Vector } from "../../control-plane/purge/vector.ts";
 import { Fields } from "../http/fields.ts";
 import { decideReuse, type Reuse } from "../http/reuse.ts";
 import { tagsOf } from "../http/tags.ts";
-import { learnable, passedFor, selectingNames } from "../request/withheld.ts";
+import { learnable, unlistedIn, selectingNames } from "../request/withheld.ts";
 import { decideSharing, type SharingDecision } from "../sharing/decision.ts";
 import { mayAnswer } from "../sharing/recipient.ts";
 import type { Entry } from "../store/entry.ts";
@@ -108,8 +108,8 @@ export class Judge {
    * Whether a request has a field that its URL varies by and that shared fills must not send. `learned`: such fields,
    * known but not stored yet.
    */
-  passes({ key, route, request }: ShardRequest, learned: readonly string[]): boolean {
-    return passedFor(route, [...(this.#ports.store.varyOf(key) ?? []), ...learned], request.fields).length > 0;
+  hasUnlistedField({ key, route, request }: ShardRequest, learned: readonly string[]): boolean {
+    return unlistedIn(route, [...(this.#ports.store.varyOf(key) ?? []), ...learned], request.fields).length > 0;
   }
 
   /** Whether the known purges have invalidated an entry, or made it stale. */

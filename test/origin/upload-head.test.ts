@@ -22,7 +22,7 @@ function setUp() {
   return { world, client, outcomes, start };
 }
 
-test("slow uploads take no turn, and another request is sent at once", async () => {
+test("slow uploads take no slot, and another request is sent at once", async () => {
   const { world, client, outcomes, start } = setUp();
   world.gather = () => new Promise(() => undefined);
   for (let index = 0; index < 16; index += 1) start(upload(`/${index}`));

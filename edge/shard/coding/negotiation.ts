@@ -279,8 +279,8 @@ function madeFor({ request, route }: CodingRequest, { fields }: UpstreamAnswer):
 }
 
 function isWithheld({ request, route, key, personal }: CodingRequest, answer: UpstreamAnswer): boolean {
-  const { learned, passed } = withheldOf({ ...request, request, route, key, personal }, answer);
-  return learned.length > 0 || passed.length > 0;
+  const { learned, unlisted } = withheldOf({ ...request, request, route, key, personal }, answer);
+  return learned.length > 0 || unlisted.length > 0;
 }
 
 /** Whether the cache will store the response, so that it is encoded only once. */

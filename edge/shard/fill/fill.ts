@@ -38,7 +38,7 @@ export async function runFill(ports: FillPorts, fill: Fill): Promise<FillResult>
     facts !== undefined && isUnvetted(fill.route, facts) ? { ...result, facts: { ...facts, personal: true } } : result;
   const withheld = withheldOf(fill, answer);
   // A response made without a field that it varies by does not answer a request that has the field.
-  if (withheld.learned.length > 0 || withheld.passed.length > 0) {
+  if (withheld.learned.length > 0 || withheld.unlisted.length > 0) {
     discard(answer.body);
     ports.learned?.(selection(ports, fill, answer).vary);
     return runFill(ports, withWithheld(fill, withheld));

@@ -25,7 +25,7 @@ function fillUnlessStored({ ports, judge, flights }: FillingParts, shared: Shard
   const { sharing, found, vary } = judge.plan(shared);
   // A response that needs a guest cookie stays while it is fresh. Then a fill shows whether it still needs one.
   const stored = sharing.kind === "private" ? judge.look(shared) : found;
-  if ((stored.kind === "entry" && stored.reuse.kind === "fresh") || judge.passes(shared, vary)) return;
+  if ((stored.kind === "entry" && stored.reuse.kind === "fresh") || judge.hasUnlistedField(shared, vary)) return;
   if (ports.predictor.mayTryFill(shared, ports.now()))
     flights.refresh(shared, judge.entryToConfirm(shared, found), vary);
 }

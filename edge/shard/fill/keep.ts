@@ -96,9 +96,9 @@ export async function relay(
   { reason, isShareable }: { readonly reason: string; readonly isShareable: boolean },
 ): Promise<FillResult> {
   ports.finished(fill.flight);
-  const { vary, passes } = selection(ports, fill, answer);
+  const { vary, hasUnlisted } = selection(ports, fill, answer);
   // Neither one client's own response nor an error shows that the stored response is outdated.
-  const isForAll = fill.request.method === "GET" && fill.own === undefined && !fill.personal && !passes;
+  const isForAll = fill.request.method === "GET" && fill.own === undefined && !fill.personal && !hasUnlisted;
   // mutant: error-deletes-stored
   if (isForAll && !isShareable && !isOriginError(answer.status) && !fill.flight.invalidated) {
     const stored = ports.store.varyOf(fill.key) ?? vary;
@@ -106,7 +106,7 @@ export async function relay(
     ports.store.delete({ key, url, vary: stored, variant: variantKey(stored, request.fields) });
   }
   const { withheld } = fill;
-  if (passes && withheld)
+  if (hasUnlisted && withheld)
     return { kind: "relay", answer, seen, shared: false, reason: "vary-withheld", vary, withheld };
   if (fill.own !== undefined && !isShareable) return { kind: "relay", answer, seen, shared: false, reason, withheld };
   if (!isShareable) return { kind: "relay", answer, seen, shared: false, reason };

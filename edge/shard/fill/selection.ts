@@ -11,7 +11,7 @@ import {
   isNeverSent,
   isSentByRoute,
   learnable,
-  passedFor,
+  unlistedIn,
   selectingNames,
   type Withheld,
   withheldFrom,
@@ -47,7 +47,7 @@ interface FillQuestion extends SentFor {
 
 /** The fields sent to the origin for a request whose URL varies by `vary`. */
 export function sentFor({ route, request }: ShardRequest, vary: readonly string[]): SentFor {
-  if (passedFor(route, vary, request.fields).length > 0) return { own: "vary" };
+  if (unlistedIn(route, vary, request.fields).length > 0) return { own: "vary" };
   return { selecting: learnable(route, vary) };
 }
 
@@ -65,7 +65,7 @@ export function withoutUnsent(shardRequest: ShardRequest): ShardRequest {
   return { ...shardRequest, request: { ...request, fields } };
 }
 
-const NOTHING: Withheld = { learned: [], passed: [], constant: [] };
+const NOTHING: Withheld = { learned: [], unlisted: [], constant: [] };
 
 /**
  * The fields that the response varies by and that were not sent. Errors are ignored: they say little about variants and
@@ -83,9 +83,9 @@ export function withheldOf({ route, request, own, selecting = [] }: FillQuestion
  */
 export function withWithheld<
   Of extends FillQuestion & { readonly confirm: Entry | undefined; readonly part?: PartWanted | undefined },
->(fill: Of, { learned, passed }: Withheld): Of {
+>(fill: Of, { learned, unlisted }: Withheld): Of {
   const { request, selecting = [], isAgain } = fill;
-  if (passed.length === 0 && !isAgain) {
+  if (unlisted.length === 0 && !isAgain) {
     return { ...fill, confirm: undefined, selecting: [...selecting, ...learned], isAgain: true };
   }
   return { ...fill, confirm: undefined, own: "vary", part: partToAsk(request, "all") };
@@ -99,8 +99,8 @@ export function withheldToReport(
 ): readonly string[] | undefined {
   const vary = varyOf(fields);
   const isWhole = own !== undefined && vary.kind === "fields";
-  const { passed, constant } = isWhole ? withheldFrom(route, vary.names, request.fields, []) : ofFill;
-  const withheld = passed.length > 0 ? passed : (facts?.withheld ?? constant);
+  const { unlisted, constant } = isWhole ? withheldFrom(route, vary.names, request.fields, []) : ofFill;
+  const withheld = unlisted.length > 0 ? unlisted : (facts?.withheld ?? constant);
   return withheld.length === 0 ? undefined : withheld;
 }
 
@@ -124,7 +124,7 @@ export function selection(
   { store }: { readonly store: ShardStore },
   { route, key, request, selecting = [], own, personal }: FillQuestion,
   { fields, facts }: Pick<UpstreamAnswer, "fields" | "facts">,
-): { readonly vary: readonly string[]; readonly variant: string; readonly passes: boolean } {
+): { readonly vary: readonly string[]; readonly variant: string; readonly hasUnlisted: boolean } {
   const vary = varyOf(fields);
   const names = selectingNames(route, {
     known: store.varyOf(key) ?? [],
@@ -133,8 +133,8 @@ export function selection(
     isCoded: fields.has("content-encoding"),
   });
   const isOwn = own !== undefined || (facts?.personal === true && !personal);
-  const passes = isOwn && passedFor(route, names, request.fields).length > 0;
-  return { vary: names, variant: variantKey(names, request.fields), passes };
+  const hasUnlisted = isOwn && unlistedIn(route, names, request.fields).length > 0;
+  return { vary: names, variant: variantKey(names, request.fields), hasUnlisted };
 }
 
 /**

@@ -61,17 +61,17 @@ export class Knowledge {
   #wanted: Vector = EMPTY_VECTOR;
   readonly #ask: AskHub;
   readonly #now: () => EpochMillis;
-  readonly #shared: IsolateKnowledge;
+  readonly #isolate: IsolateKnowledge;
 
-  /** `shared`: what the region's shards in this isolate know together. It may outlive this object. */
-  constructor(ask: AskHub, now: () => EpochMillis, shared: IsolateKnowledge) {
+  /** `isolate`: what the region's shards in this isolate know together. It may outlive this object. */
+  constructor(ask: AskHub, now: () => EpochMillis, isolate: IsolateKnowledge) {
     this.#ask = ask;
     this.#now = now;
-    this.#shared = shared;
+    this.#isolate = isolate;
   }
 
   get purges(): PurgeSet {
-    return this.#shared.purges;
+    return this.#isolate.purges;
   }
 
   get vector(): Vector {
@@ -80,50 +80,50 @@ export class Knowledge {
 
   /** Regions that take no clients, by the hub's last answer. */
   get drained(): readonly RegionId[] {
-    return this.#shared.drained;
+    return this.#isolate.drained;
   }
 
   /** How the region's hub last described its ring; undefined if it has not yet. */
   get ring(): RegionRing | undefined {
-    return this.#shared.ring;
+    return this.#isolate.ring;
   }
 
   /** Which version of the configuration each region uses; the same object until that changes. */
   get versions(): ActiveVersions {
-    return this.#shared.versions;
+    return this.#isolate.versions;
   }
 
   /** Until the hub answers for the first time, the versions that a shard has stored count. */
   async recallVersions(stored: () => Promise<ActiveVersions | undefined>): Promise<void> {
-    const versions = this.#shared.knowsVersions ? undefined : await stored();
-    if (versions !== undefined && !this.#shared.knowsVersions) this.#shared.useVersions(versions);
+    const versions = this.#isolate.knowsVersions ? undefined : await stored();
+    if (versions !== undefined && !this.#isolate.knowsVersions) this.#isolate.useVersions(versions);
   }
 
   /** The changes by unsafe methods that edges must know; undefined if the hub has not said. */
   get changes(): RegionChanges | undefined {
-    return this.#shared.changes;
+    return this.#isolate.changes;
   }
 
   /** The purges as edges get them that use this configuration. */
   digestUnder(config: Config): PurgeDigest {
-    return this.#shared.digestUnder(config);
+    return this.#isolate.digestUnder(config);
   }
 
   /** How long the lease still lasts; 0 without one. */
   get leaseLeft(): Millis {
-    return this.#shared.leaseLeft(this.#now());
+    return this.#isolate.leaseLeft(this.#now());
   }
 
   /** The same for a route, which may be able to use a provisional lease. */
   leaseLeftFor(route: LeaseUse): Millis {
     // mutant: provisional-for-every-route
     const mayUse = route?.whenCutOff === "serve";
-    return millis(Math.max(this.leaseLeft, mayUse ? this.#shared.provisionalLeft(this.#now()) : 0));
+    return millis(Math.max(this.leaseLeft, mayUse ? this.#isolate.provisionalLeft(this.#now()) : 0));
   }
 
   /** The length of a long lease that an edge may get now; undefined if it may get none. */
   get longLease(): Millis | undefined {
-    return this.#shared.longLease(this.#now());
+    return this.#isolate.longLease(this.#now());
   }
 
   /**
@@ -138,18 +138,18 @@ export class Knowledge {
     const left = leased > 0 ? leased : until === undefined ? undefined : between(now, until);
     if (left === undefined) return undefined;
     const valid = millis(Math.max(0, Math.min(left, SHARD_LIMITS.sentValidMillis)));
-    this.#shared.sent(addMillis(now, valid));
+    this.#isolate.sent(addMillis(now, valid));
     return valid;
   }
 
   /** How long tiers below may still release responses from before the latest purge. */
   get appliesIn(): Millis {
-    return this.#shared.appliesIn(this.#now());
+    return this.#isolate.appliesIn(this.#now());
   }
 
   /** How long ago the hub last answered. */
   get newsAge(): Millis {
-    const { newsAt } = this.#shared;
+    const { newsAt } = this.#isolate;
     return millis(newsAt === undefined ? Number.POSITIVE_INFINITY : this.#now() - newsAt);
   }
 
@@ -201,10 +201,10 @@ export class Knowledge {
   apply(news: ApplyRequest): "whole" | "gap" {
     // A hub that lacks events which are known here may not know the latest decision either.
     const isCurrent = coversAll(news.vector, this.vector);
-    const { gap } = this.#shared.merge(news, this.#now());
-    if (news.changes !== undefined) this.#shared.mergeChanges(news.changes);
-    if (news.drained !== undefined) this.#shared.drained = news.drained;
-    if (news.versions !== undefined && isCurrent) this.#shared.useVersions(news.versions);
+    const { gap } = this.#isolate.merge(news, this.#now());
+    if (news.changes !== undefined) this.#isolate.mergeChanges(news.changes);
+    if (news.drained !== undefined) this.#isolate.drained = news.drained;
+    if (news.versions !== undefined && isCurrent) this.#isolate.useVersions(news.versions);
     return gap ? "gap" : "whole";
   }
 
@@ -219,17 +219,17 @@ export class Knowledge {
   }
 
   #stateFor(route: LeaseUse): LeaseState {
-    return this.leaseLeftFor(route) > 0 ? { kind: "leased" } : { kind: "cut-off", since: this.#shared.leasedUntil };
+    return this.leaseLeftFor(route) > 0 ? { kind: "leased" } : { kind: "cut-off", since: this.#isolate.leasedUntil };
   }
 
   get #wasRefusedLately(): boolean {
-    const { refusedAt } = this.#shared;
+    const { refusedAt } = this.#isolate;
     return refusedAt !== undefined && this.#now() - refusedAt < SHARD_LIMITS.leaseRetryMillis;
   }
 
   /** False by a clock that was set back to before the refusal. */
   get #isHubOverloaded(): boolean {
-    const { overloadedAt } = this.#shared;
+    const { overloadedAt } = this.#isolate;
     const since = overloadedAt === undefined ? Number.POSITIVE_INFINITY : this.#now() - overloadedAt;
     return since >= 0 && since < SHARD_LIMITS.leaseRetryMillis;
   }
@@ -265,26 +265,26 @@ export class Knowledge {
     let lease: Millis | undefined;
     try {
       const news = await this.#ask(this.vector, want, when);
-      this.#shared.describe(news, requestedAt, this.#now());
+      this.#isolate.describe(news, requestedAt, this.#now());
       // With a gap, the answer was meant for a node that knew more: its purges are applied, but it gives no lease.
       if (this.apply(news) === "whole") {
-        this.#shared.heard(requestedAt, this.#now());
+        this.#isolate.heard(requestedAt, this.#now());
         if (news.pending !== undefined) return this.#takePending(news.pending, requestedAt);
         lease = news.leaseMillis;
-        if (lease && news.longLeaseMillis) this.#shared.permitted(news.longLeaseMillis, addMillis(requestedAt, lease));
-        if (lease !== undefined && this.#shared.isGapLost(heard, this.#now())) this.purges.giveUpGap(this.#now());
+        if (lease && news.longLeaseMillis) this.#isolate.permitted(news.longLeaseMillis, addMillis(requestedAt, lease));
+        if (lease !== undefined && this.#isolate.isGapLost(heard, this.#now())) this.purges.giveUpGap(this.#now());
       }
     } catch (cause) {
       // An unreachable hub is an expected state, not an error: then there is no lease, and the route decides.
-      if (isOverloaded(cause)) this.#shared.overloadedAt = this.#now();
+      if (isOverloaded(cause)) this.#isolate.overloadedAt = this.#now();
     }
-    if (lease === undefined) this.#shared.refusedAt = this.#now();
-    else this.#shared.granted(requestedAt, lease, this.#now());
+    if (lease === undefined) this.#isolate.refusedAt = this.#now();
+    else this.#isolate.granted(requestedAt, lease, this.#now());
   }
 
   /** The real lease is requested even under a provisional one: a route serves for a minute only after a real one. */
   #takePending({ provisionalMillis }: NonNullable<SyncResponse["pending"]>, requestedAt: EpochMillis): void {
-    if (provisionalMillis !== undefined) this.#shared.grantedProvisionally(requestedAt, provisionalMillis, this.#now());
+    if (provisionalMillis !== undefined) this.#isolate.grantedProvisionally(requestedAt, provisionalMillis, this.#now());
     this.#pending ??= this.#askHub(undefined, {}).finally(() => {
       this.#pending = undefined;
     });
