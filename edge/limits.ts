@@ -40,12 +40,6 @@ export const EDGE_LIMITS = {
 
   // --- a request on its way
   /**
-   * How long an upload of unknown length may take to its first byte or its end, which shows whether it has content. An
-   * empty upload ends together with its header, and a client that waits for a response before it sends must not be
-   * delayed for long.
-   */
-  firstByteOfUploadMillis: 100,
-  /**
    * The content of a request that is cached by it: larger than GraphQL queries and searches are. It travels to the
    * shard with every such request, even if that is a hit. More is forwarded without the cache.
    */
@@ -169,29 +163,12 @@ export const EDGE_LIMITS = {
   storeReadMillis: 100,
   /** Timeout for a write, for which no client waits. */
   storeWriteMillis: 5_000,
-  /** After so many failures an isolate does without the store for `storePauseMillis`. */
-  storeFailures: 5,
   /** How long an isolate does without a store that keeps failing. */
   storePauseMillis: 10_000,
-  /** The largest record, with its head. It is decrypted in one piece. */
-  storeRecordBytes: 3 * MiB,
-  /** Records that an isolate is reading, within the flights' share, and as much for writes. Others are skipped. */
-  storeTransitBytes: 8 * MiB,
-  /** What a call takes of that besides its record, which limits the calls to about 500. */
-  storeCallBytes: 16 * KiB,
-  /** Calls of the Cache API for one response. The platform allows a request 1,000, and its self-check needs a few. */
-  storeCalls: 980,
-  /**
-   * Segments that one response looks for in the store. Each may cost two of those calls, and the head and the list of
-   * segments need the rest.
-   */
-  storeSegments: 480,
   /** Large bodies that an edge holds for its clients, within the flights' share. Others stream from their shards. */
   bodyLoansBytes: 12 * MiB,
   /** A client that reads nothing for this long loses its part of that, as it would lose a web server's connection. */
   bodyLoanMillis: 60_000,
-  /** What a region of the local run keeps on disk for its data centres. The oldest records are deleted first. */
-  localStore: { records: 10_000, bytes: 256 * MiB },
 
   // --- round trips to regions
   /** The least time over which they are collected: an overload has ended by then. */
@@ -210,32 +187,10 @@ export const EDGE_LIMITS = {
   // --- actions of a route
   /** Chunk size for reading another node's body: sixteen times the runtime's default, for an eighth of the work. */
   bodyReadBytes: 64 * KiB,
-  /** The same while memory is short. */
-  leastReadBytes: 4 * KiB,
 
   // --- a shard
   /** The largest object that is stored whole. A larger one without segments is forwarded and not stored. */
   entryBytes: 8 * MiB,
-  /** Chunks smaller than this are copied into blocks: a separate chunk takes up to 1.6 KB besides its content. */
-  smallChunkBytes: 4 * KiB,
-  /**
-   * The largest block for small chunks. Each block is as large as all earlier ones together, so at most half of it is
-   * unused.
-   */
-  chunkBlockBytes: 64 * KiB,
-  /** The most that a paced flight holds. */
-  pacedFlightBytes: 512 * KiB,
-  /** What a request that reads a body takes besides: its messages and streams in the shard and in the edge. */
-  bodyReaderBytes: 24 * KiB,
-  /** What one body may hold of the free memory once all flights together exceed their share. */
-  bodyPartOfFree: 1 / 16,
-  /**
-   * How much longer than at the origin a body from another tier may pause, so that the tier can report the failure
-   * first.
-   */
-  bodySilenceBeyondMillis: 5_000,
-  /** A reader that takes nothing for this long while others wait for it is cut off. */
-  stalledReaderMillis: 10_000,
   /**
    * Characters of one request field, or of all key cookies together, by which a route distinguishes responses. A
    * request with a longer value bypasses the cache. Most values are far shorter; Next.js describes the previous page's
@@ -263,11 +218,6 @@ export const SHARD_LIMITS = {
   fillAttempts: 3,
 
   // --- a shard
-  /**
-   * What an entry may take in addition to its body: the fields that an origin may send, its URL in key and target, tags
-   * and variant.
-   */
-  entryHeadBytes: 256 * KiB,
   /** How long a whole body waits for the request for its next segment: a client at 1 Mbit/s needs almost as long. */
   bodyLingersMillis: 10_000,
   /** Segments whose owners are asked, before an answer begins, whether they hold them: a region's default disks. */
@@ -306,11 +256,6 @@ export const SHARD_LIMITS = {
    */
   invalidationTimeoutMillis: 3_000,
   /**
-   * A lease with less left is renewed before it is used: its answer still has to reach an edge, perhaps in another
-   * region.
-   */
-  leaseShortMillis: 250,
-  /**
    * How long an edge or another tier may release a response after it was sent: long enough for any way, and no longer,
    * because a purge is applied only when those from before it are over.
    */
@@ -324,26 +269,12 @@ export const SHARD_LIMITS = {
    * A URL that was changed by an unsafe method is not copied for this time, so the next change need not wait for edges.
    */
   changedUncopiedMillis: 60_000,
-  /** A hub that gave a shard no lease is waited for again after this long; until then it is asked in the background. */
-  leaseRetryMillis: 1_000,
   /** Versions of the configuration that an isolate remembers as unusable. */
   unusableVersions: 16,
-  /**
-   * Hubs for whose purges a shard asks at once: clients may name any, and a region has one, with a few earlier ones.
-   */
-  wantedHubs: 64,
   /** How long a shard waits for its hub before it goes on with what it knows (the route says how). */
   syncTimeoutMillis: 1_500,
 
   // --- compression
-  /** How long a body of unknown length may pause before it is taken for longer than `compressFromBytes`. */
-  compressPeekMillis: 50,
-  /**
-   * The most memory of one encoder or decoder. If their share of the isolate's memory is in use, text goes out plain.
-   */
-  encoderBytes: 1.5 * MiB,
-  /** Plain bodies that requests in other codings may join in one shard; beyond it they ask the origin themselves. */
-  plainBodies: 256,
   /** Timeout for telling the meter that responses have tags, and the pause between attempts. The meter may be cold. */
   tagReportMillis: 5_000,
 } as const;

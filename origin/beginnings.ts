@@ -6,9 +6,15 @@
 import { LIMITS } from "../config/limits.ts";
 import { millis } from "../config/runtime/units.ts";
 import type { OriginError } from "./failure.ts";
-import { ORIGIN_LIMITS } from "./limits.ts";
 import type { OriginPorts, OriginRequest } from "./ports.ts";
 import { Slots } from "./slots.ts";
+
+/**
+ * Uploads whose beginnings one origin client reads at once, in total and per client: more than a browser has
+ * connections.
+ */
+export const UPLOAD_HEADS = 64;
+export const UPLOAD_HEADS_OF_CLIENT = 16;
 
 type Begun<Body> =
   | { readonly kind: "begun"; readonly request: OriginRequest<Body> }
@@ -20,18 +26,14 @@ export class Beginnings<Body> {
 
   constructor(ports: Pick<OriginPorts<Body, never>, "now" | "after" | "count" | "gather">) {
     this.#ports = ports;
-    this.#places = new Slots(
-      { maxConcurrent: ORIGIN_LIMITS.uploadHeads, maxQueued: 0, queueTimeout: millis(0) },
-      ports,
-    );
+    this.#places = new Slots({ maxConcurrent: UPLOAD_HEADS, maxQueued: 0, queueTimeout: millis(0) }, ports);
   }
 
   /** The request with the beginning of its upload read, or why that failed. Immediate if there is no upload. */
   async begin(request: OriginRequest<Body>): Promise<Begun<Body>> {
     const { body, signal, client } = request;
     if (body === undefined || body === null) return { kind: "begun", request };
-    const shares =
-      client === undefined ? [] : [{ name: client, most: ORIGIN_LIMITS.uploadHeadsOfClient, mostWaiting: 0 }];
+    const shares = client === undefined ? [] : [{ name: client, most: UPLOAD_HEADS_OF_CLIENT, mostWaiting: 0 }];
     const place = await this.#places.take(signal, 0, shares);
     if (place.kind === "cancelled") return { kind: "failed", error: "cancelled" };
     if (place.kind !== "admitted") return { kind: "failed", error: "uploads-full" };

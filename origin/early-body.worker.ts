@@ -3,9 +3,15 @@
 // longer remains a stream from its first byte, so its header need not wait for it.
 
 import type { After } from "../config/runtime/timers.ts";
-import { millis } from "../config/runtime/units.ts";
-import { ORIGIN_LIMITS } from "./limits.ts";
+import { KiB, millis } from "../config/runtime/units.ts";
 import { type ReadAhead, readAhead } from "./read-ahead.ts";
+
+/**
+ * A body up to this length is read at once if it arrives within this time after its header. It would otherwise cost
+ * more to pass on than to store.
+ */
+const EARLY_BODY_BYTES = 64 * KiB;
+const EARLY_BODY_MILLIS = 25;
 
 /** The part of the platform's reader that is used for bodies. */
 export interface BytesReader {
@@ -18,10 +24,10 @@ export type EarlyBody = Uint8Array | BytesReader;
 
 /** Whether a body of this announced length is worth the wait. */
 export const isShort = (length: number | undefined): length is number =>
-  length !== undefined && length > 0 && length <= ORIGIN_LIMITS.earlyBodyBytes;
+  length !== undefined && length > 0 && length <= EARLY_BODY_BYTES;
 
 /**
- * Waits for at most `ORIGIN_LIMITS.earlyBodyMillis`. Never rejects: the reader gets an error, and the end of a body
+ * Waits for at most `EARLY_BODY_MILLIS`. Never rejects: the reader gets an error, and the end of a body
  * that is too short.
  */
 export async function readEarly(source: ReadableStream<Uint8Array>, length: number, after: After): Promise<EarlyBody> {
@@ -31,7 +37,7 @@ export async function readEarly(source: ReadableStream<Uint8Array>, length: numb
     return done ? undefined : value;
   };
   // The last byte completes the body, so its end is not awaited.
-  const ahead = await readAhead(read, length - 1, { waitFor: millis(ORIGIN_LIMITS.earlyBodyMillis), after });
+  const ahead = await readAhead(read, length - 1, { waitFor: millis(EARLY_BODY_MILLIS), after });
   return ahead.stoppedBy === "size" ? ahead.bytes : resumed(ahead.taken, reader, after);
 }
 

@@ -4,8 +4,13 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { type MemoryShares, sharesOf } from "../../config/runtime/memory-budget.ts";
-import { type Bytes, bytes } from "../../config/runtime/units.ts";
+import { type Bytes, bytes, KiB } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
+
+/** Chunk size for reading another node's body while memory is short: the runtime's default. */
+export const LEAST_READ_BYTES = 4 * KiB;
+/** What one body may hold of the free memory once all flights together exceed their share. */
+const BODY_PART_OF_FREE = 1 / 16;
 
 /** Counts memory that a flight has taken, or has returned if negative. */
 export type Hold = (byteLength: number) => void;
@@ -61,12 +66,12 @@ export class FlightMemory {
    */
   get allowance(): Bytes {
     if (!this.isCrowded) return bytes(Number.POSITIVE_INFINITY);
-    return bytes(Math.max(0, Math.floor(this.free * EDGE_LIMITS.bodyPartOfFree)));
+    return bytes(Math.max(0, Math.floor(this.free * BODY_PART_OF_FREE)));
   }
 
   /** Size of the buffer for the next chunk of a body. Large ones take less processor time. */
   get readBytes(): Bytes {
-    return bytes(Math.max(EDGE_LIMITS.leastReadBytes, Math.min(EDGE_LIMITS.bodyReadBytes, this.allowance)));
+    return bytes(Math.max(LEAST_READ_BYTES, Math.min(EDGE_LIMITS.bodyReadBytes, this.allowance)));
   }
 }
 

@@ -6,10 +6,12 @@
 import { LIMITS } from "../../config/limits.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { millis } from "../../config/runtime/units.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import { flightMemory } from "./flight-memory.ts";
 import type { ByteSource } from "./source.ts";
 import type { Spool } from "./spool.ts";
+
+/** A reader that takes nothing for this long while others wait for it is cut off. */
+export const STALLED_READER_MILLIS = 10_000;
 
 /** Copies a body into a spool at the pace of its readers. Never rejects: the spool passes errors to its readers. */
 export async function pump(after: After, source: ByteSource, spool: Spool, length: number | undefined): Promise<void> {
@@ -81,7 +83,7 @@ export async function roomIn(after: After, spool: Spool, isAwaitedBeyond = () =>
   for (let room = spool.room(); room !== undefined; room = spool.room()) {
     let cancel = (): void => undefined;
     const stalled = new Promise<void>((resolve) => {
-      cancel = after(millis(EDGE_LIMITS.stalledReaderMillis), () => {
+      cancel = after(millis(STALLED_READER_MILLIS), () => {
         spool.cutStalled(isAwaitedBeyond());
         resolve();
       });

@@ -7,14 +7,19 @@ import type { After } from "../../config/runtime/timers.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import { flightMemory, type Hold } from "./flight-memory.ts";
 import type { Body, ByteSource } from "./source.ts";
+
+/**
+ * How much longer than at the origin a body from another tier may pause, so that the tier can report the failure
+ * first.
+ */
+const BODY_SILENCE_BEYOND_MILLIS = 5_000;
 
 /** How long a body may pause at any tier, if it comes from this origin or from another one of its site. */
 function silenceOf(name: string, config: Pick<Config, "origins">): Millis {
   const idle = originGroup(name, config).map((origin) => config.origins[origin]?.idleTimeoutSeconds ?? 0);
-  return millis(Math.max(...idle) * 1000 + EDGE_LIMITS.bodySilenceBeyondMillis);
+  return millis(Math.max(...idle) * 1000 + BODY_SILENCE_BEYOND_MILLIS);
 }
 
 interface ReceiverPorts {

@@ -5,9 +5,22 @@
 // hundreds of bytes in addition to its content, so an origin that sends byte by byte could otherwise fill the isolate
 // with uncounted memory. The memory of the blocks is counted; it is at most twice the content.
 
+import { KiB } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { flightMemory, type Hold } from "./flight-memory.ts";
 import type { Body, ByteSource } from "./source.ts";
+
+/** Chunks smaller than this are copied into blocks: a separate chunk takes up to 1.6 KB besides its content. */
+export const SMALL_CHUNK_BYTES = 4 * KiB;
+/**
+ * The largest block for small chunks. Each block is as large as all earlier ones together, so at most half of it is
+ * unused.
+ */
+const CHUNK_BLOCK_BYTES = 64 * KiB;
+/** The most that a paced flight holds. */
+export const PACED_FLIGHT_BYTES = 512 * KiB;
+/** What a request that reads a body takes besides: its messages and streams in the shard and in the edge. */
+export const BODY_READER_BYTES = 24 * KiB;
 
 /** A piece of memory with bytes of the body, which may have room for more. */
 interface Block {
@@ -103,12 +116,12 @@ export class Spool {
       this.#count(chunk.byteLength, 0);
       return;
     }
-    const isLarge = tail === undefined || chunk.byteLength >= EDGE_LIMITS.smallChunkBytes;
+    const isLarge = tail === undefined || chunk.byteLength >= SMALL_CHUNK_BYTES;
     // A small part of a larger buffer would keep all of it in memory.
     const isOwn = chunk.byteLength * 2 > chunk.buffer.byteLength;
     let bytes = chunk;
     if (!isLarge || !isOwn) {
-      bytes = new Uint8Array(Math.max(chunk.byteLength, Math.min(this.#held, EDGE_LIMITS.chunkBlockBytes)));
+      bytes = new Uint8Array(Math.max(chunk.byteLength, Math.min(this.#held, CHUNK_BLOCK_BYTES)));
       bytes.set(chunk);
     }
     this.#blocks.push({ bytes, used: chunk.byteLength });
@@ -144,7 +157,7 @@ export class Spool {
     if (!this.joinable) throw new Error("a body whose start has been released cannot be read");
     const reader: Reader = { block: 0, offset: 0, taken: 0, wake: undefined };
     this.#readers.add(reader);
-    this.#hold(EDGE_LIMITS.bodyReaderBytes);
+    this.#hold(BODY_READER_BYTES);
     return {
       read: async () => {
         while (true) {
@@ -202,7 +215,7 @@ export class Spool {
   }
 
   #isFull(): boolean {
-    const room = Math.min(EDGE_LIMITS.pacedFlightBytes, flightMemory.allowance);
+    const room = Math.min(PACED_FLIGHT_BYTES, flightMemory.allowance);
     return !this.#keeps && this.#memory > room && this.#readers.size > 0;
   }
 
@@ -214,7 +227,7 @@ export class Spool {
 
   #remove(reader: Reader): void {
     if (!this.#readers.delete(reader)) return;
-    this.#hold(-EDGE_LIMITS.bodyReaderBytes);
+    this.#hold(-BODY_READER_BYTES);
     reader.wake?.();
     this.#dropRead();
   }

@@ -7,7 +7,13 @@ import { LIMITS } from "../../config/limits.ts";
 import { after } from "../../config/runtime/node/timers.worker.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { readUploadAhead } from "../../origin/upload.worker.ts";
-import { EDGE_LIMITS } from "../limits.ts";
+
+/**
+ * How long an upload of unknown length may take to its first byte or its end, which shows whether it has content. An
+ * empty upload ends together with its header, and a client that waits for a response before it sends must not be
+ * delayed for long.
+ */
+const FIRST_BYTE_OF_UPLOAD_MILLIS = 100;
 
 /** The request's content. `unknown`: neither its first byte nor its end arrived within `patience`. */
 export async function contentOf(
@@ -42,4 +48,4 @@ export async function wholeContentOf({ body, headers }: Request, most: number, p
 /** How long a GET may leave open whether it has content, which cannot be forwarded: as long as a response may take. */
 export const GET_PATIENCE: Millis = millis(LIMITS.requestBudgetMillis);
 /** How long an upload may take to its first byte before it is forwarded anyway. */
-export const UPLOAD_PATIENCE: Millis = millis(EDGE_LIMITS.firstByteOfUploadMillis);
+export const UPLOAD_PATIENCE: Millis = millis(FIRST_BYTE_OF_UPLOAD_MILLIS);

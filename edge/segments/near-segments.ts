@@ -11,6 +11,9 @@ import type { DataCentreStore } from "../store/data-centre-store.ts";
 import type { SegmentSet } from "../tier/wire.ts";
 import { rangeOf } from "./segments.ts";
 
+/** Segments that one response looks for in the store. Each may cost two of the response's calls of the Cache API. */
+export const STORE_SEGMENTS = 480;
+
 export interface NearPorts extends Borrower {
   readonly store: DataCentreStore;
 }
@@ -43,12 +46,12 @@ export class NearSegments {
   async listedAmong(indexes: readonly number[]): Promise<ReadonlySet<number>> {
     const listed = this.#listed ?? (await this.#readList());
     this.#listed = listed;
-    return new Set(indexes.slice(0, EDGE_LIMITS.storeSegments).filter((index) => listed.has(index)));
+    return new Set(indexes.slice(0, STORE_SEGMENTS).filter((index) => listed.has(index)));
   }
 
   /** A segment from the store; undefined if its owner has to be asked. */
   async open(index: number): Promise<ByteSource | undefined> {
-    if (this.#stalled.has(index) || this.#lookups >= EDGE_LIMITS.storeSegments) return undefined;
+    if (this.#stalled.has(index) || this.#lookups >= STORE_SEGMENTS) return undefined;
     const { store, now } = this.#ports;
     const size = { byteLength: this.#lengthOf(index) };
     this.#lookups += 1;

@@ -10,7 +10,7 @@ import type { Vector } from "../../control-plane/purge/vector.ts";
 import { Fields } from "../http/fields.ts";
 import { decideReuse, type Reuse } from "../http/reuse.ts";
 import { tagsOf } from "../http/tags.ts";
-import { learnable, unlistedIn, selectingNames } from "../request/withheld.ts";
+import { learnable, selectingNames, unlistedIn } from "../request/withheld.ts";
 import { decideSharing, type SharingDecision } from "../sharing/decision.ts";
 import { mayAnswer } from "../sharing/recipient.ts";
 import type { Entry } from "../store/entry.ts";

@@ -9,7 +9,7 @@ import type { LABEL_VALUES } from "../../config/runtime/metrics/metric-catalogue
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import type { After } from "../../config/runtime/timers.ts";
-import { type EpochMillis, MiB, type Millis, millis } from "../../config/runtime/units.ts";
+import { type EpochMillis, KiB, MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import { BodyLoans } from "../body/body-loans.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { waitFor } from "../body/in-flight.ts";
@@ -17,6 +17,17 @@ import { EDGE_LIMITS } from "../limits.ts";
 import type { DataCentreStore, StoreRecord } from "./data-centre-store.ts";
 import { type Seal, sealed, sealedSize, sealOf, unsealed } from "./record-seal.worker.ts";
 import { StoreHealth } from "./store-health.ts";
+
+/** The largest record, with its head. It is decrypted in one piece. */
+const STORE_RECORD_BYTES = 3 * MiB;
+/** Records that an isolate is reading, within the flights' share, and as much for writes. Others are skipped. */
+export const STORE_TRANSIT_BYTES = 8 * MiB;
+/** What a call takes of that besides its record, which limits the calls to about 500. */
+const STORE_CALL_BYTES = 16 * KiB;
+/** Calls of the Cache API for one response. The platform allows a request 1,000, and its self-check needs a few. */
+export const STORE_CALLS = 980;
+/** What a region of the local run keeps on disk for its data centres. The oldest records are deleted first. */
+export const LOCAL_STORE = { records: 10_000, bytes: 256 * MiB };
 
 /** How a call ended. */
 export type StoreOutcome = (typeof LABEL_VALUES.result)[number];
@@ -45,7 +56,7 @@ export interface StoreIsolate {
 const SIZE_FIELD = "meridian-record-bytes";
 
 const transitMemory = (): BodyLoans =>
-  new BodyLoans(EDGE_LIMITS.storeTransitBytes, millis(2 * EDGE_LIMITS.storeWriteMillis), flightMemory.hold);
+  new BodyLoans(STORE_TRANSIT_BYTES, millis(2 * EDGE_LIMITS.storeWriteMillis), flightMemory.hold);
 
 const isolate: StoreIsolate = {
   open: () => caches.open("meridian-store"),
@@ -119,9 +130,9 @@ class CacheApiStore implements DataCentreStore {
   async put(name: string, record: StoreRecord, keptFor: Millis): Promise<boolean> {
     const { health, writing, now } = this.#isolate;
     const [size, seconds] = [sealedSize(record), Math.floor(keptFor / 1000)];
-    const isWanted = !health.isFailing && seconds > 0 && size <= EDGE_LIMITS.storeRecordBytes && this.#takeCall();
+    const isWanted = !health.isFailing && seconds > 0 && size <= STORE_RECORD_BYTES && this.#takeCall();
     // It is held as plain text and as cipher text.
-    const held = isWanted ? writing.reserve(2 * size + EDGE_LIMITS.storeCallBytes, now()) : undefined;
+    const held = isWanted ? writing.reserve(2 * size + STORE_CALL_BYTES, now()) : undefined;
     if (held === undefined) {
       this.#ended("skipped");
       return false;
@@ -147,7 +158,7 @@ class CacheApiStore implements DataCentreStore {
   /** Whether the request has a call left. Further ones would throw, and their failures would pause the whole isolate. */
   #takeCall(): boolean {
     this.#calls += 1;
-    return this.#calls <= EDGE_LIMITS.storeCalls;
+    return this.#calls <= STORE_CALLS;
   }
 
   #sealOf(name: string): Promise<Seal> {
@@ -188,8 +199,8 @@ class CacheApiStore implements DataCentreStore {
   ): Promise<StoreRecord | "invalid" | "skipped" | "late"> {
     const { reading, now, after } = this.#isolate;
     const size = Number(headers.get(SIZE_FIELD));
-    if (!(Number.isInteger(size) && size > 0 && size <= EDGE_LIMITS.storeRecordBytes)) return "invalid";
-    const held = reading.reserve(size + EDGE_LIMITS.storeCallBytes, now());
+    if (!(Number.isInteger(size) && size > 0 && size <= STORE_RECORD_BYTES)) return "invalid";
+    const held = reading.reserve(size + STORE_CALL_BYTES, now());
     if (held === undefined) return "skipped";
     try {
       const bytes = await waitFor(
@@ -229,7 +240,7 @@ async function readUpTo(reader: ReadableStreamBYOBReader, size: number): Promise
 
 /** Deletes the local run's oldest records, until one of `size` bytes fits. */
 async function makeRoom(cache: Cache, url: string, size: number): Promise<void> {
-  const { records, bytes } = EDGE_LIMITS.localStore;
+  const { records, bytes } = LOCAL_STORE;
   localRecords ??= new LRUCache<string, number>({ maxSize: Number.MAX_SAFE_INTEGER, sizeCalculation: (one) => one });
   localRecords.set(url, size);
   while (localRecords.size > records || localRecords.calculatedSize > bytes) {

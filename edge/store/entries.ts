@@ -7,12 +7,17 @@
 
 import { LRUCache } from "lru-cache";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
-import { type Bytes, bytes } from "../../config/runtime/units.ts";
-import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
+import { type Bytes, bytes, KiB } from "../../config/runtime/units.ts";
+import { EDGE_LIMITS } from "../limits.ts";
 import type { Entry } from "./entry.ts";
 import { bytesHeld } from "./held-bytes.ts";
 import { type Valued, Worth } from "./worth.ts";
 
+/**
+ * What an entry may take in addition to its body: the fields that an origin may send, its URL in key and target, tags
+ * and variant.
+ */
+export const ENTRY_HEAD_BYTES = 256 * KiB;
 /** Variants of one key; the oldest goes first. */
 export const MOST_VARIANTS = 32;
 
@@ -73,7 +78,7 @@ export class EntryStore<Of extends Entry = Entry> {
     this.#lent = lent;
     this.#items = new LRUCache<StoredItem, StoredItem>({
       maxSize: capacity,
-      maxEntrySize: Math.max(1, Math.min(capacity, EDGE_LIMITS.entryBytes + SHARD_LIMITS.entryHeadBytes)),
+      maxEntrySize: Math.max(1, Math.min(capacity, EDGE_LIMITS.entryBytes + ENTRY_HEAD_BYTES)),
       dispose: (held) => {
         this.#worth.remove(held);
         this.#unlist(held);

@@ -5,6 +5,8 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
+/** After so many failures an isolate does without the store for `storePauseMillis`. */
+export const STORE_FAILURES = 5;
 /** So many successes make up for one failure. */
 const STORE_SUCCESSES = 4;
 
@@ -15,7 +17,7 @@ export class StoreHealth {
 
   /** Whether a pause is in effect, or its trial has not succeeded yet. */
   get isFailing(): boolean {
-    return this.#failures >= EDGE_LIMITS.storeFailures;
+    return this.#failures >= STORE_FAILURES;
   }
 
   /** Whether a read may begin. A trial starts the next pause at once, because its request may end without a result. */
@@ -32,7 +34,7 @@ export class StoreHealth {
   }
 
   failed(now: EpochMillis): void {
-    this.#failures = Math.min(EDGE_LIMITS.storeFailures, this.#failures + 1);
+    this.#failures = Math.min(STORE_FAILURES, this.#failures + 1);
     this.#pausedAt = now;
   }
 }

@@ -17,6 +17,7 @@ import { CHAOS_LIMITS } from "../../control-plane/tools/chaos/limits.ts";
 import { LATENCY_LIMITS } from "../../control-plane/tools/latency/limits.ts";
 import { LOCAL_LIMITS } from "../../control-plane/tools/local/limits.ts";
 import { LONGEST_TURN_MILLIS } from "../../edge/action/turns.ts";
+import { STALLED_READER_MILLIS } from "../../edge/body/pump.ts";
 import { COMPRESS_TO_BYTES } from "../../edge/http/compression.ts";
 import { INVALIDATED_GROUPS } from "../../edge/http/invalidate.ts";
 import { MOST_RANGES } from "../../edge/http/range.ts";
@@ -90,7 +91,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ["Ranges in `Range`", count(MOST_RANGES), "The field is ignored."],
     [
       "Pause of a client that does not read the body",
-      `${duration(ORIGIN_READER_GONE_MILLIS)}; ${duration(EDGE_LIMITS.stalledReaderMillis)} if it holds up other clients`,
+      `${duration(ORIGIN_READER_GONE_MILLIS)}; ${duration(STALLED_READER_MILLIS)} if it holds up other clients`,
       "The response is aborted.",
     ],
   ],

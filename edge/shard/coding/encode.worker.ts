@@ -18,13 +18,14 @@ import {
   zstdCompressSync,
 } from "node:zlib";
 import type { After } from "../../../config/runtime/timers.ts";
-import { type Bytes, KiB, millis } from "../../../config/runtime/units.ts";
+import { type Bytes, KiB, MiB, millis } from "../../../config/runtime/units.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import type { ByteSource } from "../../body/source.ts";
 import type { Coding } from "../../http/accept-encoding.ts";
-import { SHARD_LIMITS } from "../../limits.ts";
 import type { SiblingPorts } from "./siblings.ts";
 
+/** The most memory of one encoder or decoder. If their share of the isolate's memory is in use, text goes out plain. */
+export const ENCODER_BYTES = 1.5 * MiB;
 /** After such a pause of the origin what was encoded so far goes out: a page's head must not wait for its foot. */
 const COMPRESS_FLUSH_MILLIS = 25;
 /**
@@ -57,7 +58,7 @@ export const codersWith = (ports: CoderPorts, memory: Bytes): Pick<SiblingPorts,
     isRoomIn(memory) ? new Coded(encoded, () => ({ coder: DECODERS[coding](), flush: undefined }), ports) : undefined,
 });
 
-const isRoomIn = (memory: Bytes): boolean => heldByCoders + SHARD_LIMITS.encoderBytes <= memory;
+const isRoomIn = (memory: Bytes): boolean => heldByCoders + ENCODER_BYTES <= memory;
 
 /** A coder, and its flush operation. */
 interface Engine {
@@ -171,7 +172,7 @@ class Coded implements ByteSource {
 
   #start(): Engine {
     const engine = this.#begin();
-    this.#ports.holdCoder(SHARD_LIMITS.encoderBytes);
+    this.#ports.holdCoder(ENCODER_BYTES);
     engine.coder.on("data", (chunk) => {
       // The chunk is a small part of a large buffer. Copying it keeps the buffer from staying in memory.
       this.#ready.push(new Uint8Array(chunk));
@@ -220,7 +221,7 @@ class Coded implements ByteSource {
     if (this.#end !== "open") return;
     this.#end = end;
     if (this.#engine !== undefined) {
-      this.#ports.holdCoder(-SHARD_LIMITS.encoderBytes);
+      this.#ports.holdCoder(-ENCODER_BYTES);
       this.#engine.coder.destroy();
     }
     this.#wake?.();

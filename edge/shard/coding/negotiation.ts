@@ -33,7 +33,7 @@ import { decideStore } from "../../http/store.ts";
 import { tagsOf } from "../../http/tags.ts";
 import { bornAt, policyOf } from "../../http/terms.ts";
 import { variantKey, varyOf } from "../../http/vary.ts";
-import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
+import { EDGE_LIMITS } from "../../limits.ts";
 import { isPersonal } from "../../request/keyed-fields.ts";
 import { selectingNames } from "../../request/withheld.ts";
 import { withoutGuestCookies } from "../../sharing/guest-cookies.ts";
@@ -44,6 +44,11 @@ import { forOrigin } from "../../upstream/passed-request.ts";
 import { withheldOf } from "../fill/selection.ts";
 import { flightKeyOf } from "../request/shard-request.ts";
 import { answerFromSibling, type CodingRequest, inCoding, inForm, type SiblingPorts, siblingOf } from "./siblings.ts";
+
+/** How long a body of unknown length may pause before it is taken for longer than `compressFromBytes`. */
+const COMPRESS_PEEK_MILLIS = 50;
+/** Plain bodies that requests in other codings may join in one shard; beyond it they ask the origin themselves. */
+const PLAIN_BODIES = 256;
 
 export interface NegotiationPorts extends SiblingPorts {
   readonly config: Pick<Config, "maxRetentionSeconds">;
@@ -88,7 +93,7 @@ export class Negotiation {
 
   constructor(ports: NegotiationPorts) {
     this.#ports = ports;
-    this.#inFlight = new InFlight(SHARD_LIMITS.plainBodies, (inFlight) => this.#mayJoin(inFlight));
+    this.#inFlight = new InFlight(PLAIN_BODIES, (inFlight) => this.#mayJoin(inFlight));
   }
 
   /** The origin's response in the coding that the request prefers. */
@@ -239,7 +244,7 @@ export class Negotiation {
     if (body.kind === "bytes" || !encodable || coding === undefined || length !== undefined)
       return { ...plain, body, encodable };
     // A body of unknown length is worth encoding unless it soon ends below the least length.
-    const patience = millis(SHARD_LIMITS.compressPeekMillis);
+    const patience = millis(COMPRESS_PEEK_MILLIS);
     const peeked = await gathered(body, EDGE_LIMITS.compressFromBytes - 1, patience, this.#ports.after);
     return { ...plain, body: peeked, encodable: peeked.kind === "stream" };
   }

@@ -11,8 +11,8 @@ import {
   isNeverSent,
   isSentByRoute,
   learnable,
-  unlistedIn,
   selectingNames,
+  unlistedIn,
   type Withheld,
   withheldFrom,
 } from "../../request/withheld.ts";

@@ -26,6 +26,16 @@ import type {
 import { SHARD_LIMITS } from "../../limits.ts";
 import type { IsolateKnowledge } from "./isolate-knowledge.ts";
 
+/**
+ * A lease with less left is renewed before it is used: its answer still has to reach an edge, perhaps in another
+ * region.
+ */
+export const LEASE_SHORT_MILLIS = 250;
+/** A hub that gave a shard no lease is waited for again after this long; until then it is asked in the background. */
+export const LEASE_RETRY_MILLIS = 1_000;
+/** Hubs for whose purges a shard asks at once: clients may name any, and a region has one, with a few earlier ones. */
+const WANTED_HUBS = 64;
+
 /** Under which conditions a request may be answered. */
 export type LeaseState =
   /** Under a live lease, and not behind the request. */
@@ -166,7 +176,7 @@ export class Knowledge {
       const renewed = this.#renew(undefined);
       // A response released in the last moments of a lease would reach the edge after its end, and would be requested
       // again.
-      if (left > SHARD_LIMITS.leaseShortMillis || this.#wasRefusedLately) return { kind: "leased" };
+      if (left > LEASE_SHORT_MILLIS || this.#wasRefusedLately) return { kind: "leased" };
       await renewed;
       if (this.leaseLeftFor(route) > 0) return { kind: "leased" };
     }
@@ -224,14 +234,14 @@ export class Knowledge {
 
   get #wasRefusedLately(): boolean {
     const { refusedAt } = this.#isolate;
-    return refusedAt !== undefined && this.#now() - refusedAt < SHARD_LIMITS.leaseRetryMillis;
+    return refusedAt !== undefined && this.#now() - refusedAt < LEASE_RETRY_MILLIS;
   }
 
   /** False by a clock that was set back to before the refusal. */
   get #isHubOverloaded(): boolean {
     const { overloadedAt } = this.#isolate;
     const since = overloadedAt === undefined ? Number.POSITIVE_INFINITY : this.#now() - overloadedAt;
-    return since >= 0 && since < SHARD_LIMITS.leaseRetryMillis;
+    return since >= 0 && since < LEASE_RETRY_MILLIS;
   }
 
   /**
@@ -240,7 +250,7 @@ export class Knowledge {
    */
   async #renew(want: Vector | undefined): Promise<void> {
     if (this.#isHubOverloaded || (want === undefined && this.#pending !== undefined)) return;
-    if (want !== undefined && Object.keys(this.#wanted).length < SHARD_LIMITS.wantedHubs) {
+    if (want !== undefined && Object.keys(this.#wanted).length < WANTED_HUBS) {
       this.#wanted = join(this.#wanted, want);
     }
     if (this.#asking !== undefined) {
@@ -284,7 +294,8 @@ export class Knowledge {
 
   /** The real lease is requested even under a provisional one: a route serves for a minute only after a real one. */
   #takePending({ provisionalMillis }: NonNullable<SyncResponse["pending"]>, requestedAt: EpochMillis): void {
-    if (provisionalMillis !== undefined) this.#isolate.grantedProvisionally(requestedAt, provisionalMillis, this.#now());
+    if (provisionalMillis !== undefined)
+      this.#isolate.grantedProvisionally(requestedAt, provisionalMillis, this.#now());
     this.#pending ??= this.#askHub(undefined, {}).finally(() => {
       this.#pending = undefined;
     });

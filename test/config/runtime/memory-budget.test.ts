@@ -6,7 +6,9 @@ import { LIMITS } from "../../../config/limits.ts";
 import { sharesOf } from "../../../config/runtime/memory-budget.ts";
 import { MiB } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
-import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
+import { EDGE_LIMITS } from "../../../edge/limits.ts";
+import { ENCODER_BYTES } from "../../../edge/shard/coding/encode.worker.ts";
+import { ENTRY_HEAD_BYTES } from "../../../edge/store/entries.ts";
 
 const { least, most } = LIMITS.memoryMiB;
 
@@ -48,8 +50,8 @@ test("the largest budget is less than 85 percent of what the platform allows", (
 
 test("in the smallest budget, the largest entry fits, and an encoder", () => {
   const { entries, encoders } = sharesOf(least);
-  expect(entries).toBeGreaterThan(EDGE_LIMITS.entryBytes + SHARD_LIMITS.entryHeadBytes);
-  expect(encoders).toBeGreaterThanOrEqual(SHARD_LIMITS.encoderBytes);
+  expect(entries).toBeGreaterThan(EDGE_LIMITS.entryBytes + ENTRY_HEAD_BYTES);
+  expect(encoders).toBeGreaterThanOrEqual(ENCODER_BYTES);
 });
 
 test("a budget of nothing, or above these bounds, is refused, with the reason", () => {

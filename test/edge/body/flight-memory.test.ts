@@ -4,9 +4,8 @@ import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { sharesOf } from "../../../config/runtime/memory-budget.ts";
 import { bytes, KiB, MiB } from "../../../config/runtime/units.ts";
-import { FlightMemory, flightMemory, ObjectMemory } from "../../../edge/body/flight-memory.ts";
+import { FlightMemory, flightMemory, LEAST_READ_BYTES, ObjectMemory } from "../../../edge/body/flight-memory.ts";
 import { Spool } from "../../../edge/body/spool.ts";
-import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
 import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 
@@ -121,7 +120,7 @@ describe("bodies that arrive at the same time", () => {
       spool.release();
     }
     // When nothing is free, each may still read one of the smallest chunks.
-    expect(most).toBeLessThanOrEqual(SHARES.flights + SHARES.entries + count * EDGE_LIMITS.leastReadBytes);
+    expect(most).toBeLessThanOrEqual(SHARES.flights + SHARES.entries + count * LEAST_READ_BYTES);
     expect(most).toBeGreaterThan((SHARES.flights + SHARES.entries) / 3);
     expect(flightMemory.held).toBe(before);
   });

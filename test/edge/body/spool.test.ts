@@ -7,7 +7,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import type { ByteSource } from "../../../edge/body/source.ts";
-import { Spool } from "../../../edge/body/spool.ts";
+import { BODY_READER_BYTES, PACED_FLIGHT_BYTES, SMALL_CHUNK_BYTES, Spool } from "../../../edge/body/spool.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 
 const { hold } = flightMemory;
@@ -116,7 +116,7 @@ describe("a paced spool", () => {
   test("waits for its readers once it holds more than its limit, and continues when they have caught up", async () => {
     const spool = new Spool("unread", hold);
     const reader = spool.read();
-    const chunk = new Uint8Array(EDGE_LIMITS.pacedFlightBytes);
+    const chunk = new Uint8Array(PACED_FLIGHT_BYTES);
     spool.write(chunk);
     expect(spool.room()).toBeUndefined();
     spool.write(chunk);
@@ -133,7 +133,7 @@ describe("a paced spool", () => {
   test("cuts off a reader that delays others, with an error", async () => {
     const spool = new Spool("unread", hold);
     const [slow, fast] = [spool.read(), spool.read()];
-    const chunk = new Uint8Array(EDGE_LIMITS.smallChunkBytes);
+    const chunk = new Uint8Array(SMALL_CHUNK_BYTES);
     for (let count = 0; count < 3; count += 1) spool.write(chunk);
     for (let count = 0; count < 2; count += 1) await fast.read();
     spool.cutStalled();
@@ -173,7 +173,7 @@ describe("a paced spool", () => {
       spool.write(bytesOf("a"));
       expect(textOf(await next)).toBe("a");
       next = reader.read();
-      expect(flightMemory.held - before).toBe(EDGE_LIMITS.bodyReaderBytes);
+      expect(flightMemory.held - before).toBe(BODY_READER_BYTES);
     }
     reader.cancel();
     expect(flightMemory.held).toBe(before);

@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
+import { LEASE_SHORT_MILLIS } from "../../../edge/shard/purges/purge-knowledge.ts";
 import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 
 /** A shard that holds a page, with this much of its lease left. */
@@ -18,17 +19,17 @@ async function holding(leaseLeft: number) {
 }
 
 test("a response under a lease that is about to expire waits for the next lease", async () => {
-  const world = await holding(SHARD_LIMITS.leaseShortMillis);
+  const world = await holding(LEASE_SHORT_MILLIS);
   const { facts } = await world.send("/page");
   expect(facts.validFor).toBe(SHARD_LIMITS.sentValidMillis);
 });
 
 test("a lease that cannot be renewed is used until it expires", async () => {
-  const world = await holding(SHARD_LIMITS.leaseShortMillis);
+  const world = await holding(LEASE_SHORT_MILLIS);
   world.hubReachable = false;
   const { status, facts } = await world.send("/page");
   expect(status).toBe(200);
-  expect(facts.validFor).toBe(SHARD_LIMITS.leaseShortMillis);
+  expect(facts.validFor).toBe(LEASE_SHORT_MILLIS);
 });
 
 test("a clock that was set back ends a lease, because its age is unknown", async () => {

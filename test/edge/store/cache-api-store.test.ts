@@ -6,9 +6,16 @@ import type { Environment } from "../../../config/runtime/node/environment.worke
 import { epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { BodyLoans } from "../../../edge/body/body-loans.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { dataCentreStore, type StoreOutcome } from "../../../edge/store/cache-api-store.worker.ts";
+import { STORE_SEGMENTS } from "../../../edge/segments/near-segments.ts";
+import {
+  dataCentreStore,
+  LOCAL_STORE,
+  STORE_CALLS,
+  STORE_TRANSIT_BYTES,
+  type StoreOutcome,
+} from "../../../edge/store/cache-api-store.worker.ts";
 import type { DataCentreStore } from "../../../edge/store/data-centre-store.ts";
-import { StoreHealth } from "../../../edge/store/store-health.ts";
+import { STORE_FAILURES, StoreHealth } from "../../../edge/store/store-health.ts";
 
 const HOUR = millis(3_600_000);
 const RECORD = { head: "\ufeffa héad", body: new TextEncoder().encode("a secret page") };
@@ -42,7 +49,7 @@ function dataCentre() {
     delete: cache.delete,
   };
   const memory = () =>
-    new BodyLoans(EDGE_LIMITS.storeTransitBytes, HOUR, (bytes) => {
+    new BodyLoans(STORE_TRANSIT_BYTES, HOUR, (bytes) => {
       state.held += bytes;
     });
   const isolate = {
@@ -154,14 +161,14 @@ describe("a broken Cache API", () => {
     };
     cache.match = () => Promise.reject(new Error("internal error"));
     await readOften();
-    expect(state).toMatchObject({ matches: EDGE_LIMITS.storeFailures, puts: 1 });
+    expect(state).toMatchObject({ matches: STORE_FAILURES, puts: 1 });
     state.time += EDGE_LIMITS.storePauseMillis;
     await readOften();
-    expect(state).toMatchObject({ matches: EDGE_LIMITS.storeFailures + 1, puts: 1 });
+    expect(state).toMatchObject({ matches: STORE_FAILURES + 1, puts: 1 });
     cache.match = match;
     state.time += EDGE_LIMITS.storePauseMillis;
     await readOften();
-    expect(state).toMatchObject({ matches: EDGE_LIMITS.storeFailures + 21, puts: 2 });
+    expect(state).toMatchObject({ matches: STORE_FAILURES + 21, puts: 2 });
   });
 
   it("is left alone if every other read fails", async () => {
@@ -177,7 +184,7 @@ describe("a broken Cache API", () => {
     const body = new Uint8Array(MiB);
     for (let index = 0; index < 100; index++) void request().put(`${index}`, { head: "", body }, HOUR);
     await expect.poll(() => state.puts + outcomes.length).toBe(100);
-    expect(state.puts * 2 * MiB).toBeLessThanOrEqual(EDGE_LIMITS.storeTransitBytes);
+    expect(state.puts * 2 * MiB).toBeLessThanOrEqual(STORE_TRANSIT_BYTES);
   });
 });
 
@@ -185,7 +192,7 @@ describe("the local run's store", () => {
   it("deletes its oldest records beyond its size", async () => {
     const { request, kept } = dataCentre();
     const local = { CLUSTER_KEY: DEPLOYED.CLUSTER_KEY, MERIDIAN_STARTED_AT: "1" };
-    Object.assign(EDGE_LIMITS.localStore, { records: 3, bytes: 2.5 * MiB });
+    Object.assign(LOCAL_STORE, { records: 3, bytes: 2.5 * MiB });
     for (const name of "abcde") await request(local).put(name, RECORD, HOUR);
     expect([kept.size, await request(local).get("b"), await request(local).get("c")]).toEqual([3, undefined, RECORD]);
     for (const name of "fgh") await request(local).put(name, { head: "", body: new Uint8Array(MiB) }, HOUR);
@@ -202,12 +209,12 @@ describe("the platform's 1,000 calls for a request", () => {
       await download.put(`${segment}`, RECORD, HOUR);
     }
     await download.delete("0");
-    expect([state.matches + state.puts, kept.size]).toEqual([EDGE_LIMITS.storeCalls, EDGE_LIMITS.storeCalls / 2]);
+    expect([state.matches + state.puts, kept.size]).toEqual([STORE_CALLS, STORE_CALLS / 2]);
     expect(new Set(outcomes)).toEqual(new Set(["absent", "written", "skipped"]));
     expect(await request().get("0")).toEqual(RECORD);
   });
 
   it("suffice to read and write each segment of a response, its head and its list", () => {
-    expect(2 * EDGE_LIMITS.storeSegments + 10).toBeLessThanOrEqual(EDGE_LIMITS.storeCalls);
+    expect(2 * STORE_SEGMENTS + 10).toBeLessThanOrEqual(STORE_CALLS);
   });
 });

@@ -6,9 +6,8 @@ import { type EpochMillis, epochMillis, millis } from "../../../../config/runtim
 import { PurgeSet } from "../../../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../../../control-plane/purge/vector.ts";
 import type { SyncResponse } from "../../../../control-plane/purge/wire.ts";
-import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import { IsolateKnowledge } from "../../../../edge/shard/purges/isolate-knowledge.ts";
-import { Knowledge } from "../../../../edge/shard/purges/purge-knowledge.ts";
+import { Knowledge, LEASE_RETRY_MILLIS, LEASE_SHORT_MILLIS } from "../../../../edge/shard/purges/purge-knowledge.ts";
 
 /** A hub that answers when the test says so. */
 class World {
@@ -48,7 +47,7 @@ describe("a hub that refuses", () => {
     const first = world.knowledge.ensure({});
     world.questions.pop()?.refuse(cause);
     expect(await first).toMatchObject({ kind: "cut-off" });
-    world.pass(SHARD_LIMITS.leaseRetryMillis - 1);
+    world.pass(LEASE_RETRY_MILLIS - 1);
     for (let count = 0; count < 3; count += 1)
       expect(await world.knowledge.ensure({})).toMatchObject({ kind: "cut-off" });
     const during = world.questions.length;
@@ -88,7 +87,7 @@ describe("a lease", () => {
   test("that is about to expire is renewed first: the response would reach the edge too late", async () => {
     const world = new World();
     await world.leased();
-    world.pass(LIMITS.leaseMillis - SHARD_LIMITS.leaseShortMillis);
+    world.pass(LIMITS.leaseMillis - LEASE_SHORT_MILLIS);
     const ensured = world.knowledge.ensure({});
     world.questions.pop()?.grant();
     await ensured;
