@@ -1,6 +1,6 @@
 // Circuit breaker of an origin. Closed: requests pass. After `failures` failures in a row it opens: no request passes
 // for `openFor`. Then it is half open: one request passes as a probe; its success closes the breaker, its failure opens
-// it again. It never sends anything and reads no clock. Invariants: probes are `breakerProbeMillis` apart; a result
+// it again. It never sends anything and reads no clock. Invariants: probes are `BREAKER_PROBE_MILLIS` apart; a result
 // counts only if its request was let through since the breaker last changed, so that slow answers of the past decide
 // nothing. **Decided: one failing page never opens it.** A failure that a single page can cause names its place
 // (`Evidence`), and a run of such failures opens the breaker only once it covers several places. A client can send one

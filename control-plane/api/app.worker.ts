@@ -4,7 +4,6 @@
 
 import { Hono } from "hono";
 import type { Bucket } from "../../config/runtime/token-bucket.ts";
-import { AUDIT_LIMITS } from "../hub/audit/limits.ts";
 import { RefusalSampler } from "../hub/audit/refusal-sampler.ts";
 import { mountAudit, noteRefusal } from "./access/audit.worker.ts";
 import { CreatedTokens } from "./access/created-tokens.worker.ts";
@@ -28,7 +27,14 @@ import { TagWarning } from "./purges/tag-warning.worker.ts";
 import { mountRollout } from "./rollout/rollout.worker.ts";
 import { type ControlApp, type ControlEnv, type Mount, problemResponse } from "./route.worker.ts";
 
-const SAMPLED = { burst: AUDIT_LIMITS.refusalBurst, perSecond: 1 / AUDIT_LIMITS.refusalSeconds };
+/**
+ * Refused requests of one name that an isolate reports to a hub at once, and how often afterwards. Later entries
+ * count the rest.
+ */
+export const REFUSAL_BURST = 10;
+const REFUSAL_SECONDS = 30;
+
+const SAMPLED = { burst: REFUSAL_BURST, perSecond: 1 / REFUSAL_SECONDS };
 
 /** The application for these ports. Build it once per isolate: it holds the token buckets. */
 export function controlApp(ports: ControlPorts): ControlApp {

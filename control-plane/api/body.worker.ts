@@ -3,18 +3,26 @@
 
 import type { z } from "zod";
 import { readShape } from "../../config/runtime/read-shape.ts";
+import { MiB } from "../../config/runtime/units.ts";
 import { faultsOf, invalidBody, readJson } from "./json-body.ts";
-import { API_LIMITS } from "./limits.ts";
 import { problem, type Result, refusedFor } from "./problems.ts";
 
+/** A request body to the API: 5,000 scopes of usual length. */
+export const API_BODY_BYTES = 1 * MiB;
+/**
+ * How much of a larger body is read and discarded, so that its sender receives the error: far more than a mistake
+ * has.
+ */
+const API_DRAINED_BYTES = 16 * MiB;
+
 /** The body's text. Problems: unsupported-media-type, body-too-large, malformed-body. */
-export async function readBody(request: Request, most: number = API_LIMITS.apiBodyBytes): Promise<Result<string>> {
+export async function readBody(request: Request, most: number = API_BODY_BYTES): Promise<Result<string>> {
   return isJson(request) ? readText(request, most) : NOT_JSON;
 }
 
 /** The same for an optional body: an empty one needs no media type, and its text is empty. */
 export async function readBodyIfAny(request: Request): Promise<Result<string>> {
-  const read = await readText(request, API_LIMITS.apiBodyBytes);
+  const read = await readText(request, API_BODY_BYTES);
   return read.kind === "problem" || read.value === "" || isJson(request) ? read : NOT_JSON;
 }
 
@@ -44,7 +52,7 @@ async function readText(request: Request, most: number): Promise<Result<string>>
     for (let part = await reader?.read(); part !== undefined && !part.done; part = await reader?.read()) {
       read += part.value.byteLength;
       if (read > most) {
-        if (reader !== undefined) await drain(reader, API_LIMITS.apiDrainedBytes - read);
+        if (reader !== undefined) await drain(reader, API_DRAINED_BYTES - read);
         return refusedFor(tooLarge);
       }
       text += decoder.decode(part.value, { stream: true });

@@ -8,7 +8,6 @@ import { noteStart } from "./access/audit.worker.ts";
 import { limitsOf, mayRead } from "./access/token-limits.ts";
 import { readBody } from "./body.worker.ts";
 import { answerLines } from "./json-lines.worker.ts";
-import { API_LIMITS } from "./limits.ts";
 import type { ControlPorts } from "./ports.worker.ts";
 import { readPrefetchBody, whyNotServed } from "./prefetch/body.ts";
 import type { PrefetchLine } from "./prefetch/lines.ts";
@@ -18,6 +17,9 @@ import { textOf } from "./prefetch/sitemap-text.worker.ts";
 import { type ApiProblem, problem } from "./problems.ts";
 import { type Call, type Mount, mount, problemResponse } from "./route.worker.ts";
 import { ROUTES } from "./routes.ts";
+
+/** Concurrent visits, if the origin allows as many: an invocation waits for six answers, and clients have priority. */
+export const PREFETCH_CONCURRENCY = 4;
 
 /** Mounts /v1/prefetch. */
 export function mountPrefetch(on: Mount): void {
@@ -53,7 +55,7 @@ async function answer(on: Mount, call: Call<unknown>): Promise<Response> {
 
 /** As many concurrent visits as the strictest origin allows requests, with room left for clients. */
 const concurrencyFor = ({ config }: ControlPorts): number =>
-  Math.min(API_LIMITS.prefetchConcurrency, ...Object.values(config.origins).map(({ maxConcurrent }) => maxConcurrent));
+  Math.min(PREFETCH_CONCURRENCY, ...Object.values(config.origins).map(({ maxConcurrent }) => maxConcurrent));
 
 function urlsOutside(token: TokenRecord, { urls, sitemap }: Prefetch): ApiProblem | undefined {
   const detail = `the token is limited to ${limitsOf(token)}`;

@@ -6,7 +6,6 @@ import { LIMITS } from "../../config/limits.ts";
 import { REGION_IDS } from "../../config/runtime/world/regions.ts";
 import { parseCursor } from "../hub/receipts/purge-list.ts";
 import { ACCESS_ROUTES } from "./access/access-routes.ts";
-import { API_LIMITS } from "./limits.ts";
 import { diagnosisSchema, probesRequestSchema, probesSchema } from "./observe/diagnosis.ts";
 import { explanationSchema } from "./observe/explanation.ts";
 import { shardsBodySchema } from "./observe/ring-schemas.ts";
@@ -28,6 +27,9 @@ import {
   regionSchema,
   statsSchema,
 } from "./schemas.ts";
+
+/** Characters of the request fields for an explanation: far more than those that select a response. */
+const EXPLAINED_FIELD_CHARACTERS = 4_096;
 
 const oneRegion = {
   parameters: z.object({ id: z.enum(REGION_IDS).meta({ example: "weur" }) }),
@@ -190,11 +192,11 @@ export const ROUTES = {
         .default("GET"),
       fields: z
         .string()
-        .max(API_LIMITS.explainedFieldCharacters)
+        .max(EXPLAINED_FIELD_CHARACTERS)
         .regex(/^(?:[\w-]+:[\t -~]*(?:\r?\n|$))+$/, "must be lines of the form Name: value")
         .optional()
         .meta({ description: "The request's header fields, one per line", example: "Accept-Encoding: br" }),
-      content: z.string().max(API_LIMITS.explainedFieldCharacters).optional().meta({
+      content: z.string().max(EXPLAINED_FIELD_CHARACTERS).optional().meta({
         description: "The request's content, for a QUERY or a POST that is cached by it",
         example: '{"q":"red"}',
       }),

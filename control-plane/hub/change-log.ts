@@ -10,6 +10,9 @@ import { HUB_LIMITS } from "./limits.ts";
 import type { HubPorts } from "./ports.ts";
 import type { HeldLease, LeaseHolders } from "./receipts/lease-holders.ts";
 
+/** How long a change by an unsafe method waits for a lease holder's answer, before it waits for its lease instead. */
+export const TELL_CHANGES_MILLIS = 250;
+
 export class ChangeLog {
   readonly #ports: HubPorts;
   readonly #holders: LeaseHolders;
@@ -38,7 +41,7 @@ export class ChangeLog {
     // mutant: changes-in-memory
     this.#ports.log.remember("changes", JSON.stringify(changes));
     this.#changes = changes;
-    const patience = this.#ports.timer(millis(HUB_LIMITS.tellChangesMillis));
+    const patience = this.#ports.timer(millis(TELL_CHANGES_MILLIS));
     const ends = await Promise.all(
       this.#holders.leases.map((lease) =>
         Promise.race([this.#tell(lease, changes), patience.done.then(() => lease.until)]),

@@ -3,7 +3,8 @@
 // hub's disk, merged and if necessary widened (purge/widen.ts). Invariant: a change leaves a queue only as part of a
 // purge that covers it.
 // **Decided**: changes for regions whose hubs are silent are held, and move far more slowly. Such a region cannot get
-// the purge yet, and a widened one would only empty the healthy regions. They still move, because a queue is on one disk.
+// the purge yet, and a widened one would only empty the healthy regions. They still move, because a queue is on one
+// disk.
 
 import { storageFault } from "../../config/runtime/storage-fault.ts";
 import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
@@ -14,6 +15,22 @@ import { bytesOf, isWide, widened } from "../purge/widen.ts";
 import type { OwedChange, OwedResponse } from "../purge/wire.ts";
 import type { AcceptanceParts } from "./acceptance.ts";
 import { HUB_LIMITS } from "./limits.ts";
+
+/** Purges of changes that a hub logs at once, and a second in the long run. Further changes share a later one. */
+export const OWED_BURST = 10;
+export const OWED_PER_SECOND = 1;
+/** A larger purge counts as several, by its size. */
+export const OWED_PURGE_BYTES = 4_096;
+/** The pause between purges with widened scopes, which invalidate pages that nobody has changed. */
+const WIDENED_PURGE_MILLIS = 60_000;
+/**
+ * How many times slower both are for regions whose hubs are silent. A day of that takes 1,440 of `logEvents`, and
+ * 6 MB of `logBytes` at most.
+ */
+const HELD_SLOWDOWN = 60;
+/** The pause between queries to such a hub: after a recent change, and at most. */
+export const AWAY_PROBE_MILLIS = 2_000;
+const AWAY_PROBE_MOST_MILLIS = 30_000;
 
 interface Queue {
   readonly scopes: readonly Scope[];
@@ -38,7 +55,7 @@ interface Owed {
 type QueueName = "prompt" | "held";
 
 const EMPTY: Queue = { scopes: [], by: "" };
-const SLOWDOWN = { prompt: 1, held: HUB_LIMITS.heldSlowdown } as const;
+const SLOWDOWN = { prompt: 1, held: HELD_SLOWDOWN } as const;
 /** The requester of a purge with the changes of several routes. */
 const SEVERAL_ROUTES = "route:*";
 
@@ -115,9 +132,9 @@ export class OwedChanges {
     const { ports, ledger, peers } = this.#parts;
     const queue = this.#owed[name];
     const now = ports.now();
-    const isWideDue = Math.abs(now - (queue.wideAt ?? 0)) >= HUB_LIMITS.widenedPurgeMillis * SLOWDOWN[name];
+    const isWideDue = Math.abs(now - (queue.wideAt ?? 0)) >= WIDENED_PURGE_MILLIS * SLOWDOWN[name];
     const scopes = queue.scopes.filter((scope) => isWideDue || !isWide(scope));
-    const rate = { burst: HUB_LIMITS.owedBurst, perSecond: HUB_LIMITS.owedPerSecond / SLOWDOWN[name] };
+    const rate = { burst: OWED_BURST, perSecond: OWED_PER_SECOND / SLOWDOWN[name] };
     // If the clock was set back, the bucket refills from now on.
     const { kind, bucket } = takeFrom(queue.bucket, rate, now);
     if (queue.bucket !== undefined && queue.bucket.at > now)
@@ -129,7 +146,7 @@ export class OwedChanges {
     const event = ledger.append<PurgeEvent>(purge);
     this.#logged(event);
     peers.push();
-    const left = bucket.left - Math.max(0, bytesOf(scopes) / HUB_LIMITS.owedPurgeBytes - 1);
+    const left = bucket.left - Math.max(0, bytesOf(scopes) / OWED_PURGE_BYTES - 1);
     const rest = isWideDue ? [] : queue.scopes.filter(isWide);
     const wideAt = scopes.some(isWide) ? now : queue.wideAt;
     this.#save({ ...this.#owed, [name]: { ...queue, scopes: rest, bucket: { left, at: now }, wideAt } });
@@ -142,12 +159,9 @@ export class OwedChanges {
     const { prompt, away, changedAt = 0 } = this.#owed;
     if (prompt.scopes.length === 0 && away.length === 0) return;
     const now = ports.now();
-    const probe = Math.min(
-      HUB_LIMITS.awayProbeMostMillis,
-      Math.max(HUB_LIMITS.awayProbeMillis, (now - changedAt) / 10),
-    );
+    const probe = Math.min(AWAY_PROBE_MOST_MILLIS, Math.max(AWAY_PROBE_MILLIS, (now - changedAt) / 10));
     const isPrompt = prompt.scopes.length > 0 && peers.joining.isDone;
-    peers.wakeBy(addMillis(now, millis(Math.ceil(isPrompt ? 1000 / HUB_LIMITS.owedPerSecond : probe))));
+    peers.wakeBy(addMillis(now, millis(Math.ceil(isPrompt ? 1000 / OWED_PER_SECOND : probe))));
   }
 
   #save(owed: Owed): void {

@@ -5,7 +5,8 @@
 //
 // 1. Announced: keys still belong to the shards that they had. Changes by unsafe methods go to the new shards, too, and
 //    twice.
-// 2. In force: keys belong to their new shards, which ask the earlier ones for what they lack, for `ringOverlapMillis`.
+// 2. In force: keys belong to their new shards, which ask the earlier ones for what they lack, for
+// `RING_OVERLAP_MILLIS`.
 // 3. Ending: nobody asks the earlier shards any more. Then changes by unsafe methods are sent once again.
 //
 // Why twice: 1. A new owner hears of a change. 2. It asks the earlier owner, which has not heard of it yet, and stores
@@ -17,9 +18,14 @@ import { type EpochMillis, type Millis, millis, seconds, toMillis } from "../../
 import { weightsOf } from "../../config/runtime/world/places.ts";
 import type { ShardsEvent } from "../purge/event.ts";
 import type { RegionRing } from "../purge/wire.ts";
-import { HUB_LIMITS } from "./limits.ts";
 import type { EventLog } from "./log/log.ts";
 import type { HubPlace } from "./ports.ts";
+
+/**
+ * How long the new owner of a key asks the earlier one for what it lacks. What is requested less often than that is
+ * fetched from the origin once more. Meanwhile, each miss of a key that has moved costs a request to another shard.
+ */
+export const RING_OVERLAP_MILLIS = 3_600_000;
 
 /** A region's ring, and how far its last change has come. */
 export interface RingState {
@@ -71,7 +77,7 @@ const isSame = (one: readonly number[], other: readonly number[]): boolean => on
  * and any other deploy does not.
  */
 export function aimOf(place: RingPlace, decision: ShardsEvent | undefined): RingAim {
-  const { shards, maxRetentionSeconds = 7 * 86_400, ringOverlap = millis(HUB_LIMITS.ringOverlapMillis) } = place;
+  const { shards, maxRetentionSeconds = 7 * 86_400, ringOverlap = millis(RING_OVERLAP_MILLIS) } = place;
   const configured = weightsOf(shards);
   const isLater = decision !== undefined && isSame(decision.configured, configured);
   const weights = isLater ? decision.weights : configured;

@@ -12,7 +12,6 @@ import type { RequestEvent, RevokeEvent, TokenEvent } from "../purge/event.ts";
 import { type Dot, formatDot, parseDot } from "../purge/vector.ts";
 import { type AcceptanceParts, type RefusedCommand, refused } from "./acceptance.ts";
 import { readAudit } from "./audit/entry.ts";
-import { AUDIT_LIMITS } from "./audit/limits.ts";
 import { RefusalSampler } from "./audit/refusal-sampler.ts";
 import type {
   AuditPage,
@@ -27,9 +26,15 @@ import { HUB_LIMITS } from "./limits.ts";
 import type { Unlogged } from "./log/ledger.ts";
 import { formatCursor, parseCursor } from "./receipts/purge-list.ts";
 
+/** Refused requests of one name that a hub logs at once, and how often afterwards: 300 entries a day. */
+const LOGGED_REFUSAL_BURST = 20;
+const LOGGED_REFUSAL_SECONDS = 300;
+/** How many tokens may have created each other in a row. Each keeps the names of those before it. */
+export const TOKEN_CREATORS = 8;
+
 const SAMPLED = {
-  burst: AUDIT_LIMITS.loggedRefusalBurst,
-  perSecond: 1 / AUDIT_LIMITS.loggedRefusalSeconds,
+  burst: LOGGED_REFUSAL_BURST,
+  perSecond: 1 / LOGGED_REFUSAL_SECONDS,
 };
 
 export class TokenRegistry {
@@ -63,8 +68,8 @@ export class TokenRegistry {
     const { ledger } = this.#parts;
     if (this.#isRevoked(creator)) return REVOKED_REQUESTER;
     const creators = this.#creatorsFor(creator);
-    if (creators.length > HUB_LIMITS.tokenCreators) {
-      return refused("too-many-tokens", `it was itself created through ${HUB_LIMITS.tokenCreators} others`);
+    if (creators.length > TOKEN_CREATORS) {
+      return refused("too-many-tokens", `it was itself created through ${TOKEN_CREATORS} others`);
     }
     const others = ledger.tokens.filter(({ id }) => !replaces.includes(id));
     if (replaces.length > ledger.tokens.length - others.length) return NO_SUCH_TOKEN;

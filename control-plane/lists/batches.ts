@@ -2,8 +2,13 @@
 // repetition with the same idempotency key is the same purges.
 
 import { LIMITS } from "../../config/limits.ts";
-import { LIST_LIMITS } from "./limits.ts";
+import { KiB } from "../../config/runtime/units.ts";
 import type { Listed } from "./read-list.ts";
+
+/** Scopes of one purge of a longer list: five seconds of the API's rate, so progress shows. */
+const BATCH_SCOPES = 2_500;
+/** Characters of their values, which leaves room for the rest of a request's body of 1 MiB. */
+const BATCH_CHARACTERS = 1_000 * KiB;
 
 /** Scopes as the API's body takes them. */
 export interface ScopeFields {
@@ -17,13 +22,13 @@ const FIELDS = { url: "urls", prefix: "prefixes", tag: "tags", host: "hosts" } a
 
 /** One batch if a single purge can take all scopes. */
 export function batchesOf(scopes: readonly Listed[]): (readonly Listed[])[] {
-  const most = scopes.length <= LIMITS.purgeScopes ? LIMITS.purgeScopes : LIST_LIMITS.batchScopes;
+  const most = scopes.length <= LIMITS.purgeScopes ? LIMITS.purgeScopes : BATCH_SCOPES;
   const batches: Listed[][] = [[]];
   let characters = 0;
   for (const scope of scopes) {
     const size = JSON.stringify(scope.value).length + 1;
     characters += size;
-    if ((batches.at(-1) as Listed[]).length === most || characters > LIST_LIMITS.batchCharacters) {
+    if ((batches.at(-1) as Listed[]).length === most || characters > BATCH_CHARACTERS) {
       batches.push([]);
       characters = size;
     }

@@ -1,7 +1,8 @@
 // Finds the items on one line of a list, as spreadsheets, code, git and chat programs write them: between quotes and
 // separators, after bullets, in links. What an item's text means is decided in readings.ts.
 
-import { LIST_LIMITS } from "./limits.ts";
+/** Quotes within quotes that are removed, as of code in a spreadsheet's cell. */
+const NESTED_QUOTES = 4;
 
 export type ItemKind = "url" | "prefix" | "tag" | "host";
 
@@ -46,7 +47,7 @@ export function itemsOf(line: string, usual: "url" | "prefix", depth = 0): Item[
       items.push({ kind, text: text.slice(start, at) });
       continue;
     }
-    const quoted = depth < LIST_LIMITS.nestedQuotes ? quotedAt(text, start) : undefined;
+    const quoted = depth < NESTED_QUOTES ? quotedAt(text, start) : undefined;
     if (quoted !== undefined) {
       at = quoted.end;
       for (const item of itemsOf(quoted.inner, kind ?? usual, depth + 1)) items.push(item);

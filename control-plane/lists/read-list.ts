@@ -1,6 +1,6 @@
 // Reads every list of URLs and other scopes that a user brings: for purges, prefetches and dry runs, from files and in
-// the GitHub Action. Invariant: a line is read, or the whole list is refused with its number. Only empty lines, comments
-// and a heading are passed over. "Everything" cannot be listed, so a stray line never purges it.
+// the GitHub Action. Invariant: a line is read, or the whole list is refused with its number. Only empty lines,
+// comments and a heading are passed over. "Everything" cannot be listed, so a stray line never purges it.
 
 import { printable } from "../../config/runtime/printable.ts";
 import type { Scope } from "../purge/event.ts";
@@ -8,6 +8,9 @@ import { type ParsedScope, parseHostScope, parsePrefixScope, parseTagScope, pars
 import { cellsOf, type Item, type ItemKind, itemsOf } from "./items.ts";
 import { LIST_LIMITS } from "./limits.ts";
 import { nameReadings, type Readings, urlReadings } from "./readings.ts";
+
+/** Characters of a line that a message quotes. */
+const QUOTED_CHARACTERS = 120;
 
 /** A scope of a list, in its normal form. */
 export interface Listed {
@@ -192,8 +195,4 @@ function textOf(scope: Scope): string {
 }
 
 const quoted = (text: string): string =>
-  printable(
-    JSON.stringify(
-      text.length > LIST_LIMITS.quotedCharacters ? `${text.slice(0, LIST_LIMITS.quotedCharacters)}...` : text,
-    ),
-  );
+  printable(JSON.stringify(text.length > QUOTED_CHARACTERS ? `${text.slice(0, QUOTED_CHARACTERS)}...` : text));

@@ -4,7 +4,11 @@
 import type { ScrapedName } from "../../config/runtime/metrics/metric-catalogue.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { HubState, ReceiptPage } from "../hub/commands.ts";
-import { METER_LIMITS } from "./limits.ts";
+
+/**
+ * Purges accepted within this time count for the metric of the slowest completion: several scrapes show each of them.
+ */
+const COMPLETION_MILLIS = 300_000;
 
 export type ScrapedMetrics = Readonly<Partial<Record<ScrapedName, number>>>;
 
@@ -22,7 +26,7 @@ export const hubMetrics = (hub: HubState | undefined): ScrapedMetrics => ({
 export function purgeMetrics({ purges }: ReceiptPage, now: EpochMillis): ScrapedMetrics {
   const unapplied = purges.filter(({ state }) => state === "accepted" || state === "partial");
   const slowest = purges
-    .filter(({ acceptedAt }) => now - acceptedAt < METER_LIMITS.completionMillis)
+    .filter(({ acceptedAt }) => now - acceptedAt < COMPLETION_MILLIS)
     .map(({ acceptedAt, completeAt }) => (completeAt === undefined ? 0 : completeAt - acceptedAt));
   return {
     meridian_purges_unapplied: unapplied.length,

@@ -12,6 +12,11 @@ import { METER_LIMITS } from "./limits.ts";
 import { addSample, summarise } from "./summary.ts";
 import { addTo, emptyTotals, type Totals } from "./totals.ts";
 
+/** How often the counts of what is requested most are halved: the lists show the last ten to twenty minutes. */
+export const TOPS_HALVED_MILLIS = 600_000;
+/** A gauge that was not set for this long is not reported: its shard is idle. */
+export const GAUGE_MILLIS = 900_000;
+
 /** A ledger as stored: all of it, as plain data. */
 export interface StoredLedger {
   readonly v: 1;
@@ -101,7 +106,7 @@ export class MeterLedger {
 
   #addTops(added: Tops, now: EpochMillis): void {
     const { names, halvedAt } = this.#state.tops ?? { names: {}, halvedAt: now };
-    const isDue = now - halvedAt >= METER_LIMITS.topsHalvedMillis;
+    const isDue = now - halvedAt >= TOPS_HALVED_MILLIS;
     const tops = isDue ? { names: halveTops(names), halvedAt: now } : { names, halvedAt };
     mergeTops(tops.names, added, LIMITS.topNames);
     this.#state = { ...this.#state, tops };
@@ -127,7 +132,7 @@ export class MeterLedger {
 
   #forgetGauges(now: EpochMillis): void {
     for (const [key, at] of Object.entries(this.#state.gaugesAt)) {
-      if (now - at <= METER_LIMITS.gaugeMillis) continue;
+      if (now - at <= GAUGE_MILLIS) continue;
       delete this.#state.gaugesAt[key];
       delete this.#state.totals.gauges[key];
     }

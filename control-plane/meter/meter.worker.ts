@@ -17,13 +17,20 @@ import { within } from "../../config/runtime/node/timers.worker.ts";
 import { METER_DATABASE } from "../../config/runtime/stored/databases.ts";
 import { migrateDatabase } from "../../config/runtime/stored/migrate-database.ts";
 import { RecentResponses } from "../../config/runtime/traced-response.ts";
-import { epochMillis } from "../../config/runtime/units.ts";
+import { epochMillis, KiB } from "../../config/runtime/units.ts";
 import { shardCount } from "../../config/runtime/world/places.ts";
 import { MeterLedger, type StoredLedger } from "./ledger.ts";
 import { METER_LIMITS } from "./limits.ts";
 import { MetricExport } from "./metric-export.worker.ts";
 import { decodePush } from "./push.ts";
 import { TailBuffer } from "./tail-buffer.ts";
+
+/** A push to a meter: 1,024 series of usual length. */
+const METER_PUSH_BYTES = 256 * KiB;
+/** Responses of edges that a meter remembers, of each kind (5xx, 4xx, others): about 700 bytes each. */
+const EDGE_RESPONSES = 128;
+/** Timeout for telling a shard. One that misses it hears of the listeners the next time. */
+const WATCH_TIMEOUT_MILLIS = 1_000;
 
 const KEY = "ledger";
 
@@ -76,7 +83,7 @@ export class Meter extends NodeObject {
   }
 
   get #responses(): RecentResponses {
-    const responses = edgeResponses.get(this.ctx.id.name) ?? RecentResponses.byStatus(METER_LIMITS.edgeResponses);
+    const responses = edgeResponses.get(this.ctx.id.name) ?? RecentResponses.byStatus(EDGE_RESPONSES);
     edgeResponses.set(this.ctx.id.name, responses);
     return responses;
   }
@@ -108,7 +115,7 @@ export class Meter extends NodeObject {
     const { region } = parseObjectName(this.ctx.id.name);
     const init = { method: "POST", body: JSON.stringify(watch) };
     const tell = (shard: number): Promise<unknown> =>
-      within(this.after, METER_LIMITS.watchTimeoutMillis, (signal) =>
+      within(this.after, WATCH_TIMEOUT_MILLIS, (signal) =>
         nodesOf(this.env)
           .shard(region, shard)
           .fetch("https://shard/watch", { ...init, signal }),
@@ -118,7 +125,7 @@ export class Meter extends NodeObject {
   }
 
   async #add(text: string): Promise<Response> {
-    if (text.length > METER_LIMITS.meterPushBytes) return new Response(null, { status: 413 });
+    if (text.length > METER_PUSH_BYTES) return new Response(null, { status: 413 });
     const decoded = decodePush(text);
     if (decoded.kind === "invalid") return Response.json({ detail: decoded.detail }, { status: 400 });
     await this.#count(decoded.push);

@@ -8,7 +8,12 @@ import { attributesOf, inNanoseconds } from "../../config/runtime/telemetry/otlp
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { ScrapedMetrics } from "./hub-metrics.ts";
-import { METER_LIMITS } from "./limits.ts";
+
+/**
+ * Series in one message to a collector of OpenTelemetry: about 300 KB before compression. Collectors accept 20 MB by
+ * default.
+ */
+const EXPORTED_POINTS = 1_000;
 
 /** What a region's meter and hub say at one time. */
 export interface ExportedMetrics extends Pick<MeterTotals, "since" | "totals"> {
@@ -43,7 +48,7 @@ interface MetricPoint {
 }
 
 /** The bodies of requests to a collector (`ExportMetricsServiceRequest`), each with at most `most` series. */
-export function metricRequests(exported: ExportedMetrics, most: number = METER_LIMITS.exportedPoints): string[] {
+export function metricRequests(exported: ExportedMetrics, most: number = EXPORTED_POINTS): string[] {
   const points = pointsOf(exported);
   const resource = {
     attributes: attributesOf({ "service.name": "meridian", "service.instance.id": exported.region }),

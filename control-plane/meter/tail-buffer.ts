@@ -16,6 +16,26 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import { METER_LIMITS } from "./limits.ts";
 
+/** Requests that a meter keeps for `meridian tail`, a second's worth: about 300 bytes each. */
+export const TAIL_LINES = 1_024;
+/**
+ * Requests that all edges of a region may report each second, and in how many messages: a fifth of what an object can
+ * take.
+ */
+export const TAIL_LINES_PER_SECOND = 400;
+export const TAIL_REPORTS_PER_SECOND = 200;
+/** Listeners that a meter remembers: many more than a team has. */
+const MOST_LISTENERS = 64;
+/**
+ * Characters of the listeners' filters that edges apply. Each response of a shard carries them in its header. If they
+ * are longer, edges report requests of all kinds, and only the meter applies the filters.
+ */
+const TAIL_FILTER_CHARACTERS = 2_048;
+/** A listener that has not asked for this long is gone, and so is an edge that has not reported. */
+const LISTENER_MILLIS = 10_000;
+/** How often shards are told of listeners. They forget them after three times as long. */
+export const WATCH_RENEWED_MILLIS = 5_000;
+
 export class TailBuffer {
   /** Names this buffer, which begins without lines. */
   readonly #name: string;
@@ -36,10 +56,9 @@ export class TailBuffer {
 
   /** What a listener has not seen yet. Its filter applies until it has not asked for a while. */
   read({ listener, filter, after }: TailRequest, now: EpochMillis): TailAnswer {
-    for (const [name, { at }] of this.#listeners)
-      if (now - at > METER_LIMITS.listenerMillis) this.#listeners.delete(name);
+    for (const [name, { at }] of this.#listeners) if (now - at > LISTENER_MILLIS) this.#listeners.delete(name);
     if (!this.#listeners.has(listener)) this.#toldAt = undefined;
-    setLatest(this.#listeners, listener, { filter, at: now }, METER_LIMITS.listeners);
+    setLatest(this.#listeners, listener, { filter, at: now }, MOST_LISTENERS);
     const next = { meter: this.#name, lines: this.#arrived, omitted: this.#omitted };
     if (after === undefined) return { v: 1, lines: [], omitted: 0, next };
     const before = after.meter === this.#name ? after : { lines: 0, omitted: 0 };
@@ -51,34 +70,34 @@ export class TailBuffer {
 
   /** What listeners want to know now. Undefined without any. */
   wanted(now: EpochMillis): TailWatch | undefined {
-    const present = [...this.#listeners.values()].filter(({ at }) => now - at <= METER_LIMITS.listenerMillis);
+    const present = [...this.#listeners.values()].filter(({ at }) => now - at <= LISTENER_MILLIS);
     if (present.length === 0) return undefined;
     const filters = present.map(({ filter }) => filter);
-    const isLong = JSON.stringify(filters).length > METER_LIMITS.tailFilterCharacters;
-    return { lasts: millis(3 * METER_LIMITS.watchRenewedMillis), filters: isLong ? [{}] : filters };
+    const isLong = JSON.stringify(filters).length > TAIL_FILTER_CHARACTERS;
+    return { lasts: millis(3 * WATCH_RENEWED_MILLIS), filters: isLong ? [{}] : filters };
   }
 
   /** What to send to all shards of the region now; undefined if they know it. */
   news(now: EpochMillis): TailWatch | undefined {
-    if (this.#toldAt !== undefined && now - this.#toldAt < METER_LIMITS.watchRenewedMillis) return undefined;
+    if (this.#toldAt !== undefined && now - this.#toldAt < WATCH_RENEWED_MILLIS) return undefined;
     this.#toldAt = now;
     return this.wanted(now);
   }
 
   /** Takes an edge's report. */
   add({ source, lines, omitted }: TailReport, now: EpochMillis): TailPace {
-    this.#lines = [...this.#lines, ...lines].slice(-METER_LIMITS.tailLines);
+    this.#lines = [...this.#lines, ...lines].slice(-TAIL_LINES);
     this.#arrived += lines.length;
     this.#omitted += omitted;
     this.#sources.delete(source);
     this.#sources.set(source, now);
     // The least recent come first.
     for (const [name, at] of this.#sources) {
-      if (now - at <= METER_LIMITS.listenerMillis && this.#sources.size <= METER_LIMITS.meterSources) break;
+      if (now - at <= LISTENER_MILLIS && this.#sources.size <= METER_LIMITS.meterSources) break;
       this.#sources.delete(name);
     }
-    const pause = Math.max(1_000, (1_000 * this.#sources.size) / METER_LIMITS.tailReportsPerSecond);
-    const share = (METER_LIMITS.tailLinesPerSecond * pause) / 1_000 / this.#sources.size;
+    const pause = Math.max(1_000, (1_000 * this.#sources.size) / TAIL_REPORTS_PER_SECOND);
+    const share = (TAIL_LINES_PER_SECOND * pause) / 1_000 / this.#sources.size;
     return { v: 1, pause: millis(pause), lines: Math.max(1, Math.floor(share)) };
   }
 }

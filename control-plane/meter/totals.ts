@@ -9,7 +9,9 @@ import {
   type SeriesKey,
   seriesKey,
 } from "../../config/runtime/metrics/tally.ts";
-import { METER_LIMITS } from "./limits.ts";
+
+/** Series in one meter: as many as fit into one stored value of 2 MB, with room to spare. */
+export const METER_SERIES = 4_096;
 
 /** Measurements that can be added to. */
 export interface Totals extends Measurements {
@@ -27,7 +29,7 @@ export const emptyTotals = (): Totals => ({ counters: {}, distributions: {}, gau
  * Adds `deltas` to `totals`, in place. It drops and counts series of an unknown name or kind (a newer script may push
  * to an older meter), values that are not finite, and series beyond `most`.
  */
-export function addTo(totals: Totals, deltas: Measurements, most: number = METER_LIMITS.meterSeries): void {
+export function addTo(totals: Totals, deltas: Measurements, most: number = METER_SERIES): void {
   let series = seriesIn(totals);
   let dropped = 0;
   // Keys are foreign input, so inherited properties must not match.

@@ -2,8 +2,10 @@
 // number that its shard knew. Only the latest changes are listed, so a copy with an older stamp counts as changed.
 // That costs a confirmation by its shard, which has seen every change itself.
 
-import { PURGE_LIMITS } from "./limits.ts";
 import type { HubId } from "./vector.ts";
+
+/** Changes that a lease lists for an edge. A copy that is older than these needs a confirmation. */
+export const LISTED_CHANGES = 256;
 
 /** How many changes a hub has numbered. A hub with a new log begins again, under another name. */
 export interface ChangeCount {
@@ -23,7 +25,7 @@ export type Changed = readonly number[] | "everything";
 export function withChanged(
   { hub, count, scopes }: RegionChanges,
   changed: Changed,
-  listed: number = PURGE_LIMITS.listedChanges,
+  listed: number = LISTED_CHANGES,
 ): RegionChanges {
   if (changed === "everything") return { hub, count: count + 1, scopes: [] };
   return { hub, count: count + changed.length, scopes: [...scopes, ...changed].slice(-listed) };

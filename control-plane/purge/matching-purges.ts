@@ -3,15 +3,21 @@
 
 import type { MatchingPurge } from "../../config/runtime/explanation.ts";
 import type { Scope } from "./event.ts";
-import { PURGE_LIMITS } from "./limits.ts";
 import type { PurgeSet } from "./purge-set.ts";
 import { type PurgeTarget, probesOf } from "./purge-target.ts";
 import { scopeKey } from "./scope.ts";
 import { covers, formatDot, type Vector } from "./vector.ts";
 
 /**
- * The purges that match a response, the latest first, at most `PURGE_LIMITS.matchingPurges`. Looks only at the scopes
- * that were purged last, `PURGE_LIMITS.matchedScopes` of them. `seen`: what was known when the response's fetch began.
+ * How many of the latest purged scopes are compared with a response when someone asks which purges match it, and how
+ * many are listed.
+ */
+const MATCHED_SCOPES = 1_024;
+const MATCHING_PURGES = 4;
+
+/**
+ * The purges that match a response, the latest first, at most `MATCHING_PURGES`. Looks only at the scopes
+ * that were purged last, `MATCHED_SCOPES` of them. `seen`: what was known when the response's fetch began.
  */
 export function matchingPurges(
   purges: Pick<PurgeSet, "records">,
@@ -20,8 +26,8 @@ export function matchingPurges(
   seen: Vector,
 ): MatchingPurge[] {
   const found: MatchingPurge[] = [];
-  for (const { scope, hard, soft } of purges.records.slice(-PURGE_LIMITS.matchedScopes).reverse()) {
-    if (found.length >= PURGE_LIMITS.matchingPurges) break;
+  for (const { scope, hard, soft } of purges.records.slice(-MATCHED_SCOPES).reverse()) {
+    if (found.length >= MATCHING_PURGES) break;
     if (!matches(scope, target, canonicalUrls)) continue;
     for (const [vector, isSoft] of [[hard, false] as const, [soft, true] as const]) {
       for (const [hub, counter] of Object.entries(vector)) {
@@ -30,7 +36,7 @@ export function matchingPurges(
       }
     }
   }
-  return found.slice(0, PURGE_LIMITS.matchingPurges);
+  return found.slice(0, MATCHING_PURGES);
 }
 
 function matches(scope: Scope, target: PurgeTarget, canonicalUrls: (url: string) => readonly string[]): boolean {

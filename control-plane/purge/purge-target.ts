@@ -6,8 +6,10 @@
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import type { Scope } from "./event.ts";
-import { PURGE_LIMITS } from "./limits.ts";
 import { absoluteUrls } from "./scope.ts";
+
+/** Path segments and host labels that are distinguished. A longer prefix or `*.` host is cut, and so covers more. */
+export const SCOPE_DEPTH = 32;
 
 /** The scopes that match a response. Prefixes and hosts are slices of the URL, so they take little memory. */
 export interface PurgeTarget {
@@ -63,7 +65,7 @@ function prefixProbe(prefix: string): string {
 function hostProbe(host: string): string {
   if (!host.startsWith("*.")) return host;
   const labels = host.slice(2).split(".");
-  return labels.length <= PURGE_LIMITS.scopeDepth ? host : `*.${labels.slice(-PURGE_LIMITS.scopeDepth).join(".")}`;
+  return labels.length <= SCOPE_DEPTH ? host : `*.${labels.slice(-SCOPE_DEPTH).join(".")}`;
 }
 
 /** The ends of a URL's prefixes, shortest first: the root, then each segment without and with its trailing slash. */
@@ -73,7 +75,7 @@ function prefixEnds(url: string): number[] {
   const pathEnd = query < 0 ? url.length : query;
   const ends = [pathStart + 1];
   let start = pathStart + 1;
-  for (let depth = 0; depth < PURGE_LIMITS.scopeDepth && start < pathEnd; depth++) {
+  for (let depth = 0; depth < SCOPE_DEPTH && start < pathEnd; depth++) {
     const slash = url.indexOf("/", start);
     const segmentEnd = slash < 0 || slash >= pathEnd ? pathEnd : slash;
     ends.push(segmentEnd);
@@ -94,6 +96,6 @@ export function hostsOf(url: string): readonly string[] {
 export function parentsOf(name: string): readonly string[] {
   if (name.startsWith("[") || /^[0-9.]+$/.test(name)) return [];
   const labels = name.split(".");
-  const first = Math.max(1, labels.length - PURGE_LIMITS.scopeDepth);
+  const first = Math.max(1, labels.length - SCOPE_DEPTH);
   return labels.slice(first).map((_, index) => `*.${labels.slice(first + index).join(".")}`);
 }

@@ -7,6 +7,12 @@ import { PURGE_LIMITS } from "./limits.ts";
 import { EVERYTHING } from "./scope.ts";
 import type { PurgeRecord } from "./wire.ts";
 
+/**
+ * Scopes in a purge set. Beyond that, older ones are folded into their hosts, and those without a host into
+ * everything.
+ */
+export const PURGE_RECORDS = 32_768;
+
 /** The largest size of a set; smaller in tests. */
 export interface PurgeSetLimits {
   readonly records: number;
@@ -14,7 +20,7 @@ export interface PurgeSetLimits {
 }
 
 export const PURGE_SET_LIMITS: PurgeSetLimits = {
-  records: PURGE_LIMITS.purgeRecords,
+  records: PURGE_RECORDS,
   bytes: PURGE_LIMITS.purgeSetBytes,
 };
 

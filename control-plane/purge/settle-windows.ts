@@ -12,6 +12,9 @@ import { PURGE_LIMITS } from "./limits.ts";
 import type { PurgeTarget } from "./purge-target.ts";
 import { endOf, isNewEnough, type Settle, type Version } from "./settle.ts";
 
+/** How far nodes' clocks may differ for settle times. A settle time that ended longer ago is ignored. */
+export const SETTLE_SKEW_MILLIS = 60_000;
+
 interface Window {
   readonly until: EpochMillis;
   readonly minVersion?: MinVersion | undefined;
@@ -33,7 +36,7 @@ export class SettleWindows {
 
   /** Opens a window for each look-up key of a purged scope. */
   open(kind: string, probes: readonly string[], settle: Settle, now: EpochMillis): void {
-    if (now >= endOf(settle) + PURGE_LIMITS.settleSkewMillis) return;
+    if (now >= endOf(settle) + SETTLE_SKEW_MILLIS) return;
     const until = epochMillis(now + settle.seconds * 1000);
     this.#latest = epochMillis(Math.max(this.#latest, until));
     for (const probe of probes) this.#add(`${kind} ${probe}`, { until, minVersion: settle.minVersion });

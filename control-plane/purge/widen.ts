@@ -3,9 +3,12 @@
 // below one path then invalidates that path, and not its site. Everything is the last resort, for tags and hosts.
 
 import type { Scope } from "./event.ts";
-import { PURGE_LIMITS } from "./limits.ts";
 import { purgeTarget } from "./purge-target.ts";
 import { EVERYTHING, scopeKey } from "./scope.ts";
+
+/** Scopes, and about their bytes, in a list of changes that wait to become a purge. Beyond either, it is widened. */
+export const OWED_SCOPES = 1_000;
+export const OWED_BYTES = 65_536;
 
 /** The largest list; smaller in tests. */
 export interface ScopeLimit {
@@ -13,7 +16,7 @@ export interface ScopeLimit {
   readonly bytes: number;
 }
 
-const LIMIT: ScopeLimit = { scopes: PURGE_LIMITS.owedScopes, bytes: PURGE_LIMITS.owedBytes };
+const LIMIT: ScopeLimit = { scopes: OWED_SCOPES, bytes: OWED_BYTES };
 
 /** The part of the limit that remains after widening, so that the next scope does not widen the list again. */
 const WIDENED_TO = 3 / 4;

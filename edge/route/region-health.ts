@@ -106,7 +106,8 @@ export class RegionHealth {
     known.troubledAt = at;
     if (onTheWay <= VERY_SLOW_FROM_MILLIS) known.verySlowSince = undefined;
     else known.verySlowSince ??= at;
-    // A sudden overload delays responses, too, but only until shedding has shortened the queue (edge/upstream/shedding.ts).
+    // A sudden overload delays responses, too, but only until shedding has shortened the queue
+    // (edge/upstream/shedding.ts).
     const isSlowForLong = between(known.verySlowSince ?? at, at) >= EDGE_LIMITS.verySlowForMillis;
     if (isSlowForLong || known.pause?.because === "slow") this.#avoid(known, "slow", at);
   }
@@ -152,7 +153,7 @@ export class RegionHealth {
   }
 }
 
-/** Each pause is twice as long as the one before, from `regionAvoidedMillis` up to `regionAvoidedMaxMillis`. */
+/** Each pause is twice as long as the one before, from `regionAvoidedMillis` up to `REGION_AVOIDED_MAX_MILLIS`. */
 function nextPause(last: Pick<Pause, "count" | "since" | "because">, now: EpochMillis): Pause {
   const { count, since, because } = last;
   const pause = Math.min(EDGE_LIMITS.regionAvoidedMillis * 2 ** count, REGION_AVOIDED_MAX_MILLIS);

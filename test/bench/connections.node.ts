@@ -1,6 +1,6 @@
 // `npm run bench -- connections`: opens many connections to one door at once, requests a page on each, and counts the
 // results. Run it beside `npm start`. `--url` is the front door, `--connections` the number. Beyond
-// `LOCAL_LIMITS.doorConnections` the correct response is 503, and a refused connection must not affect the others.
+// `DOOR_CONNECTIONS` the correct response is 503, and a refused connection must not affect the others.
 
 import { connect, type Socket } from "node:net";
 import { parseArgs } from "node:util";

@@ -12,8 +12,7 @@ import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
 import { clientNetwork, parseIpNetwork } from "../../config/runtime/world/ip-network.ts";
 import { parseMeridianFrom } from "../../config/runtime/world/meridian-from.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
-import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
-import { probesOf, purgeTarget } from "../../control-plane/purge/purge-target.ts";
+import { probesOf, purgeTarget, SCOPE_DEPTH } from "../../control-plane/purge/purge-target.ts";
 import {
   type ParsedScope,
   parseHostScope,
@@ -146,10 +145,7 @@ export const ADDRESSES: readonly Target[] = [
       must(resolveOrigin(origins, originPath(route, path), "global-fetch").kind === "target", "no origin takes:", path);
     }
     const target = purgeTarget(url, []);
-    must(
-      target.prefixes.length <= 2 * PURGE_LIMITS.scopeDepth + 1 && target.hosts.length <= PURGE_LIMITS.scopeDepth + 1,
-      "has many targets",
-    );
+    must(target.prefixes.length <= 2 * SCOPE_DEPTH + 1 && target.hosts.length <= SCOPE_DEPTH + 1, "has many targets");
     for (const named of [normal.url, normal.url.slice(normal.url.indexOf("//")), text]) {
       must(canonicalUrls(config.routes)(named).includes(url), "a purge does not cover what it names:", named, url);
     }

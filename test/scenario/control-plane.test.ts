@@ -10,7 +10,7 @@ import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Tally } from "../../config/runtime/metrics/tally.ts";
 import { compiledText } from "../../config/version/compiled.ts";
-import { API_LIMITS } from "../../control-plane/api/limits.ts";
+import { API_REQUEST_BURST } from "../../control-plane/api/access/admission.worker.ts";
 import { receiptSigner } from "../../control-plane/api/purges/receipt-signer.worker.ts";
 import { checkSignature } from "../../control-plane/tools/cli/purge/receipt-signature.node.ts";
 import { bundleWorker, COMPATIBILITY } from "../../control-plane/tools/local/prepare/bundle.node.ts";
@@ -125,14 +125,14 @@ describe("the control API in workerd", () => {
 
   test("remembers between requests how often a token was used, because it is built only once", async () => {
     const statuses = await Promise.all(
-      Array.from({ length: API_LIMITS.apiRequestBurst + 100 }, async () => {
+      Array.from({ length: API_REQUEST_BURST + 100 }, async () => {
         const response = await ask("/v1/purges/none", { headers: { authorization: "Bearer busy" } });
         await response.arrayBuffer();
         return response.status;
       }),
     );
     const count = (wanted: number) => statuses.filter((status) => status === wanted).length;
-    expect([count(404), count(429)]).toEqual([API_LIMITS.apiRequestBurst, 100]);
+    expect([count(404), count(429)]).toEqual([API_REQUEST_BURST, 100]);
   });
 });
 

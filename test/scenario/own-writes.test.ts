@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
+import { OWED_BURST } from "../../control-plane/hub/owed-changes.ts";
 import { type Answer, cacheStatusOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
 const changed = new Set<string>();
@@ -112,7 +112,7 @@ test("many writes while the shield is stopped take few purges, and none is undon
   expect((await read("/before")).text).toBe("new");
   for (const page of pages) expect(await write(page)).toContain("detail=invalidation-delayed");
   expect((await read("/many/29")).text).toBe("new");
-  expect((await purges()).length).toBeLessThan(HUB_LIMITS.owedBurst + 5);
+  expect((await purges()).length).toBeLessThan(OWED_BURST + 5);
   // The hub that owes the rest restarts meanwhile.
   await cdn.cluster.stopRegion("apac");
   await cdn.cluster.startRegion("apac");

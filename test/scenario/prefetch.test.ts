@@ -6,8 +6,8 @@ import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE } from "../../config/runtime/browser-fields.ts";
-import { API_LIMITS } from "../../control-plane/api/limits.ts";
 import { type PrefetchLine, prefetchLineSchema } from "../../control-plane/api/prefetch/lines.ts";
+import { PREFETCH_CONCURRENCY } from "../../control-plane/api/prefetch.worker.ts";
 import { cacheStatusOf, HIT, opaqueTagOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
 let cdn: Running;
@@ -129,7 +129,7 @@ describe("a prefetch", () => {
     expect(lines.at(-1)).toMatchObject({ kind: "ended", warm: 360, failed: 0, left: [] });
     expect(new Set(asked).size).toBe(120);
     expect(asked).toHaveLength(120);
-    expect(mostAtOnce).toBeLessThanOrEqual(API_LIMITS.prefetchConcurrency);
+    expect(mostAtOnce).toBeLessThanOrEqual(PREFETCH_CONCURRENCY);
   });
 
   test.each([

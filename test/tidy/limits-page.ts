@@ -5,17 +5,43 @@ import { LIMITS } from "../../config/limits.ts";
 import { TOKEN_LIMITS } from "../../config/runtime/json-web-token.worker.ts";
 import { TEXT_FILE_BYTES } from "../../config/runtime/read-text.node.ts";
 import { KiB, MiB } from "../../config/runtime/units.ts";
+import { MOST_API_TOKENS } from "../../control-plane/api/access/access.ts";
+import {
+  CREATED_TOKEN_LIMITS,
+  TOKEN_OVERLAP_SECONDS,
+  TOKEN_SECONDS_LEAST,
+  TOKEN_SECONDS_MOST,
+} from "../../control-plane/api/access/access-routes.ts";
+import { API_PURGES_PER_REQUEST, API_REQUEST_BURST } from "../../control-plane/api/access/admission.worker.ts";
+import {
+  API_SCOPE_BURST,
+  API_SCOPES_PER_SECOND,
+  API_SETTLE_WINDOWS,
+} from "../../control-plane/api/access/purge-quota.ts";
+import { CREATED_TOKEN_CHARACTERS } from "../../control-plane/api/access/tokens.worker.ts";
+import { API_BODY_BYTES } from "../../control-plane/api/body.worker.ts";
 import { API_LIMITS } from "../../control-plane/api/limits.ts";
-import { PREFETCH_LIMITS } from "../../control-plane/api/prefetch/limits.ts";
-import { AUDIT_LIMITS } from "../../control-plane/hub/audit/limits.ts";
+import { SHOWN_TOPS } from "../../control-plane/api/observe/top.ts";
+import { PREFETCH_MILLIS, PREFETCH_VISITS } from "../../control-plane/api/prefetch/prefetch.ts";
+import { PREFETCH_REDIRECTS } from "../../control-plane/api/prefetch/site-urls.ts";
+import { SITEMAP_BYTES } from "../../control-plane/api/prefetch/sitemap-text.worker.ts";
+import { INDEX_DEPTH, MOST_SITEMAPS } from "../../control-plane/api/prefetch/sitemap-urls.ts";
+import { IDEMPOTENCY_KEY_CHARACTERS, REASON_CHARACTERS } from "../../control-plane/api/purges/purge-body.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
+import { AUDIT_ENTRIES } from "../../control-plane/hub/log/log.worker.ts";
+import { OWED_BURST, OWED_PER_SECOND } from "../../control-plane/hub/owed-changes.ts";
 import { ROLLOUT_LIMITS } from "../../control-plane/hub/rollout/limits.ts";
 import { LIST_LIMITS } from "../../control-plane/lists/limits.ts";
-import { METER_LIMITS } from "../../control-plane/meter/limits.ts";
+import { TAIL_LINES_PER_SECOND } from "../../control-plane/meter/tail-buffer.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
-import { CHAOS_LIMITS } from "../../control-plane/tools/chaos/limits.ts";
+import { SCOPE_DEPTH } from "../../control-plane/purge/purge-target.ts";
+import { PURGE_RECORDS } from "../../control-plane/purge/room.ts";
+import { OWED_BYTES, OWED_SCOPES } from "../../control-plane/purge/widen.ts";
+import { FAULT_SECONDS, MOST_PER_SECOND } from "../../control-plane/tools/cli/commands/chaos.node.ts";
+import { LATENCY_PER_SECOND } from "../../control-plane/tools/cli/commands/latency.node.ts";
 import { LATENCY_LIMITS } from "../../control-plane/tools/latency/limits.ts";
-import { LOCAL_LIMITS } from "../../control-plane/tools/local/limits.ts";
+import { DOOR_CONNECTIONS } from "../../control-plane/tools/local/door/door.node.ts";
+import { RESTARTS_IN_A_ROW } from "../../control-plane/tools/local/supervision/restart-policy.ts";
 import { LONGEST_TURN_MILLIS } from "../../edge/action/turns.ts";
 import { STALLED_READER_MILLIS } from "../../edge/body/pump.ts";
 import { COMPRESS_TO_BYTES } from "../../edge/http/compression.ts";
@@ -144,36 +170,36 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ["Queue of a waiting room", duration(LONGEST_TURN_MILLIS), "New visitors get no turn yet."],
     [
       "Purges caused by unsafe requests, per region",
-      rate(HUB_LIMITS.owedBurst, HUB_LIMITS.owedPerSecond),
+      rate(OWED_BURST, OWED_PER_SECOND),
       "Further changes share a later purge.",
     ],
     [
       "Changes that wait for such a purge, per region",
-      `${count(PURGE_LIMITS.owedScopes)} URLs and groups, or ${size(PURGE_LIMITS.owedBytes)}`,
+      `${count(OWED_SCOPES)} URLs and groups, or ${size(OWED_BYTES)}`,
       "They are widened to prefixes, and groups to everything.",
     ],
   ],
   Purges: [
     ["Scopes (URLs, prefixes, hosts, tags) in a purge", count(LIMITS.purgeScopes), "The purge is refused."],
     ["Tag", characters(LIMITS.tagCharacters), "The purge is refused."],
-    ["`reason`", characters(API_LIMITS.reasonCharacters), "The purge is refused."],
-    ["`idempotencyKey`", characters(API_LIMITS.idempotencyKeyCharacters), "The purge is refused."],
+    ["`reason`", characters(REASON_CHARACTERS), "The purge is refused."],
+    ["`idempotencyKey`", characters(IDEMPOTENCY_KEY_CHARACTERS), "The purge is refused."],
     ["`timeoutSeconds`", seconds(LIMITS.purgeWaitSeconds), "The purge is refused."],
     ["`settleSeconds`", seconds(LIMITS.purgeSettleSeconds), "The purge is refused."],
-    ["Scopes that a token purges", rate(API_LIMITS.apiScopeBurst, API_LIMITS.apiScopesPerSecond), "429"],
+    ["Scopes that a token purges", rate(API_SCOPE_BURST, API_SCOPES_PER_SECOND), "429"],
     [
       "Scopes that a token purges with `settleSeconds`",
-      `${count(API_LIMITS.apiSettleWindows)} in ${seconds(LIMITS.purgeSettleSeconds)}`,
+      `${count(API_SETTLE_WINDOWS)} in ${seconds(LIMITS.purgeSettleSeconds)}`,
       "429",
     ],
     [
       "Path segments of a prefix, or labels of a `*.` host",
-      count(PURGE_LIMITS.scopeDepth),
+      count(SCOPE_DEPTH),
       "The scope is shortened, so it invalidates more.",
     ],
     [
       "Purged scopes that a node keeps apart",
-      `${count(PURGE_LIMITS.purgeRecords)}, or ${size(PURGE_LIMITS.purgeSetBytes)} of memory if that is reached first`,
+      `${count(PURGE_RECORDS)}, or ${size(PURGE_LIMITS.purgeSetBytes)} of memory if that is reached first`,
       "Older scopes widen to their hosts, and tags to everything. More is invalidated, never less.",
     ],
     [
@@ -186,52 +212,48 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ["URLs, with those of sitemaps", count(LIST_LIMITS.listItems), "The rest of the sitemaps is counted and omitted."],
     [
       "URLs and sitemaps in one call of the API",
-      `${count(LIMITS.prefetchUrls)} and ${count(PREFETCH_LIMITS.sitemaps)}`,
+      `${count(LIMITS.prefetchUrls)} and ${count(MOST_SITEMAPS)}`,
       "A longer list is refused. The answer lists the rest of the sitemaps.",
     ],
     [
       "Work of one call",
-      `${count(PREFETCH_LIMITS.prefetchVisits)} visits (a URL in a region), or ${duration(PREFETCH_LIMITS.prefetchMillis)}`,
+      `${count(PREFETCH_VISITS)} visits (a URL in a region), or ${duration(PREFETCH_MILLIS)}`,
       "The answer lists the remaining URLs.",
     ],
     [
       "A sitemap",
-      `${size(PREFETCH_LIMITS.sitemapBytes)} when decompressed, within ${count(PREFETCH_LIMITS.indexDepth)} indexes`,
+      `${size(SITEMAP_BYTES)} when decompressed, within ${count(INDEX_DEPTH)} indexes`,
       "It is reported, and not read.",
     ],
-    ["Redirects from one URL", count(PREFETCH_LIMITS.prefetchRedirects), "They are not followed."],
+    ["Redirects from one URL", count(PREFETCH_REDIRECTS), "They are not followed."],
   ],
   "The control API and its tokens": [
-    ["Request body", size(API_LIMITS.apiBodyBytes), "413"],
+    ["Request body", size(API_BODY_BYTES), "413"],
     [
       "Requests of a token, per isolate",
-      `${rate(API_LIMITS.apiRequestBurst, API_LIMITS.apiRequestsPerSecond)}; ${count(API_LIMITS.apiPurgesPerRequest)} purges count as one`,
+      `${rate(API_REQUEST_BURST, API_LIMITS.apiRequestsPerSecond)}; ${count(API_PURGES_PER_REQUEST)} purges count as one`,
       "429",
     ],
     [
       "Tokens in the secret `API_TOKENS`",
-      count(API_LIMITS.apiTokens),
+      count(MOST_API_TOKENS),
       "The secret is invalid. Cloudflare takes only 5 KB for a secret, which is about 45 tokens.",
     ],
     ["Valid tokens from `meridian token create`", count(HUB_LIMITS.tokens), "No token is created."],
     [
       "Lifetime of such a token",
-      `${seconds(API_LIMITS.tokenSecondsLeast)} to ${seconds(API_LIMITS.tokenSecondsMost)}`,
+      `${seconds(TOKEN_SECONDS_LEAST)} to ${seconds(TOKEN_SECONDS_MOST)}`,
       "No token is created.",
     ],
     [
       "Hosts, prefixes and tags of such a token",
-      `${count(API_LIMITS.createdTokenLimits)} of each, ${characters(API_LIMITS.createdTokenCharacters)} together`,
+      `${count(CREATED_TOKEN_LIMITS)} of each, ${characters(CREATED_TOKEN_CHARACTERS)} together`,
       "No token is created.",
     ],
-    [
-      "Overlap of a rotated token's old and new secret",
-      seconds(API_LIMITS.tokenOverlapSeconds),
-      "The token is not rotated.",
-    ],
+    ["Overlap of a rotated token's old and new secret", seconds(TOKEN_OVERLAP_SECONDS), "The token is not rotated."],
     [
       "Audit entries, besides those of purges",
-      `${count(AUDIT_LIMITS.auditEntries)} each of changes, refusals and prefetches`,
+      `${count(AUDIT_ENTRIES)} each of changes, refusals and prefetches`,
       "The oldest are dropped.",
     ],
   ],
@@ -277,11 +299,11 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
   Monitoring: [
     [
       "Requests that `meridian tail` shows of a region",
-      `${count(METER_LIMITS.tailLinesPerSecond)} a second`,
+      `${count(TAIL_LINES_PER_SECOND)} a second`,
       "The others are counted as omitted.",
     ],
     ["Path and query in `meridian tail`", characters(LIMITS.tailPathCharacters), "The rest is cut off."],
-    ["Names in each list of `meridian top`", count(API_LIMITS.shownTops), "The others are not shown."],
+    ["Names in each list of `meridian top`", count(SHOWN_TOPS), "The others are not shown."],
     ["Log lines that an isolate keeps for a slow receiver", characters(EXPORT_CHARACTERS), "New lines are dropped."],
     [
       "Requests that an isolate traces because of their `traceparent`",
@@ -294,16 +316,16 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ["Items of a list for `purge` or `prefetch`", count(LIST_LIMITS.listItems), "The command is refused."],
     [
       "`meridian latency`",
-      `${count(LATENCY_LIMITS.latencyPlaces)} places, ${count(LATENCY_LIMITS.latencySamples)} samples, ${count(LATENCY_LIMITS.latencyPerSecond)} requests a second`,
+      `${count(LATENCY_LIMITS.latencyPlaces)} places, ${count(LATENCY_LIMITS.latencySamples)} samples, ${count(LATENCY_PER_SECOND)} requests a second`,
       "The command is refused.",
     ],
     [
       "`meridian chaos`",
-      `${seconds(CHAOS_LIMITS.faultSeconds)} for a fault, ${count(CHAOS_LIMITS.perSecond)} requests a second from each place`,
+      `${seconds(FAULT_SECONDS)} for a fault, ${count(MOST_PER_SECOND)} requests a second from each place`,
       "The command is refused.",
     ],
-    ["Client connections to a port of the local run", count(LOCAL_LIMITS.doorConnections), "503"],
-    ["Restarts in a row of a local region that crashes", count(LOCAL_LIMITS.restartsInARow), "It stays down."],
+    ["Client connections to a port of the local run", count(DOOR_CONNECTIONS), "503"],
+    ["Restarts in a row of a local region that crashes", count(RESTARTS_IN_A_ROW), "It stays down."],
   ],
 };
 

@@ -10,6 +10,14 @@ import { API_LIMITS } from "../limits.ts";
 import { type ApiRoute, json } from "../route.ts";
 import { isDotSegment } from "./token-name.ts";
 
+/** How long a token that is created at run time may be valid, at least and at most. */
+export const TOKEN_SECONDS_LEAST = 60;
+export const TOKEN_SECONDS_MOST = 366 * 86_400;
+/** How long an earlier secret may remain valid beside the one that replaces it. */
+export const TOKEN_OVERLAP_SECONDS = 30 * 86_400;
+/** Hosts, prefixes and tags of such a token: hubs send all tokens to each other and to isolates. */
+export const CREATED_TOKEN_LIMITS = 64;
+
 const TOKEN = {
   name: "ci",
   scopes: ["purge"],
@@ -46,12 +54,12 @@ export const ACCESS_EXAMPLES = {
 };
 
 const instant = z.iso.datetime();
-const texts = z.array(z.string()).min(1).max(API_LIMITS.createdTokenLimits).optional();
+const texts = z.array(z.string()).min(1).max(CREATED_TOKEN_LIMITS).optional();
 const region = z.enum(REGION_IDS);
 const expiresInSeconds = z
   .int()
-  .min(API_LIMITS.tokenSecondsLeast)
-  .max(API_LIMITS.tokenSecondsMost)
+  .min(TOKEN_SECONDS_LEAST)
+  .max(TOKEN_SECONDS_MOST)
   .default(API_LIMITS.tokenSecondsDefault)
   .meta({ description: "For how long it is valid; 90 days by default, 366 at most" });
 
@@ -83,7 +91,7 @@ const rotationBodySchema = z
     overlapSeconds: z
       .int()
       .min(0)
-      .max(API_LIMITS.tokenOverlapSeconds)
+      .max(TOKEN_OVERLAP_SECONDS)
       .default(0)
       .meta({ description: "For how long the earlier secret remains valid; not at all by default" }),
     expiresInSeconds,

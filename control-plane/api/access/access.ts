@@ -7,7 +7,10 @@ import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { ACCESS_SCOPES, type AccessScope } from "../../../config/schema/control-access.ts";
 import type { TokenRights } from "../../purge/event.ts";
 import { parseHostScope } from "../../purge/scope.ts";
-import { API_LIMITS } from "../limits.ts";
+
+/** Tokens in the secret API_TOKENS, and hosts of one: each request is compared with all of them. */
+export const MOST_API_TOKENS = 256;
+const TOKEN_HOSTS = 256;
 
 /** A stored token: `sha256` is the lower-case hex digest of its text. */
 export interface TokenRecord {
@@ -51,8 +54,8 @@ export function parseTokens(json: string): ParsedTokens {
   // A secret that was piped from a file may begin with a byte order mark.
   const list = parseJson(json.trim());
   if (list === undefined) return invalid("API_TOKENS is not JSON");
-  if (!Array.isArray(list) || list.length > API_LIMITS.apiTokens) {
-    return invalid(`API_TOKENS is not a list of at most ${API_LIMITS.apiTokens} tokens`);
+  if (!Array.isArray(list) || list.length > MOST_API_TOKENS) {
+    return invalid(`API_TOKENS is not a list of at most ${MOST_API_TOKENS} tokens`);
   }
   const names = new Set<string>();
   for (const [index, record] of list.entries()) {
@@ -86,8 +89,8 @@ function faultOf(record: unknown): string | undefined {
   for (const scope of scopes)
     if (!ACCESS_SCOPES.includes(scope)) return `scopes: each one of ${ACCESS_SCOPES.join(", ")}`;
   if (hosts === undefined) return undefined;
-  if (!Array.isArray(hosts) || hosts.length === 0 || hosts.length > API_LIMITS.tokenHosts) {
-    return `hosts: a list of 1 to ${API_LIMITS.tokenHosts} names`;
+  if (!Array.isArray(hosts) || hosts.length === 0 || hosts.length > TOKEN_HOSTS) {
+    return `hosts: a list of 1 to ${TOKEN_HOSTS} names`;
   }
   for (const host of hosts) {
     if (typeof host !== "string" || !/^(\*\.)?[^*/:\sA-Z]+$/.test(host)) {

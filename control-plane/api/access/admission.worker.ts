@@ -16,6 +16,11 @@ import { keepBucket } from "./purge-quota.ts";
 import { addLimit } from "./request-facts.worker.ts";
 import { teamMember } from "./team-member.worker.ts";
 
+/** Requests that a token may make in a burst, per isolate. */
+export const API_REQUEST_BURST = 300;
+/** How many purges count as one request: a shop that imports prices purges hundreds of times a second. */
+export const API_PURGES_PER_REQUEST = 10;
+
 /** Dependencies of admission: the tokens, a clock and token buckets. */
 export interface Admitting {
   readonly ports: ControlPorts;
@@ -28,7 +33,7 @@ export type Admission =
   | { readonly kind: "admitted"; readonly token: TokenRecord }
   | { readonly kind: "refused"; readonly problem: ApiProblem; readonly fields: Record<string, string> };
 
-const RATE = { burst: API_LIMITS.apiRequestBurst, perSecond: API_LIMITS.apiRequestsPerSecond };
+const RATE = { burst: API_REQUEST_BURST, perSecond: API_LIMITS.apiRequestsPerSecond };
 
 /** The form of tokens that are created at run time. Nothing else is looked up at a hub. */
 const CREATED = /^mrd_[\w-]{43}$/;
@@ -47,7 +52,7 @@ export async function admit(
   if (identified.kind === "refused") return identified;
   const { token: record } = identified;
   context.set("token", record);
-  const cost = access.every((scope) => scope === "purge") ? 1 / API_LIMITS.apiPurgesPerRequest : 1;
+  const cost = access.every((scope) => scope === "purge") ? 1 / API_PURGES_PER_REQUEST : 1;
   const taken = takeFrom(on.buckets.get(record.name), RATE, on.ports.now(), cost);
   keepBucket(on.buckets, record.name, taken.bucket);
   addLimit(context, { name: cost < 1 ? "purges" : "requests", rate: RATE, bucket: taken.bucket, cost });

@@ -8,14 +8,23 @@ import { LIMITS } from "../../../config/limits.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type Bucket, secondsUntil, takeFrom } from "../../../config/runtime/token-bucket.ts";
 import type { EpochMillis, Seconds } from "../../../config/runtime/units.ts";
-import { API_LIMITS } from "../limits.ts";
 import { type ApiProblem, problem } from "../problems.ts";
 import type { AppliedLimit } from "./rate-limit-fields.ts";
 
-const SCOPES = { burst: API_LIMITS.apiScopeBurst, perSecond: API_LIMITS.apiScopesPerSecond };
+/** Rate limits that an isolate remembers, by the names of tokens. */
+const API_BUCKETS = 1_024;
+/**
+ * Scopes that a token may purge in a burst, and per second on average: a burst is less than a purge set keeps apart.
+ */
+export const API_SCOPE_BURST = 20_000;
+export const API_SCOPES_PER_SECOND = 500;
+/** A token's scopes that may settle at once: a quarter of the windows that a shard keeps apart. */
+export const API_SETTLE_WINDOWS = 8_192;
+
+const SCOPES = { burst: API_SCOPE_BURST, perSecond: API_SCOPES_PER_SECOND };
 const SETTLES = {
-  burst: API_LIMITS.apiSettleWindows,
-  perSecond: API_LIMITS.apiSettleWindows / LIMITS.purgeSettleSeconds,
+  burst: API_SETTLE_WINDOWS,
+  perSecond: API_SETTLE_WINDOWS / LIMITS.purgeSettleSeconds,
 };
 
 /** Taken, or refused with a reason and the 429's `Retry-After`. `limits` are those that applied. */
@@ -44,7 +53,7 @@ export class PurgeQuota {
       const settling = takeFrom(this.#settles.get(token), SETTLES, now, scopes);
       limits.push({ name: "settling", rate: SETTLES, bucket: settling.bucket });
       if (settling.kind === "refused") {
-        const most = `${API_LIMITS.apiSettleWindows} scopes within ${LIMITS.purgeSettleSeconds} s`;
+        const most = `${API_SETTLE_WINDOWS} scopes within ${LIMITS.purgeSettleSeconds} s`;
         return refused(
           `a token may have ${most} settling; purge a prefix or a host, or omit settleSeconds`,
           secondsUntil(settling.bucket, SETTLES, scopes),
@@ -60,7 +69,7 @@ export class PurgeQuota {
 
 /** Keeps the buckets of the tokens that were used last. A forgotten one is full again. */
 export const keepBucket = (buckets: Map<string, Bucket>, name: string, bucket: Bucket): void =>
-  setLatest(buckets, name, bucket, API_LIMITS.apiBuckets);
+  setLatest(buckets, name, bucket, API_BUCKETS);
 
 const refused = (detail: string, retryAfter: Seconds, limits: readonly AppliedLimit[]): QuotaTaken => ({
   kind: "refused",

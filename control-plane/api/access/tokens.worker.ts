@@ -24,6 +24,9 @@ import { requesterOf } from "./request-facts.worker.ts";
 import { rightsBeyond } from "./token-limits.ts";
 import { nameOfSegment } from "./token-name.ts";
 
+/** A created token's hosts, prefixes and tags together: hubs send all tokens to each other and to isolates. */
+export const CREATED_TOKEN_CHARACTERS = 4_096;
+
 const { tokens: LIST, createToken: CREATE, rotateToken: ROTATE, revokeToken: REVOKE } = ACCESS_ROUTES;
 type TokenAnswer = z.input<typeof tokenListSchema>["tokens"][number];
 
@@ -189,8 +192,8 @@ function limitsIn(
   const read = readPurgeValue({ hosts, prefixes, tags }, ports.config.aliases);
   if (read.kind === "problem") return read;
   const limits = groupScopes(read.request.scopes.map(({ scope }) => scope));
-  if (JSON.stringify(limits).length > API_LIMITS.createdTokenCharacters) {
-    const detail = `hosts, prefixes and tags may have ${API_LIMITS.createdTokenCharacters} characters together`;
+  if (JSON.stringify(limits).length > CREATED_TOKEN_CHARACTERS) {
+    const detail = `hosts, prefixes and tags may have ${CREATED_TOKEN_CHARACTERS} characters together`;
     return invalidBody([{ pointer: "", detail }]);
   }
   return {

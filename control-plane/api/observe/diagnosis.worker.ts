@@ -8,13 +8,15 @@ import { millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { readAs } from "../body.worker.ts";
-import { API_LIMITS } from "../limits.ts";
 import { ask, type NodeFailure, type RegionNode } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
 import { type DiagnosedNode, diagnosisSchema, probesRequestSchema, probesSchema } from "./diagnosis.ts";
 import { shardsInForce } from "./regions.worker.ts";
+
+/** The timeout for one node in a diagnosis. The node may have to start before it computes. */
+const DIAGNOSIS_MILLIS = 5_000;
 
 /** Mounts /v1/diagnosis and its probes. */
 export function mountDiagnosis(on: Mount): void {
@@ -37,7 +39,7 @@ export function mountDiagnosis(on: Mount): void {
 }
 
 async function diagnoseRegion(ports: ControlPorts, region: RegionId): Promise<DiagnosedNode[]> {
-  const length = await shardsInForce(ports, region, millis(API_LIMITS.diagnosisMillis));
+  const length = await shardsInForce(ports, region, millis(DIAGNOSIS_MILLIS));
   const nodes: (readonly [Pick<DiagnosedNode, "kind" | "index">, Node])[] = [
     [{ kind: "hub" }, ports.hub(region)],
     [{ kind: "meter" }, ports.meter(region)],
@@ -49,7 +51,7 @@ async function diagnoseRegion(ports: ControlPorts, region: RegionId): Promise<Di
 }
 
 async function diagnose(ports: ControlPorts, node: RegionNode): Promise<Partial<DiagnosedNode>> {
-  const timeout = millis(API_LIMITS.diagnosisMillis);
+  const timeout = millis(DIAGNOSIS_MILLIS);
   const facts = await ask<NodeFacts>(ports, node, { path: "/facts" }, timeout);
   if (facts.kind !== "answer") return { reason: silenceOf(facts) };
   // The first request may have started the node, so the second one measures the distance.

@@ -12,7 +12,6 @@ import type { HubState, ReceiptPage } from "../../hub/commands.ts";
 import { hubMetrics, purgeMetrics, type ScrapedMetrics } from "../../meter/hub-metrics.ts";
 import { EXPOSITION_TYPE, expose, type RegionMetrics, zeroSeries } from "../../meter/prometheus.ts";
 import { limitsOf, mayRead } from "../access/token-limits.ts";
-import { API_LIMITS } from "../limits.ts";
 import { answersIn, ask, askAll, askHubs } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";
@@ -23,6 +22,9 @@ import { drainedBy, hubStates } from "./regions.worker.ts";
 import { statsAnswer, withheldOn } from "./stats.ts";
 import { topsAnswer, topsSchema } from "./top.ts";
 
+/** The maximum age of a cached health answer: it is public, and must not cost the hub a request each time. */
+const HEALTH_MILLIS = 1_000;
+
 type Health = z.output<typeof healthSchema>;
 
 /** Mounts /v1/health, /v1/stats, /v1/top, /v1/explain and /metrics. */
@@ -31,7 +33,7 @@ export function mountObservation(on: Mount): void {
   let lastHealth: { readonly at: EpochMillis; readonly health: Health } | undefined;
   mount(on, ROUTES.health, async () => {
     // Public and unlimited, so the hub is not queried each time.
-    if (lastHealth === undefined || ports.now() - lastHealth.at >= API_LIMITS.healthMillis) {
+    if (lastHealth === undefined || ports.now() - lastHealth.at >= HEALTH_MILLIS) {
       lastHealth = { at: ports.now(), health: await healthOf(ports) };
     }
     return jsonResponse(healthSchema, lastHealth.health);

@@ -14,8 +14,16 @@ import { type EpochMillis, type Millis, millis } from "../../../config/runtime/u
 import { isRegionId, REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { TokenRecord } from "../access/access.ts";
 import { hostAllowed, isLimited } from "../access/token-limits.ts";
-import { API_LIMITS } from "../limits.ts";
 import { instant } from "../purges/receipts.ts";
+
+/** How often a listener's stream asks each region's meter for requests. */
+const TAIL_PAUSE_MILLIS = 1_000;
+/** After so long without a line a stream sends one anyway, which shows whether its client is still there. */
+const TAIL_QUIET_MILLIS = 5_000;
+/**
+ * How long a stream lasts: nine regions then take half of the requests that the platform allows one request to make.
+ */
+export const TAIL_MILLIS = 540_000;
 
 const outcomes: readonly string[] = LABEL_VALUES.outcome;
 
@@ -28,8 +36,8 @@ const listOf = (isItem: (item: string) => boolean, expected: string) =>
     .optional();
 
 /**
- * Which requests a listener wants, and where an earlier stream ended. Lists are separated by commas. Hosts and paths are
- * spelled as edges see them, in ASCII. That matters beyond matching: filters travel in a header field of shards'
+ * Which requests a listener wants, and where an earlier stream ended. Lists are separated by commas. Hosts and paths
+ * are spelled as edges see them, in ASCII. That matters beyond matching: filters travel in a header field of shards'
  * answers, and a field with other characters would make every answer fail.
  */
 export const tailQuerySchema = z.object({
@@ -180,7 +188,7 @@ export interface FollowPorts {
 /** Sends lines until the listener disconnects or the time is up. `listener`: a name that no other listener has. */
 export async function follow(ports: FollowPorts, wish: TailWish, listener: string): Promise<void> {
   const { filter, regions } = wish;
-  const until = ports.now() + API_LIMITS.tailMillis;
+  const until = ports.now() + TAIL_MILLIS;
   const positions: Positions = { ...wish.after };
   const silent = new Set<RegionId>();
   let isConnected = true;
@@ -204,7 +212,7 @@ export async function follow(ports: FollowPorts, wish: TailWish, listener: strin
   };
   const followRegion = async (region: RegionId): Promise<void> => {
     while (isConnected && ports.now() < until) {
-      await ports.pause(millis(API_LIMITS.tailPauseMillis));
+      await ports.pause(millis(TAIL_PAUSE_MILLIS));
       const answer = await read(region);
       if (silent.has(region) !== (answer === undefined)) {
         if (answer === undefined) silent.add(region);
@@ -213,7 +221,7 @@ export async function follow(ports: FollowPorts, wish: TailWish, listener: strin
       }
       if (answer !== undefined) await show(region, answer);
       // Only a write shows that a listener has disconnected.
-      if (ports.now() - sentAt >= API_LIMITS.tailQuietMillis) await send({ kind: "quiet" });
+      if (ports.now() - sentAt >= TAIL_QUIET_MILLIS) await send({ kind: "quiet" });
     }
   };
 

@@ -6,7 +6,6 @@ import { millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import { limitsOf } from "../access/token-limits.ts";
 import { answerLines } from "../json-lines.worker.ts";
-import { API_LIMITS } from "../limits.ts";
 import { ask } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";
@@ -14,6 +13,9 @@ import { type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
 import type { TailEvent } from "./tail.ts";
 import { type FollowPorts, follow, readTailQuery } from "./tail.ts";
+
+/** Timeout for a meter's answer, in which it may also tell its shards. */
+const TAIL_TIMEOUT_MILLIS = 3_000;
 
 /** Mounts /v1/tail. */
 export function mountTail(on: Mount): void {
@@ -38,7 +40,7 @@ export function mountTail(on: Mount): void {
 const meters = (ports: ControlPorts): Omit<FollowPorts, "send"> => ({
   async read(region, command) {
     const node = { node: ports.meter(region), region };
-    const answer = await ask<TailAnswer>(ports, node, { path: "/tail", command }, millis(API_LIMITS.tailTimeoutMillis));
+    const answer = await ask<TailAnswer>(ports, node, { path: "/tail", command }, millis(TAIL_TIMEOUT_MILLIS));
     return answer.kind === "answer" ? answer.body : undefined;
   },
   pause: (time) => ports.pause(time),

@@ -15,7 +15,13 @@ import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions
 import type { TokenRecord } from "../access/access.ts";
 import { isLimited, mayRead } from "../access/token-limits.ts";
 import { EXAMPLES } from "../examples.ts";
-import { API_LIMITS } from "../limits.ts";
+
+/**
+ * Names in each list of what is requested most, and among how many the lowest hit ratio is searched: rare ones do not
+ * matter.
+ */
+export const SHOWN_TOPS = 20;
+const COMPARED_TOPS = 50;
 
 const causeSchema = z.strictObject({
   cause: z
@@ -64,10 +70,10 @@ export function topsAnswer(regions: readonly Tops[], missing: readonly RegionId[
   // Routes and tags belong to several hosts.
   const lowest = (list: "routes" | "tags") =>
     (isLimited(token) ? [] : namesIn(list))
-      .slice(0, API_LIMITS.comparedTops)
+      .slice(0, COMPARED_TOPS)
       .map(topOf)
       .sort((a, b) => a.hitRatio - b.hitRatio || b.requests - a.requests);
-  const first = <Item>(items: readonly Item[]): Item[] => items.slice(0, API_LIMITS.shownTops);
+  const first = <Item>(items: readonly Item[]): Item[] => items.slice(0, SHOWN_TOPS);
   return {
     urls: first(urlsIn("urls")).map(topOf),
     missed: first(urlsIn("missed")).map(topOf),

@@ -7,15 +7,19 @@ import { LIMITS } from "../../../config/limits.ts";
 import { explainCause } from "../../../config/runtime/causes.ts";
 import type { Warmed } from "../../../config/runtime/warming.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { PREFETCH_LIMITS } from "./limits.ts";
 import type { PrefetchLine } from "./lines.ts";
 import type { Prefetch, PrefetchPorts } from "./ports.ts";
 import { warmFollowing } from "./site-urls.ts";
 import { addSitemapUrls } from "./sitemap-urls.ts";
 
+/** Visits (a URL in a region) of one request. Each may take several of the 10,000 requests that an invocation has. */
+export const PREFETCH_VISITS = 500;
+/** No visit starts after this time; the remaining URLs are returned. */
+export const PREFETCH_MILLIS = 240_000;
+
 /** Runs a prefetch; every result is sent as a line. */
 export async function prefetch(wanted: Prefetch, ports: PrefetchPorts): Promise<void> {
-  const giveUpAt = ports.now() + PREFETCH_LIMITS.prefetchMillis;
+  const giveUpAt = ports.now() + PREFETCH_MILLIS;
   let disconnectedAt: number | undefined;
   const send = async (line: PrefetchLine): Promise<void> => {
     if ((await ports.send(line)) === "disconnected") disconnectedAt ??= ports.now();
@@ -29,7 +33,7 @@ export async function prefetch(wanted: Prefetch, ports: PrefetchPorts): Promise<
   for (const { locations } of unread) ended.omitted += locations;
   const list = [...urls];
   const perUrl = wanted.regions?.length ?? 1;
-  const taken = Math.min(list.length, Math.max(1, Math.floor(PREFETCH_LIMITS.prefetchVisits / perUrl)));
+  const taken = Math.min(list.length, Math.max(1, Math.floor(PREFETCH_VISITS / perUrl)));
   await send({
     kind: "began",
     urls: list.length,

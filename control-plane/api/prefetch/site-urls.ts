@@ -4,8 +4,10 @@
 
 import { normaliseUrl, pathStart } from "../../../config/runtime/spelling/normal-url.ts";
 import type { Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
-import { PREFETCH_LIMITS } from "./limits.ts";
 import type { PrefetchPorts } from "./ports.ts";
+
+/** Redirects that are followed from one URL or sitemap. */
+export const PREFETCH_REDIRECTS = 5;
 
 /** The response in which a URL was written. */
 export interface WrittenIn {
@@ -59,7 +61,7 @@ export async function warmFollowing(query: WarmQuery, ports: PrefetchPorts): Pro
     const publicHost = query.keep === undefined ? undefined : publicHostOf([redirect], ports);
     const next = onSite(redirect, { url, otherNames: originHosts.concat(publicHost ?? []) }, ports);
     if (next.kind !== "url") return { url, warmed };
-    if (requested.has(next.url) || requested.size > PREFETCH_LIMITS.prefetchRedirects) {
+    if (requested.has(next.url) || requested.size > PREFETCH_REDIRECTS) {
       return { url, warmed: { kind: "failed", detail: `its redirects do not end; the last leads to ${redirect}` } };
     }
     url = next.url;

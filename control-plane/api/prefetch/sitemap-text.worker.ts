@@ -2,9 +2,16 @@
 // first two bytes identify gzip (RFC 1952) and UTF-16 (XML 1.0 appendix F). Anything else must be UTF-8.
 
 import { createGunzip } from "node:zlib";
+import { KiB, MiB } from "../../../config/runtime/units.ts";
 import type { Chunks } from "../../../config/runtime/warming.ts";
-import { PREFETCH_LIMITS } from "./limits.ts";
 import { InvalidSitemap } from "./sitemap.ts";
+
+/** Bytes of a sitemap when decompressed: the protocol's limit. */
+export const SITEMAP_BYTES = 50 * MiB;
+/** Bytes that are decoded at a time. With gzip, they become a thousand times as many at most. */
+const SITEMAP_PIECE_BYTES = 4 * KiB;
+/** Layers of gzip around a sitemap: servers compress a `.gz` file once more. */
+const SITEMAP_CODINGS = 2;
 
 const GZIP_MARK = 0x1f8b;
 const ENCODINGS: Readonly<Record<number, string>> = { 65534: "utf-16le", 65279: "utf-16be" };
@@ -23,7 +30,7 @@ export async function* textOf(body: Chunks, layer = 0): AsyncGenerator<string> {
     const whole = startingWith(first, pieces);
     const mark = ((first[0] ?? 0) << 8) | (first[1] ?? 0);
     if (mark !== GZIP_MARK) yield* decoded(whole, ENCODINGS[mark] ?? "utf-8");
-    else if (layer < PREFETCH_LIMITS.sitemapCodings) yield* textOf(gunzipped(whole), layer + 1);
+    else if (layer < SITEMAP_CODINGS) yield* textOf(gunzipped(whole), layer + 1);
     else throw new InvalidSitemap(NOT_TEXT);
   } finally {
     await pieces.return(undefined);
@@ -31,12 +38,11 @@ export async function* textOf(body: Chunks, layer = 0): AsyncGenerator<string> {
 }
 
 async function* piecesOf(body: Chunks): AsyncGenerator<Uint8Array, undefined> {
-  const { sitemapBytes, sitemapPieceBytes } = PREFETCH_LIMITS;
   let length = 0;
   for await (const chunk of body) {
     length += chunk.length;
-    if (length > sitemapBytes) throw new InvalidSitemap(`it has more than ${sitemapBytes} bytes`);
-    for (let at = 0; at < chunk.length; at += sitemapPieceBytes) yield chunk.subarray(at, at + sitemapPieceBytes);
+    if (length > SITEMAP_BYTES) throw new InvalidSitemap(`it has more than ${SITEMAP_BYTES} bytes`);
+    for (let at = 0; at < chunk.length; at += SITEMAP_PIECE_BYTES) yield chunk.subarray(at, at + SITEMAP_PIECE_BYTES);
   }
 }
 

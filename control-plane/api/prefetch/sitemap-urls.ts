@@ -1,13 +1,17 @@
 // Collects the URLs of a sitemap, or of all sitemaps below an index, as far as one request may. Sitemaps come through
-// the CDN, so nothing but configured origins is ever fetched. Each is read once, whatever cycles the indexes have. Every
-// URL and sitemap that is left out is reported, or left to a further request.
+// the CDN, so nothing but configured origins is ever fetched. Each is read once, whatever cycles the indexes have.
+// Every URL and sitemap that is left out is reported, or left to a further request.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { PREFETCH_LIMITS } from "./limits.ts";
 import type { PrefetchLine, Unread } from "./lines.ts";
 import type { Prefetch, PrefetchPorts } from "./ports.ts";
 import { onSite, publicHostOf, type WrittenIn, warmFollowing } from "./site-urls.ts";
 import { InvalidSitemap, type Sitemap, SitemapReader } from "./sitemap.ts";
+
+/** Sitemaps that one request reads, including indexes. */
+export const MOST_SITEMAPS = 256;
+/** Indexes within indexes. The protocol allows none, but sites have one or two. */
+export const INDEX_DEPTH = 4;
 
 /** The request whose sitemaps are read, and where their results go. */
 export interface SitemapReading {
@@ -35,14 +39,14 @@ export async function addSitemapUrls(urls: Set<string>, reading: SitemapReading)
     if (found.kind === "invalid") return refuse({ kind: "no-sitemap", url, detail: found.detail });
     const { kind, locations, omitted, source, publicHost } = found;
     await send({ kind: "sitemap", url, locations: locations.length, omitted, publicHost });
-    if (kind === "index" && depth === PREFETCH_LIMITS.indexDepth) {
+    if (kind === "index" && depth === INDEX_DEPTH) {
       return refuse({ kind: "no-sitemap", url, detail: `it is an index within ${depth} others` });
     }
     if (kind === "urls") pages += locations.length;
     let taken = 0;
     for (const location of locations) {
       // An index gives at least one sitemap, so that every request gets further.
-      const isOver = kind === "index" && taken > 0 && (sitemaps.size >= PREFETCH_LIMITS.sitemaps || isTimeUp());
+      const isOver = kind === "index" && taken > 0 && (sitemaps.size >= MOST_SITEMAPS || isTimeUp());
       if (isOver || isFull()) break;
       taken += 1;
       const listed = onSite(location, source, ports);

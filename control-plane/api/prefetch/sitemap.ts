@@ -5,7 +5,12 @@
 // The text comes in pieces, and only the wanted locations are kept.
 
 import { LIMITS } from "../../../config/limits.ts";
-import { PREFETCH_LIMITS } from "./limits.ts";
+import { KiB } from "../../../config/runtime/units.ts";
+
+/** Characters of one line, text, tag or comment. */
+export const SITEMAP_TOKEN_CHARACTERS = 256 * KiB;
+/** Nesting of elements: a sitemap has three levels. */
+const SITEMAP_DEPTH = 8;
 
 export interface Sitemap {
   readonly kind: "urls" | "index";
@@ -54,7 +59,7 @@ export class SitemapReader {
   add(piece: string): void {
     this.#rest += piece;
     this.#scan(false);
-    if (this.#rest.length + (this.#location?.length ?? 0) > PREFETCH_LIMITS.sitemapTokenCharacters) {
+    if (this.#rest.length + (this.#location?.length ?? 0) > SITEMAP_TOKEN_CHARACTERS) {
       throw new InvalidSitemap("a line, text or tag is malformed or too long");
     }
   }
@@ -119,7 +124,7 @@ export class SitemapReader {
     if (open.length === 0 && this.#root !== undefined) throw new InvalidSitemap("it has two root elements");
     this.#root ??= name;
     if (!isEmpty) open.push(name);
-    if (open.length > PREFETCH_LIMITS.sitemapDepth) throw new InvalidSitemap("elements are nested too deeply");
+    if (open.length > SITEMAP_DEPTH) throw new InvalidSitemap("elements are nested too deeply");
     this.#location = isLocation(open) ? "" : undefined;
   }
 

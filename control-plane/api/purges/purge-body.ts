@@ -21,8 +21,11 @@ import {
 } from "../../purge/scope.ts";
 import { EXAMPLES } from "../examples.ts";
 import { faultsOf, invalidBody, readJson } from "../json-body.ts";
-import { API_LIMITS } from "../limits.ts";
 import { type BodyError, problem, type RefusedCall, refusedFor } from "../problems.ts";
+
+/** Characters of a purge's `reason`, and of an `idempotencyKey`: every hub's log stores both. */
+export const REASON_CHARACTERS = 500;
+export const IDEMPOTENCY_KEY_CHARACTERS = 128;
 
 const etag = z
   .string()
@@ -60,17 +63,10 @@ export const purgeBodySchema = z
         "Mark matching entries stale instead of invalidating them: where stale-while-revalidate allows it they are served while one request refreshes them; otherwise they are revalidated with the origin first",
     }),
     // It appears on other users' terminals, which must not interpret control sequences in it.
-    reason: z
-      .string()
-      .max(API_LIMITS.reasonCharacters)
-      .refine(isPlain, "must be one line without control characters")
-      .optional(),
+    reason: z.string().max(REASON_CHARACTERS).refine(isPlain, "must be one line without control characters").optional(),
     idempotencyKey: z
       .string()
-      .regex(
-        new RegExp(`^[!-~]{1,${API_LIMITS.idempotencyKeyCharacters}}$`),
-        "must be 1 to 128 visible ASCII characters",
-      )
+      .regex(new RegExp(`^[!-~]{1,${IDEMPOTENCY_KEY_CHARACTERS}}$`), "must be 1 to 128 visible ASCII characters")
       .optional()
       .meta({
         description:

@@ -6,7 +6,7 @@ import { sha256 } from "../../../config/runtime/digest.worker.ts";
 import type { MeterTotals } from "../../../config/runtime/metrics/tally.ts";
 import type { Tops } from "../../../config/runtime/metrics/tops.ts";
 import { migrateSettings } from "../../../config/runtime/stored/applied-settings.ts";
-import { seconds } from "../../../config/runtime/units.ts";
+import { MiB, seconds } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { lostCharacters } from "../../../config/schema/lost-characters.ts";
@@ -29,7 +29,6 @@ import { requesterOf } from "../access/request-facts.worker.ts";
 import { isLimited, limitsOf } from "../access/token-limits.ts";
 import { readAs } from "../body.worker.ts";
 import { invalidBody } from "../json-body.ts";
-import { API_LIMITS } from "../limits.ts";
 import { answersIn, askAll, askHubs, problemOf, reasonOf } from "../nodes.worker.ts";
 import { topsAnswer } from "../observe/top.ts";
 import type { ControlPorts } from "../ports.worker.ts";
@@ -48,6 +47,9 @@ import {
   versionBodySchema,
   versionSchema,
 } from "./schemas.ts";
+
+/** A request body with routes and origins: the largest version, indented or escaped, and a preview's URLs. */
+const API_SETTINGS_BODY_BYTES = 8 * MiB;
 
 /** Mounts the routes. */
 export function mountRollout(on: Mount): void {
@@ -97,7 +99,7 @@ const refusalOf = (token: TokenRecord): ApiProblem | undefined =>
 async function applyVersion(ports: ControlPorts, { context, token }: Call<unknown>): Promise<Response> {
   const refusal = refusalOf(token);
   if (refusal !== undefined) return problemResponse(refusal);
-  const body = await readAs(versionBodySchema, context.req.raw, API_LIMITS.apiSettingsBodyBytes);
+  const body = await readAs(versionBodySchema, context.req.raw, API_SETTINGS_BODY_BYTES);
   if (body.kind === "problem") return problemResponse(body.problem);
   const { origins, routes, comment, canary, trialSeconds } = body.value;
   const regions = regionsOf(ports.config);
@@ -164,7 +166,7 @@ async function rollback(ports: ControlPorts, { context, token }: Call<unknown>):
 }
 
 async function previewVersion(ports: ControlPorts, { context, token }: Call<unknown>): Promise<Response> {
-  const body = await readAs(previewBodySchema, context.req.raw, API_LIMITS.apiSettingsBodyBytes);
+  const body = await readAs(previewBodySchema, context.req.raw, API_SETTINGS_BODY_BYTES);
   if (body.kind === "problem") return problemResponse(body.problem);
   const { origins, routes, urls } = body.value;
   const present = await presentVersion(ports);

@@ -7,6 +7,9 @@ import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 import { EXAMPLES } from "../examples.ts";
 
+/** URLs that one preview compares: each is explained twice. */
+const PREVIEW_URLS = 200;
+
 const region = z.enum(REGION_IDS);
 const instant = z.iso.datetime();
 const version = z.string().meta({ description: '"0" is the compiled configuration', example: "weur.k3f9x2.18" });
@@ -36,7 +39,7 @@ export const previewBodySchema = z
     urls: z
       .array(z.url({ protocol: /^https?$/ }))
       .min(1)
-      .max(ROLLOUT_LIMITS.previewUrls)
+      .max(PREVIEW_URLS)
       .optional()
       .meta({ description: "By default the most requested URLs of the last minutes" }),
   })

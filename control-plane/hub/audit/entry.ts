@@ -8,6 +8,11 @@ import { type LogPlace, newestFirst } from "../../purge/log-order.ts";
 import { formatDot } from "../../purge/vector.ts";
 import { AUDIT_LIMITS } from "./limits.ts";
 
+/** Scopes of a purge that an entry names. */
+export const AUDIT_SUBJECTS = 10;
+/** Entries that are read for one page with a filter. */
+const AUDIT_SCANNED = 2_000;
+
 export interface AuditEntry {
   /** The event's dot; for a purge, the purge's id. */
   readonly id: string;
@@ -81,7 +86,7 @@ function matches(entry: AuditEntry, { by, action, outcome, since }: AuditFilter)
 function subjectOf(event: AuditedEvent): Pick<AuditEntry, "about" | "of"> {
   switch (event.kind) {
     case "purge": {
-      const about = event.scopes.slice(0, AUDIT_LIMITS.auditSubjects).map(textOf);
+      const about = event.scopes.slice(0, AUDIT_SUBJECTS).map(textOf);
       return { about, of: event.scopes.length };
     }
     case "drain":
@@ -121,7 +126,7 @@ function textOf(scope: Scope): string {
 }
 
 // Reads pages of the audit log, newest first. Purges are read from the hub's log, where they remain as long as their
-// receipts; everything else from its trail, which no number of purges displaces (AUDIT_LIMITS.auditEntries).
+// receipts; everything else from its trail, which no number of purges displaces (AUDIT_ENTRIES).
 
 /** The parts of a hub's log that have entries. Each returns at most `limit` events, newest first, after `place`. */
 interface AuditedLog {
@@ -138,7 +143,7 @@ export function readAudit(
 ): { readonly entries: readonly AuditEntry[]; readonly next?: LogPlace } {
   const entries: AuditEntry[] = [];
   let place = from;
-  for (let scanned = 0; scanned < AUDIT_LIMITS.auditScanned; ) {
+  for (let scanned = 0; scanned < AUDIT_SCANNED; ) {
     const events = [...log.newestPurges(limit, place), ...log.trail(limit, place)].sort(newestFirst).slice(0, limit);
     for (const event of events) {
       if (filter.since !== undefined && event.at < filter.since) return { entries };

@@ -6,7 +6,9 @@
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type Bucket, type Rate, takeFrom } from "../../../config/runtime/token-bucket.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
-import { AUDIT_LIMITS } from "./limits.ts";
+
+/** Names whose refusals are counted apart. Only valid tokens have names. */
+const REFUSAL_NAMES = 256;
 
 interface Sampled {
   readonly bucket: Bucket;
@@ -27,7 +29,7 @@ export class RefusalSampler {
     const before = this.#names.get(name);
     const { kind, bucket } = takeFrom(before?.bucket, this.#rate, now);
     const pending = (before?.omitted ?? 0) + count;
-    setLatest(this.#names, name, { bucket, omitted: kind === "taken" ? 0 : pending }, AUDIT_LIMITS.refusalNames);
+    setLatest(this.#names, name, { bucket, omitted: kind === "taken" ? 0 : pending }, REFUSAL_NAMES);
     return kind === "taken" ? pending : 0;
   }
 }

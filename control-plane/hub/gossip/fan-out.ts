@@ -7,12 +7,19 @@
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { GOSSIP_LIMITS } from "./limits.ts";
 
+/** Other hubs that are all notified directly; beyond it a random few are, and forward it. */
+export const GOSSIP_DIRECT = 16;
+/** The fan-out then: two would suffice, four lose less time to message loss. */
+export const GOSSIP_FAN_OUT = 4;
+/** The first repair after a new event: by then the accepting hub has notified all, if it is alive. */
+export const GOSSIP_REPAIR_FIRST_MILLIS = 2_000;
+
 /** Whether all hubs are notified directly; otherwise they forward new events. `others` counts hubs besides this one. */
-export const areFew = (others: number): boolean => others <= GOSSIP_LIMITS.gossipDirect;
+export const areFew = (others: number): boolean => others <= GOSSIP_DIRECT;
 
 /** The hubs to notify at once. `random` returns numbers from 0 up to 1. */
 export function chooseTargets<Peer>(others: readonly Peer[], random: () => number): readonly Peer[] {
-  return areFew(others.length) ? others : sample(others, GOSSIP_LIMITS.gossipFanOut, random);
+  return areFew(others.length) ? others : sample(others, GOSSIP_FAN_OUT, random);
 }
 
 /** `count` of `peers` without repetition, each as likely as any other. */
@@ -27,9 +34,6 @@ export function sample<Peer>(peers: readonly Peer[], count: number, random: () =
  * How long to wait before the next repair, after `attempts` that left a hub behind: doubles, up to half of it random.
  */
 export function repairDelay(attempts: number, random: number): Millis {
-  const full = Math.min(
-    GOSSIP_LIMITS.gossipRepairMostMillis,
-    GOSSIP_LIMITS.gossipRepairFirstMillis * 2 ** Math.min(attempts, 30),
-  );
+  const full = Math.min(GOSSIP_LIMITS.gossipRepairMostMillis, GOSSIP_REPAIR_FIRST_MILLIS * 2 ** Math.min(attempts, 30));
   return millis(Math.round(full * (1 - random / 2)));
 }

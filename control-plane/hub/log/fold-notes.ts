@@ -10,6 +10,9 @@ import { HUB_LIMITS } from "../limits.ts";
 import type { HubNote } from "../ports.ts";
 import type { Ledger } from "./ledger.ts";
 
+/** Purges of which a hub remembers that they had older scopes widened, for repetitions of their requests. */
+const WIDENED_PURGES = 64;
+
 export class FoldNotes {
   readonly #region: RegionId;
   readonly #ledger: Ledger;
@@ -39,7 +42,7 @@ export class FoldNotes {
     this.#folds = folds;
     const purges = events.filter((event): event is PurgeEvent => event.kind === "purge");
     const wider = this.#ledger.purges.widenedTo.slice(0, HUB_LIMITS.fewScopes);
-    for (const { dot } of purges) setLatest(this.#widened, formatDot(dot), wider, HUB_LIMITS.widenedPurges);
+    for (const { dot } of purges) setLatest(this.#widened, formatDot(dot), wider, WIDENED_PURGES);
     const by = [...new Set(purges.map((event) => event.by))];
     this.#note({ kind: "folded", region: this.#region, purges: purges.map(({ dot }) => formatDot(dot)), by, folds });
   }

@@ -42,6 +42,17 @@ import { dropUpTo, isStillLarge, isTooLong, LOG_LIMITS, type LogLimits, purgeOfU
 import type { EventLog, KnownBase } from "./log.ts";
 import { BaseCache } from "./log-base.ts";
 
+/**
+ * A hub that reads more than this share of `logEvents` when it starts, 200 events, writes a checkpoint for its next
+ * starts. A row that is written costs as much as a thousand that are read.
+ */
+const CHECKPOINT_SHARE = 0.01;
+/**
+ * Events older than this count as delivered by their own hub: longer than any message takes, shorter than a repair
+ * waits.
+ */
+const GOSSIP_SETTLED_MILLIS = 1_000;
+
 /** An event to be logged. */
 export type Unlogged<Of extends ControlEvent> = Of extends unknown ? Omit<Of, "v" | "dot" | "at"> : never;
 
@@ -315,7 +326,7 @@ export class Ledger {
       }
     }
     // A checkpoint would hide events of a later format from the release that can read them.
-    if (isUnderstood && read > this.#limits.events * HUB_LIMITS.checkpointShare) this.#saveCheckpoint();
+    if (isUnderstood && read > this.#limits.events * CHECKPOINT_SHARE) this.#saveCheckpoint();
   }
 
   #saveCheckpoint(): void {
@@ -381,6 +392,6 @@ class SettledVector {
 
   /** If the clock was set back, events count as settled. */
   #isLong(at: EpochMillis, now: EpochMillis): boolean {
-    return now < at || now - at >= HUB_LIMITS.gossipSettledMillis;
+    return now < at || now - at >= GOSSIP_SETTLED_MILLIS;
   }
 }

@@ -51,7 +51,8 @@ export interface Checkpoint extends Pick<LogBase, "standing" | "records"> {
  * - `changes`: the latest changes by unsafe methods (change-log.ts)
  * - `owed`: such changes that wait to become a purge (owed-changes.ts)
  * - `longLeases`: until when edges may have long leases (receipts/long-leases.ts)
- * - `claims`, `claimed`: the hubs that may permit such leases, and this hub's claim that all have (peers/lease-claims.ts)
+ * - `claims`, `claimed`: the hubs that may permit such leases, and this hub's claim that all have
+ * (peers/lease-claims.ts)
  * - `ring`: the region's ring (region-ring.ts)
  * - `version`, `trial`: the configuration that the region uses or tries (control-plane/hub/rollout/)
  */
@@ -109,7 +110,7 @@ export interface EventLog {
   newestPurges(limit: number, place?: LogPlace): readonly PurgeEvent[];
   /**
    * The same for other events that somebody requested. They outlast `compact` and `begin`: the newest
-   * `AUDIT_LIMITS.auditEntries` of each `ENTRY_KINDS` are kept.
+   * `AUDIT_ENTRIES` of each `ENTRY_KINDS` are kept.
    */
   trail(limit: number, place?: LogPlace): readonly AuditedEvent[];
   /** When the purge at `dot` was applied in this hub's region; undefined if it is not known to be. */

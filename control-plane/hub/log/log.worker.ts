@@ -13,11 +13,16 @@ import { EVERYTHING } from "../../purge/scope.ts";
 import { covers, coversAll, type Dot, EMPTY_VECTOR, type HubId, type Vector } from "../../purge/vector.ts";
 import type { PurgeRecord } from "../../purge/wire.ts";
 import { type AuditedEvent, ENTRY_KINDS, entryKind, isAudited } from "../audit/entry.ts";
-import { AUDIT_LIMITS } from "../audit/limits.ts";
 import type { HeldBy } from "../gossip/peer-vectors.ts";
 import type { Checkpoint, EventLog, LogBase, Remembered } from "./log.ts";
 import { TextParts } from "./parts.worker.ts";
 
+/**
+ * Entries that a hub keeps of changes other than purges, as many of refused requests, and as many of warming. They
+ * are apart from its log, so that no number of purges displaces them: years of a team's work, and a week of an
+ * attack.
+ */
+export const AUDIT_ENTRIES = 10_000;
 /** A group of records is closed once it has this many characters: it is parsed at once, and is billed as a row. */
 const GROUP_CHARACTERS = 256 * KiB;
 /** The number of the text with all of a base or a checkpoint except its records. */
@@ -366,7 +371,7 @@ class Trail {
       `DELETE FROM audited WHERE kind = ? AND (at, hub, counter) <= (${surplus})`,
       kind,
       kind,
-      AUDIT_LIMITS.auditEntries,
+      AUDIT_ENTRIES,
     );
   }
 

@@ -1,6 +1,6 @@
-// Which hubs may have permitted long leases (receipts/long-leases.ts). A hub that counts a region out by time alone must
-// wait for them, whatever configuration it has itself. So a hub first opens a *claim*, and permits long leases only once
-// every other hub has stored it. It closes the claim when it permits none any more and the last has expired.
+// Which hubs may have permitted long leases (receipts/long-leases.ts). A hub that counts a region out by time alone
+// must wait for them, whatever configuration it has itself. So a hub first opens a *claim*, and permits long leases
+// only once every other hub has stored it. It closes the claim when it permits none any more and the last has expired.
 // A claim is a counter, odd while it is open. All claims are a vector, which every exchange carries in both directions,
 // and which merges by maxima. A release without long leases does not return it, so none are permitted beside its hubs.
 
@@ -9,12 +9,14 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { regionSet } from "../../membership/majority.ts";
 import { covers, coversAll, type HubId, join, regionOf, type Vector } from "../../purge/vector.ts";
 import type { ExchangeResponse } from "../../purge/wire.ts";
-import { HUB_LIMITS } from "../limits.ts";
 import type { Ledger } from "../log/ledger.ts";
 import type { HubPlace, HubPorts } from "../ports.ts";
 import type { Outlasting } from "../receipts/lease-times.ts";
 import type { LongLeases } from "../receipts/long-leases.ts";
 import type { Quorum } from "./quorum.ts";
+
+/** How often a hub with traffic sends its claim to hubs that have not returned it: they are down, or older. */
+export const CLAIM_RETRY_MILLIS = 5_000;
 
 /** The hub's own long leases, as claims need them. */
 export type OwnLongLeases = Pick<LongLeases, "isInUse" | "inherit">;
@@ -89,10 +91,10 @@ export class LeaseClaims {
     return true;
   }
 
-  /** The regions to which the claim should be sent now: those that may lack it, at most once in `claimRetryMillis`. */
+  /** The regions to which the claim is sent now: those that may lack it, at most once in `CLAIM_RETRY_MILLIS`. */
   due(): readonly RegionId[] {
     const now = this.#ports.now();
-    if (this.#askedAt !== undefined && Math.abs(now - this.#askedAt) < HUB_LIMITS.claimRetryMillis) return [];
+    if (this.#askedAt !== undefined && Math.abs(now - this.#askedAt) < CLAIM_RETRY_MILLIS) return [];
     this.#askedAt = now;
     return this.#lacking();
   }

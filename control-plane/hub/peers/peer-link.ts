@@ -7,6 +7,12 @@ import { type EpochMillis, type Millis, millis } from "../../../config/runtime/u
 import type { Vector } from "../../purge/vector.ts";
 import { HUB_LIMITS } from "../limits.ts";
 
+/**
+ * The pause between two messages to one peer. New events are batched meanwhile: hundreds a second take fifty
+ * messages.
+ */
+export const GOSSIP_PAUSE_MILLIS = 20;
+
 export interface PeerLink {
   /** The peer's vector once all messages in flight have arrived. Later events are sent next. */
   sent: Vector;
@@ -55,7 +61,7 @@ export function isOpen({ isPausing, inFlight, unansweredSince: since }: PeerLink
 export function pauseLeft({ pushedAt }: PeerLink, now: EpochMillis): Millis {
   // A clock that was set back extends no pause.
   if (pushedAt === undefined || now < pushedAt) return millis(0);
-  return millis(Math.max(0, pushedAt + HUB_LIMITS.gossipPauseMillis - now));
+  return millis(Math.max(0, pushedAt + GOSSIP_PAUSE_MILLIS - now));
 }
 
 /**

@@ -20,7 +20,6 @@ import type { AwaitResponse, ExchangeRequest, ExchangeResponse, HeldVectors } fr
 import { withEvents } from "../gossip/exchange.ts";
 import { areFew, chooseTargets, repairDelay, sample } from "../gossip/fan-out.ts";
 import { type HeldBy, type OwnReport, PeerVectors, reportedVectors } from "../gossip/peer-vectors.ts";
-import { HUB_LIMITS } from "../limits.ts";
 import type { Ledger, ReceivedEvents } from "../log/ledger.ts";
 import type { HubPlace, HubPorts } from "../ports.ts";
 import type { Condition } from "../wait-until.ts";
@@ -30,6 +29,9 @@ import { LeasePermission } from "./lease-permission.ts";
 import { isOpen, newLink, noteAnswer, noteFailure, type PeerLink, pauseLeft } from "./peer-link.ts";
 import { type ExchangeScope, holdingsFor, isOldCopy, newsFor, rememberedPeers, vectorToSend } from "./peer-news.ts";
 import { Quorum } from "./quorum.ts";
+
+/** Messages of one exchange, each way; the next repair sends the rest. */
+const GOSSIP_ROUNDS = 64;
 
 /** The hub's reactions to messages from peers. */
 export interface PeersEvents {
@@ -120,7 +122,7 @@ export class Peers {
     link.inFlight++;
     let askedAt = this.#ports.now();
     try {
-      for (let round = 0; round < HUB_LIMITS.gossipRounds; round++) {
+      for (let round = 0; round < GOSSIP_ROUNDS; round++) {
         askedAt = this.#ports.now();
         const request = this.#request(link, scope);
         const response = await this.#ports.peers.exchange(region, request);

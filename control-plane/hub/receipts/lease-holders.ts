@@ -3,8 +3,8 @@
 // margin, and that shard is sent new purges. A purge is applied in the region once every holder has acknowledged it or
 // its lease has expired. An acknowledgement counts only for the isolate that it names: a shard may have moved to
 // another one, while the old isolate still releases responses under its lease. It counts once the responses are over
-// that the isolate sent to edges before it knew the purge. A shard without a lease may release what it has just fetched,
-// so one that does not acknowledge is waited for as if it had synced when the purge was logged.
+// that the isolate sent to edges before it knew the purge. A shard without a lease may release what it has just
+// fetched, so one that does not acknowledge is waited for as if it had synced when the purge was logged.
 
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../purge/purge-set.ts";
@@ -15,6 +15,11 @@ import type { EventLog } from "../log/log.ts";
 import type { HubMemory, ShardPort, Timer } from "../ports.ts";
 import { LEASES_EXPIRE_AFTER } from "./lease-times.ts";
 import { PurgedEntryCounts } from "./purged-entry-counts.ts";
+
+/** Messages in a row to a shard that makes no progress. */
+const APPLY_ROUNDS = 4;
+/** Acknowledgements of one isolate that wait for responses on their way; beyond it, the last two count together. */
+const MOST_ACKNOWLEDGEMENTS = 16;
 
 interface Acknowledgement {
   vector: Vector;
@@ -258,7 +263,7 @@ export class LeaseHolders {
     const at = addMillis(this.#context.now(), millis(wait));
     const sooner = holder.coming.filter((other) => other.at <= at || !coversAll(vector, other.vector));
     const last = sooner.at(-1);
-    if (last !== undefined && sooner.length >= HUB_LIMITS.acknowledgements) Object.assign(last, { vector, at });
+    if (last !== undefined && sooner.length >= MOST_ACKNOWLEDGEMENTS) Object.assign(last, { vector, at });
     else if (last === undefined || !coversAll(last.vector, vector)) sooner.push({ vector, at });
     holder.coming = sooner;
     if (wait > 0) void this.#context.timer(millis(wait)).done.then(() => this.#context.acknowledged());
@@ -278,7 +283,7 @@ export class LeaseHolders {
     this.#sending.add(holder);
     try {
       let idleRounds = 0;
-      while (this.#lacks(holder) && idleRounds < HUB_LIMITS.applyRounds) {
+      while (this.#lacks(holder) && idleRounds < APPLY_ROUNDS) {
         if (!(await this.#sendOnce(holder))) idleRounds++;
       }
     } finally {

@@ -1,7 +1,7 @@
 // Until when edges may hold long leases (`edgeLeaseSeconds`) from this hub's region, and which events these leases may
-// lack. A shard may grant them while its own lease lasts, if the hub permitted that with it. Edges cannot be notified, so
-// no acknowledgement ends this wait, and it does not matter what becomes of the shard. The log has each permit before
-// the shard does. Without such a route nothing is written, and nothing waits.
+// lack. A shard may grant them while its own lease lasts, if the hub permitted that with it. Edges cannot be notified,
+// so no acknowledgement ends this wait, and it does not matter what becomes of the shard. The log has each permit
+// before the shard does. Without such a route nothing is written, and nothing waits.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
@@ -9,6 +9,12 @@ import { covers, coversAll, type Dot, EMPTY_VECTOR, type Vector } from "../../pu
 import { HUB_LIMITS } from "../limits.ts";
 import type { HubPorts, LongLeasePermits } from "../ports.ts";
 import { longExpireAfter } from "./lease-times.ts";
+
+/**
+ * For this share of a long lease, further permits count as lacking the same purges. A purge waits that much longer,
+ * and the log has about 20 entries for them, however many purges arrive.
+ */
+export const LONG_LEASE_SHARE = 0.05;
 
 /** The parts of the hub that `LongLeases` uses. */
 export interface LongLeasesContext {
@@ -82,7 +88,7 @@ export class LongLeases {
       return;
     }
     // The next permits count as lacking the same events, so that many purges do not cause as many writes.
-    const shared = millis(Math.ceil(length * HUB_LIMITS.longLeaseShare));
+    const shared = millis(Math.ceil(length * LONG_LEASE_SHARE));
     this.#keep([...valid, { vector, length, until: addMillis(until, shared) }], "new");
   }
 

@@ -7,8 +7,10 @@ import type { PurgeEvent } from "../../purge/event.ts";
 import type { LogPlace } from "../../purge/log-order.ts";
 import { formatDot, parseDot } from "../../purge/vector.ts";
 import type { Receipt, ReceiptPage, ReceiptState } from "../commands.ts";
-import { HUB_LIMITS } from "../limits.ts";
 import type { EventLog } from "../log/log.ts";
+
+/** Purges scanned for one page of a list that is filtered by state. */
+const RECEIPTS_SCANNED = 1_000;
 
 /** A query for at most `limit` purges after `cursor`, only those in `state` if given. */
 export interface PageRequest {
@@ -35,7 +37,7 @@ export async function readPage(
 ): Promise<ReceiptPage> {
   const purges: Receipt[] = [];
   let place = request.cursor;
-  for (let scanned = 0; scanned < HUB_LIMITS.receiptsScanned; ) {
+  for (let scanned = 0; scanned < RECEIPTS_SCANNED; ) {
     const events = log.newestPurges(request.limit, place);
     const receipts = await receiptsOf(events);
     for (const [index, receipt] of receipts.entries()) {

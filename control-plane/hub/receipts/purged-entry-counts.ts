@@ -7,6 +7,12 @@ import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { type Dot, formatDot, type Vector } from "../../purge/vector.ts";
 import { HUB_LIMITS } from "../limits.ts";
 
+/**
+ * The shortest time between two purges whose entries are counted: each shard scans all its entries, and idle ones
+ * wake up.
+ */
+export const COUNT_ENTRIES_MILLIS = 1_000;
+
 interface Count {
   readonly shards: Set<number>;
   entries: number;
@@ -27,7 +33,7 @@ export class PurgedEntryCounts {
   begin(purges: readonly Dot[], now: EpochMillis): void {
     const [only, ...more] = purges;
     if (only === undefined || more.length > 0) return;
-    if (this.#lastBegunAt !== undefined && now - this.#lastBegunAt < HUB_LIMITS.countEntriesMillis) return;
+    if (this.#lastBegunAt !== undefined && now - this.#lastBegunAt < COUNT_ENTRIES_MILLIS) return;
     this.#lastBegunAt = now;
     setLatest(this.#counts, formatDot(only), { shards: new Set(), entries: 0 }, HUB_LIMITS.receiptsRemembered);
   }

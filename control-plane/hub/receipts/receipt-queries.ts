@@ -10,6 +10,9 @@ import { HUB_LIMITS } from "../limits.ts";
 import type { PeerPort } from "../ports.ts";
 import type { Completions } from "./completions.ts";
 
+/** Queries for purges' states that are held open at once, one per region: enough for nine regions. */
+const AWAIT_CONCURRENCY = 8;
+
 /** Called with a region's answer to a query for `dots`. */
 export type OnAnswer = (answer: AwaitResponse, dots: readonly Dot[]) => void;
 
@@ -61,7 +64,7 @@ export class ReceiptQueries {
     for (const [name, queue] of [...this.#queues]) {
       const { next } = queue;
       if (next === undefined || queue.isAsking) continue;
-      if (queue.kind === "held" && this.#held >= HUB_LIMITS.awaitConcurrency) continue;
+      if (queue.kind === "held" && this.#held >= AWAIT_CONCURRENCY) continue;
       this.#queues.delete(name);
       this.#queues.set(name, queue);
       void this.#send(queue, next);

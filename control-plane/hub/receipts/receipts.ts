@@ -2,7 +2,8 @@
 // region is complete once its hub has had the purge for a lease and its margin, or earlier if all lease holders have
 // acknowledged it. A region that does not answer makes a receipt `partial`, until its leases from before the purge have
 // expired: a lease after its hub is known to have the purge, or else a hearing and a lease after a majority has it.
-// Long leases of edges add to each of these times. Without a majority no purge is complete. A failure is never reported as success.
+// Long leases of edges add to each of these times. Without a majority no purge is complete. A failure is never reported
+// as success.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import {
@@ -30,6 +31,11 @@ import type { LeaseHolders } from "./lease-holders.ts";
 import { heldExpireAfter, LEASES_EXPIRE_AFTER, unreachedExpireAfter } from "./lease-times.ts";
 import type { LongLeases } from "./long-leases.ts";
 import { ReceiptQueries } from "./receipt-queries.ts";
+
+/** How long one query for a purge's state is held open; it is repeated until the client's time is up. */
+export const AWAIT_SLICE_MILLIS = 1_000;
+/** How late the answer to a query may arrive that was held open until its timeout: the longest round trip. */
+export const AWAIT_LATE_MILLIS = 500;
 
 /**
  * A purge's state as reported by a region's hub; `completeAt` is when earlier leases there expire, by this hub's clock.
@@ -133,9 +139,7 @@ export class Receipts {
       // A region answers once the purges are applied there. Some are complete before that, and no request need wait
       // longer.
       const untilComplete = Math.max(1, ...events.map(({ dot }) => this.#completeAt(dot) - this.#ports.now()));
-      const slice = millis(
-        Math.max(0, Math.min(left, HUB_LIMITS.awaitSliceMillis, goal === "complete" ? untilComplete : left)),
-      );
+      const slice = millis(Math.max(0, Math.min(left, AWAIT_SLICE_MILLIS, goal === "complete" ? untilComplete : left)));
       const here = goal === "applied" ? this.#awaitHere(events, slice) : undefined;
       const waitedFor = new Set(this.#peers.others);
       const answers = this.#peers.others.map((region) => {
@@ -146,7 +150,7 @@ export class Receipts {
       });
       const all = Promise.all([here, ...answers]);
       if (left <= 0) await all;
-      else if ((await this.#within(all, millis(left + HUB_LIMITS.awaitLateMillis))) === "late") {
+      else if ((await this.#within(all, millis(left + AWAIT_LATE_MILLIS))) === "late") {
         for (const region of waitedFor) this.#unanswered.add(region);
         return;
       }

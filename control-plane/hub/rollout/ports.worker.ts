@@ -11,9 +11,15 @@ import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { nameOfCompiled, withSettings } from "../../../config/version/settings.ts";
-import { ROLLOUT_LIMITS } from "./limits.ts";
 import type { Usable } from "./messages.ts";
 import { type CountsByRegion, countsIn, type RequestCounts } from "./trial.ts";
+
+/**
+ * How late the regions' counts may be, in a deployment and in the local run: until then, they may be of requests from
+ * before the trial.
+ */
+const COUNTS_LATE_MILLIS = 30_000;
+const COUNTS_LATE_LOCAL_MILLIS = 5_000;
 
 /** Which versions this release can use: those that are valid together with its own regions. */
 export const usableBy = (env: Environment): Usable => ({
@@ -27,7 +33,7 @@ export const usableBy = (env: Environment): Usable => ({
 
 /** How late counts may be. */
 export const countsLateIn = (env: Environment): Millis =>
-  millis(ownRegion(env) === undefined ? ROLLOUT_LIMITS.countsLateMillis : ROLLOUT_LIMITS.countsLateLocalMillis);
+  millis(ownRegion(env) === undefined ? COUNTS_LATE_MILLIS : COUNTS_LATE_LOCAL_MILLIS);
 
 /** What each region's meter has counted. A meter that does not answer in time is left out. */
 export async function readCounts(env: Environment, after: After): Promise<CountsByRegion> {

@@ -49,6 +49,13 @@ import {
   type TrialVerdict,
 } from "./trial.ts";
 
+/** How long after a trial's latest end any hub ends it, if its region is silent: enough for a hub to restart. */
+const TRIAL_LOST_MILLIS = 30_000;
+/** The pause between two looks at the regions' counts. */
+const TRIAL_LOOK_MILLIS = 1_000;
+/** Activations that the history lists, newest first. */
+const ACTIVATIONS_LISTED = 50;
+
 export interface RolloutContext {
   readonly place: Pick<HubPlace, "region" | "regions" | "usable" | "longLease">;
   readonly ports: Pick<HubPorts, "log" | "now" | "counts" | "countsLate">;
@@ -127,7 +134,7 @@ export class Rollout {
       versions: [...versionsOf(membership).values()].reverse().map(summaryOf),
       activations: activations
         .sort((a, b) => b.at - a.at)
-        .slice(0, ROLLOUT_LIMITS.activationsListed)
+        .slice(0, ACTIVATIONS_LISTED)
         .map(activationOf),
       trial: trial && this.#stateOf(trial),
       versionBytes: LIMITS.versionBytes,
@@ -213,7 +220,7 @@ export class Rollout {
     const by = trial.by;
     // The region may be lost, perhaps because of the version. Any hub may end its trial. They take turns, to log that
     // once.
-    const turn = 2 * ROLLOUT_LIMITS.trialLookMillis * place.regions.indexOf(place.region);
+    const turn = 2 * TRIAL_LOOK_MILLIS * place.regions.indexOf(place.region);
     if (between(trial.at, ports.now()) > longestTrial(trial.seconds) + turn)
       return this.#returnToSettled({ by, reason: `${trial.region} has reported no result` });
     if (trial.region !== place.region) return;
@@ -234,7 +241,7 @@ export class Rollout {
 
 /** After this time, a region that reports no result is lost. */
 const longestTrial = (duration: Seconds): Millis =>
-  millis(toMillis(duration) * ROLLOUT_LIMITS.trialExtensions + ROLLOUT_LIMITS.trialLostMillis);
+  millis(toMillis(duration) * ROLLOUT_LIMITS.trialExtensions + TRIAL_LOST_MILLIS);
 
 const summaryOf = ({ dot, at, by, comment, replaces }: VersionEvent): VersionSummary => ({
   id: formatDot(dot),
@@ -285,8 +292,7 @@ class TrialWatch {
   /** Looks at the meters, at most once a second. Undefined if there is nothing to judge yet. */
   async judge({ dot, region, seconds }: Trial): Promise<TrialVerdict | undefined> {
     const { log, now, counts, countsLate = 0 } = this.#ports;
-    if (counts === undefined || Math.abs(between(this.#lookedAt, now())) < ROLLOUT_LIMITS.trialLookMillis)
-      return undefined;
+    if (counts === undefined || Math.abs(between(this.#lookedAt, now())) < TRIAL_LOOK_MILLIS) return undefined;
     this.#lookedAt = now();
     const counted = await counts();
     // Without its own counts a region proves nothing.

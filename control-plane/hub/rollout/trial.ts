@@ -9,6 +9,11 @@ import type { VersionId } from "../../../config/version/version.ts";
 import type { Dot } from "../../purge/vector.ts";
 import { ROLLOUT_LIMITS } from "./limits.ts";
 
+/** The fewest errors that can end a trial: a few always occur. */
+export const TRIAL_ERRORS = 5;
+/** How much the share of errors may rise: to twice the usual share, plus this. */
+const TRIAL_ERROR_SHARE = 0.02;
+
 /** A region that tries a version. */
 export interface Trial {
   readonly dot: Dot;
@@ -114,7 +119,7 @@ export function judgeTrial(
 
 /** Whether errors are frequent enough to be no coincidence, and clearly more frequent than usual. */
 const hasRisen = (errors: number, requests: number, usual: number): boolean =>
-  errors >= ROLLOUT_LIMITS.trialErrors && errors / requests > 2 * usual + ROLLOUT_LIMITS.trialErrorShare;
+  errors >= TRIAL_ERRORS && errors / requests > 2 * usual + TRIAL_ERROR_SHARE;
 
 const share = (part: number, whole: number): number => (whole > 0 ? part / whole : 0);
 const percent = (part: number, whole: number): string => `${Math.round(1000 * share(part, whole)) / 10} %`;

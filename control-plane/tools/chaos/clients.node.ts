@@ -3,12 +3,18 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Pool } from "undici";
-import { type Millis, millis } from "../../../config/runtime/units.ts";
+import { MiB, type Millis, millis } from "../../../config/runtime/units.ts";
 import { observe } from "../latency/observation.ts";
 import type { ProbePlace } from "../latency/places.ts";
 import { coldPath } from "../latency/plan.ts";
-import { CHAOS_LIMITS } from "./limits.ts";
 import { type ChaosSample, type Received, receivedOf } from "./timeline.ts";
+
+/** How long a client waits for a response before it gives up. */
+const PATIENCE_MILLIS = 15_000;
+/** Connections of all clients together: enough for a rate of 50 a second while nothing is answered. */
+const MOST_CONNECTIONS = 1_000;
+/** What a client reads of a response at most. */
+const BODY_BYTES = 4 * MiB;
 
 export interface ClientOptions {
   /** Scheme, host and port of the CDN. */
@@ -34,9 +40,9 @@ export class SteadyClients {
 
   constructor(options: ClientOptions) {
     this.#options = options;
-    const timeout = CHAOS_LIMITS.patienceMillis;
+    const timeout = PATIENCE_MILLIS;
     this.#pool = new Pool(options.origin, {
-      connections: CHAOS_LIMITS.connections,
+      connections: MOST_CONNECTIONS,
       headersTimeout: timeout,
       bodyTimeout: timeout,
     });
@@ -86,7 +92,7 @@ export class SteadyClients {
     const headers = { "user-agent": "meridian-chaos", ...(from !== undefined && { "meridian-from": from }) };
     try {
       const answer = await this.#pool.request({ method: "GET", path, headers });
-      await answer.body.dump({ limit: CHAOS_LIMITS.bodyBytes });
+      await answer.body.dump({ limit: BODY_BYTES });
       return receivedOf(answer.statusCode, observe(answer.statusCode, answer.headers).outcome);
     } catch {
       return "nothing";

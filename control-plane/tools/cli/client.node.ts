@@ -25,6 +25,9 @@ import {
 import type { CommandFailure } from "./failure.ts";
 import { CLI_LIMITS } from "./limits.ts";
 
+/** Timeout for connecting to the control API. */
+const CLI_CONNECT_MILLIS = 5_000;
+
 /** The outcome of a request: the answer and its status, or the reason that there is none. */
 export type ApiAnswer<Value> =
   | { readonly kind: "answer"; readonly value: Value; readonly status: number }
@@ -59,7 +62,7 @@ export class ApiClient {
   readonly #endpoint: ApiEndpoint;
   // The transport has the timeouts for answers.
   readonly #dispatcher = new Agent({
-    connect: { timeout: CLI_LIMITS.cliConnectMillis, lookup: lookUp },
+    connect: { timeout: CLI_CONNECT_MILLIS, lookup: lookUp },
     keepAliveTimeout: 1000,
     headersTimeout: 0,
     bodyTimeout: 0,

@@ -17,6 +17,16 @@ import { Prober } from "./probe.node.ts";
 import type { LatencyReport } from "./report.ts";
 import { Collector } from "./summary.ts";
 
+/** The pause before each round of visits: longer than an edge's default lease. */
+const VISIT_PAUSE_MILLIS = 1_100;
+/**
+ * For a fixed rate there are as many connections as requests in this time, so that an answer may take as long before
+ * it holds up another request, and so that servers do not close them as idle.
+ */
+const LATENCY_CONNECTION_SECONDS = 2;
+/** Connections for a fixed rate: more would be a test of how many the server accepts. */
+const LATENCY_CONNECTIONS = 256;
+
 export interface MeasureOptions {
   /** Scheme, host and port of the CDN. */
   readonly origin: string;
@@ -53,7 +63,7 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
   const concurrency =
     perSecond === undefined
       ? options.concurrency
-      : Math.min(LATENCY_LIMITS.latencyConnections, perSecond * LATENCY_LIMITS.latencyConnectionSeconds);
+      : Math.min(LATENCY_CONNECTIONS, perSecond * LATENCY_CONNECTION_SECONDS);
   const connectionsTo = (target: string, share: number): Prober[] =>
     Array.from({ length: Math.ceil(concurrency * share) }, () => new Prober(target));
   // With a fixed rate each kind gets its share of the requests, and of the connections.
@@ -83,7 +93,7 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
     const samples = collector.hasCopies ? Math.min(options.samples, LATENCY_LIMITS.latencyVisits) : 0;
     total += samples * options.places.length;
     for (const round of planVisits({ places: options.places.length, samples, random: Math.random })) {
-      await clock.until(millis(clock.now() + LATENCY_LIMITS.visitPauseMillis));
+      await clock.until(millis(clock.now() + VISIT_PAUSE_MILLIS));
       await inLanes(round, concurrency, make);
     }
   } else {

@@ -10,6 +10,9 @@ import { quantile } from "./compare/quantiles.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import type { ConnectionPhases } from "./report.ts";
 
+/** Connections opened to measure their phases: enough for a median, and few for a server that limits them. */
+const NEW_CONNECTIONS = 10;
+
 /** One connection's phases: each is the time from the end of the phase before it. Absent if there was none. */
 type PhaseTimes = Partial<Record<keyof Omit<ConnectionPhases, "count">, Millis>>;
 
@@ -19,7 +22,7 @@ type PhaseTimes = Partial<Record<keyof Omit<ConnectionPhases, "count">, Millis>>
  */
 export async function measureNewConnections(url: URL): Promise<ConnectionPhases | undefined> {
   const all: PhaseTimes[] = [];
-  for (let made = 0; made < LATENCY_LIMITS.newConnections; made++) {
+  for (let made = 0; made < NEW_CONNECTIONS; made++) {
     const times = await connectOnce(url);
     // Whatever fails here fails for the table's probes too, which report it.
     if (times === undefined) break;

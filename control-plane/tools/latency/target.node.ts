@@ -6,6 +6,9 @@ import { LATENCY_LIMITS } from "./limits.ts";
 import { Prober } from "./probe.node.ts";
 import type { ProbeFailure } from "./summary.ts";
 
+/** Timeout for the first look at a target, which a person waits for. */
+const INSPECT_TIMEOUT_MILLIS = 15_000;
+
 /**
  * `placed`: the deployment uses the place that a request names. `here`: it uses the client's address. `unusable`: no
  * request got a response with a 2xx status; `failure` is the first one's.
@@ -25,7 +28,7 @@ const FAR_APART = ["35.68,139.69", "-26.2,28.05", "39.04,-77.49"];
 export async function inspectTarget(
   origin: string,
   path: string,
-  timeoutMillis: number = LATENCY_LIMITS.inspectTimeoutMillis,
+  timeoutMillis: number = INSPECT_TIMEOUT_MILLIS,
 ): Promise<MeasurementTarget> {
   // At once, so that a silent target is reported after one timeout.
   const results = await Promise.all(

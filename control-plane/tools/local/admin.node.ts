@@ -11,8 +11,10 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
-import { LOCAL_LIMITS } from "./limits.ts";
 import type { Cables } from "./link/links.node.ts";
+
+/** How far a region's clock can be set wrong: an hour, as after a mistaken change to summer time. */
+const CLOCK_MILLIS = 3_600_000;
 
 /** A region as the endpoint shows it. */
 export interface RegionStatus {
@@ -102,7 +104,7 @@ async function change(
   if (kind === "regions" && second === "free-disk") return controls.limitDisk(region, "free");
   if (kind === "regions" && second === "clock") {
     const ahead = Number(options.get("ahead") ?? 0);
-    return Math.abs(ahead) <= LOCAL_LIMITS.clockMillis && controls.setClock(region, millis(ahead));
+    return Math.abs(ahead) <= CLOCK_MILLIS && controls.setClock(region, millis(ahead));
   }
   if (kind === "links" && third === "heal") return controls.cables.heal(region, second);
   if (kind === "links" && third === "cut") {

@@ -4,6 +4,9 @@ import { upgradeLauncherAnswer } from "../../../config/legacy/outputs.ts";
 import type { LauncherAnswer } from "./admin.node.ts";
 import { LOCAL_LIMITS } from "./limits.ts";
 
+/** How long the command line waits for the launcher to describe its run. */
+const LAUNCHER_MILLIS = 5_000;
+
 /** The endpoint of a launcher, and the admin token that it requires. */
 export interface LauncherAddress {
   readonly admin: string;
@@ -19,7 +22,7 @@ export async function askLauncher(
   method: "GET" | "POST",
   path: string,
 ): Promise<LauncherAnswer> {
-  const most = method === "GET" ? LOCAL_LIMITS.launcherMillis : LOCAL_LIMITS.regionStartMillis;
+  const most = method === "GET" ? LAUNCHER_MILLIS : LOCAL_LIMITS.regionStartMillis;
   const init = { method, headers: { Authorization: `Bearer ${token}` }, signal: AbortSignal.timeout(most) };
   const answer = await fetch(`${admin}${path}`, init).catch(() => undefined);
   if (answer === undefined) throw new Error(`the launcher at ${admin} does not answer: start it with npx meridian up`);

@@ -15,7 +15,6 @@ import { closePool } from "./door/pool.node.ts";
 import type { Handed } from "./door/proxy.node.ts";
 import type { LaunchEvent } from "./events.ts";
 import type { ExampleOrigin } from "./example-origin.node.ts";
-import { LOCAL_LIMITS } from "./limits.ts";
 import type { Link } from "./link/link.node.ts";
 import { Cables, type LinkEnd, linkName } from "./link/links.node.ts";
 import type { StartedFrom } from "./prepare/effective-config.ts";
@@ -25,6 +24,9 @@ import type { StateFolder } from "./state/state-folder.node.ts";
 import { isAlive, limitWrites } from "./supervision/processes.node.ts";
 import type { SupervisionNews } from "./supervision/restart-policy.ts";
 import { type Child, Supervised } from "./supervision/supervised.node.ts";
+
+/** How long a started region may take to join before clients are admitted regardless. */
+const REGION_GREETING_MILLIS = 10_000;
 
 /** A run's addresses: URLs without a trailing slash. */
 export interface Addresses {
@@ -194,7 +196,7 @@ export class Cluster implements Controls {
    */
   async greetRegions(): Promise<void> {
     const live = [...this.#regions.values()].filter(({ process }) => process.pid !== undefined);
-    const deadline = performance.now() + LOCAL_LIMITS.regionGreetingMillis;
+    const deadline = performance.now() + REGION_GREETING_MILLIS;
     await Promise.all(
       live.map(async ({ process }) => {
         const health = async () => askHealth(process.options.ports.control);

@@ -27,6 +27,12 @@ import {
   withheldNews,
 } from "./supervision/runtime-lines.ts";
 
+/**
+ * The JavaScript heap of a region's runtime: an isolate's on the platform. V8 otherwise lets it grow with the
+ * machine's memory.
+ */
+const HEAP_MIB = 128;
+
 export interface LocalRegionPorts {
   readonly edge: number;
   readonly internal: number;
@@ -225,7 +231,7 @@ export class LocalRegion {
  * Miniflare takes V8's options only from the environment.
  */
 export function limitHeap(): void {
-  process.env.MINIFLARE_WORKERD_V8_FLAGS ??= `--max-heap-size=${LOCAL_LIMITS.heapMiB}`;
+  process.env.MINIFLARE_WORKERD_V8_FLAGS ??= `--max-heap-size=${HEAP_MIB}`;
 }
 
 /**

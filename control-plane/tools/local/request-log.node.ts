@@ -7,9 +7,13 @@ import { createServer, type Server } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
+import { MiB } from "../../../config/runtime/units.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { openOn } from "./door/door.node.ts";
-import { LOCAL_LIMITS } from "./limits.ts";
+
+/** The request log's file; with the one before it, twice as much. A batch has half a million characters at most. */
+const REQUEST_LOG_BYTES = 64 * MiB;
+const REQUEST_LOG_BATCH_BYTES = 4 * MiB;
 
 /**
  * The configuration of a local run, whose request log goes to `file`: the site's own receiver should not get it. The
@@ -33,7 +37,7 @@ async function receiveRequestLog(file: string): Promise<{ readonly server: Serve
     if (request.url !== path || request.method !== "POST") return void response.writeHead(404).end();
     try {
       const text = await promisify(gunzip)(await buffer(request), {
-        maxOutputLength: LOCAL_LIMITS.requestLogBatchBytes,
+        maxOutputLength: REQUEST_LOG_BATCH_BYTES,
       });
       writing = writing.catch(() => undefined).then(() => write(file, text));
       await writing;
@@ -50,7 +54,7 @@ async function write(file: string, text: Buffer): Promise<void> {
     (found) => found.size,
     () => 0,
   );
-  if (size > 0 && size + text.length > LOCAL_LIMITS.requestLogBytes) {
+  if (size > 0 && size + text.length > REQUEST_LOG_BYTES) {
     await rename(file, file.replace(/(\.ndjson)?$/, ".1$1"));
   }
   await appendFile(file, text, { mode: 0o600 });

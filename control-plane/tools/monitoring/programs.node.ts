@@ -6,7 +6,9 @@ import { accessSync, constants, existsSync, realpathSync } from "node:fs";
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { homedir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
-import { MONITORING_LIMITS } from "./limits.ts";
+
+/** How long downloading and unpacking Debian's packages may take: they are 23 MB. */
+const INSTALL_MILLIS = 240_000;
 
 const CACHE = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "meridian", "prometheus");
 
@@ -84,7 +86,7 @@ export async function installPrometheus(): Promise<string | undefined> {
     const { status, stderr, error } = spawnSync(program, args, {
       cwd: folder,
       encoding: "utf8",
-      timeout: MONITORING_LIMITS.installMillis,
+      timeout: INSTALL_MILLIS,
     });
     return status === 0 ? undefined : (error?.message ?? stderr.trim().split("\n").at(-1) ?? `${program} failed`);
   };

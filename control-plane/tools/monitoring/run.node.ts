@@ -8,8 +8,12 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { packageFile } from "../package/locations.node.ts";
 import { grafanaProvisioning, prometheusConfiguration, type ScrapedApi } from "./configuration.ts";
-import { MONITORING_LIMITS } from "./limits.ts";
 import { type findGrafana, webAssetsOf } from "./programs.node.ts";
+
+/** How long a program may take from its start until it answers. Grafana prepares a database first. */
+const READY_MILLIS = 60_000;
+/** How long a program may take to stop before it is killed. */
+const STOPPING_MILLIS = 5_000;
 
 /** The folder of the rules and the dashboard. */
 const HERE = packageFile("control-plane/monitoring/");
@@ -113,12 +117,12 @@ async function startMonitor(program: MonitorProgram): Promise<RunningMonitor> {
   const stop = async (): Promise<void> => {
     if (isOver) return;
     child.kill();
-    const killing = setTimeout(() => child.kill("SIGKILL"), MONITORING_LIMITS.stoppingMillis);
+    const killing = setTimeout(() => child.kill("SIGKILL"), STOPPING_MILLIS);
     await exited;
     clearTimeout(killing);
   };
   const url = `http://127.0.0.1:${port}`;
-  const deadline = performance.now() + MONITORING_LIMITS.readyMillis;
+  const deadline = performance.now() + READY_MILLIS;
   while (!(await answers(url + readyPath))) {
     if (isOver) throw new Error(`${name} has exited; ${logFile} says why`);
     if (performance.now() > deadline) {

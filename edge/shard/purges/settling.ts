@@ -14,6 +14,9 @@ import { parseHttpDate } from "../../http/http-date.ts";
 import { bornAt } from "../../http/terms.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 
+/** How much newer than a purge another cache's hit must be: clocks differ, and `Age` is rounded down. */
+export const OTHER_CACHE_MARGIN_MILLIS = 5_000;
+
 /** Whether a response with these fields, which this answer brought or confirmed, must not be stored yet. */
 export function isSettling(
   { purges }: { readonly purges: PurgeSet },
@@ -53,7 +56,7 @@ function mayPredatePurge(purges: PurgeSet, target: PurgeTarget, answer: Upstream
   // `Date` alone proves nothing, since many caches write the time of each hit there. Neither do several ages.
   const hasAge = /^\d+$/.test(answer.fields.get("age") ?? "");
   // mutant: age-without-a-margin, with !hasAge || bornAt(answer) < purgedAt
-  return !hasAge || bornAt(answer) - purgedAt < PURGE_LIMITS.otherCacheMarginMillis;
+  return !hasAge || bornAt(answer) - purgedAt < OTHER_CACHE_MARGIN_MILLIS;
 }
 
 /**

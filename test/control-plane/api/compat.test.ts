@@ -3,7 +3,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { API_LIMITS } from "../../../control-plane/api/limits.ts";
+import { API_REQUEST_BURST } from "../../../control-plane/api/access/admission.worker.ts";
+import { API_BODY_BYTES } from "../../../control-plane/api/body.worker.ts";
 import type { Scope } from "../../../control-plane/purge/event.ts";
 import { Deployment, TOKENS } from "./deployment.ts";
 
@@ -170,13 +171,13 @@ describe("Cloudflare's purge_cache", () => {
 
   test("refuses a body beyond the control API's limit", async () => {
     const world = await Deployment.start();
-    const got = await cloudflare(world, { tags: ["a".repeat(API_LIMITS.apiBodyBytes)] });
+    const got = await cloudflare(world, { tags: ["a".repeat(API_BODY_BYTES)] });
     expect([got.status, got.answer.success]).toEqual([413, false]);
   });
 
   test("shares the control API's rate limit, and returns Retry-After", async () => {
     const world = await Deployment.start();
-    for (let index = 0; index < API_LIMITS.apiRequestBurst; index++) await world.request("/v1/purges", { as: "purge" });
+    for (let index = 0; index < API_REQUEST_BURST; index++) await world.request("/v1/purges", { as: "purge" });
     const { status, answer, response } = await cloudflare(world, { tags: ["a"] });
     expect([status, answer.errors[0]?.code, response.headers.get("retry-after")]).toEqual([429, 1134, "1"]);
   });

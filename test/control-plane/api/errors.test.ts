@@ -1,7 +1,8 @@
 // Every error of the control API: the requests that cause it, its code, and details that it must not reveal.
 
 import { describe, expect, test } from "vitest";
-import { API_LIMITS } from "../../../control-plane/api/limits.ts";
+import { API_REQUEST_BURST } from "../../../control-plane/api/access/admission.worker.ts";
+import { API_BODY_BYTES } from "../../../control-plane/api/body.worker.ts";
 import type { ApiProblem } from "../../../control-plane/api/problems.ts";
 import { Deployment, type Mood, REGIONS_OF_TEST, TOKENS } from "./deployment.ts";
 
@@ -97,7 +98,7 @@ test("a token limited to hosts can purge there, and gets 403 elsewhere with ever
 describe("bodies", () => {
   const post = (init: RequestInit) => async () =>
     (await Deployment.start()).request("/v1/purges", { as: "purge", method: "POST", ...init });
-  const large = `{"reason":"${"x".repeat(API_LIMITS.apiBodyBytes)}"}`;
+  const large = `{"reason":"${"x".repeat(API_BODY_BYTES)}"}`;
   const stream = (text: string): RequestInit => ({
     body: new Blob([text]).stream(),
     duplex: "half",
@@ -132,7 +133,7 @@ describe("bodies", () => {
 
   test("of exactly 1 MiB are read, and a charset parameter does not matter", async () => {
     const frame = '{"tags":["a"],"reason":""}'.length;
-    const pad = " ".repeat(API_LIMITS.apiBodyBytes - frame);
+    const pad = " ".repeat(API_BODY_BYTES - frame);
     const body = `{"tags":["a"],${pad}"reason":""}`;
     const headers = { "content-type": "Application/JSON; charset=utf-8" };
     expect((await post({ headers, body })()).status).toBe(200);
@@ -323,7 +324,7 @@ test("an unexpected failure is a plain 500", async () => {
 
 test("a token beyond its rate limit gets 429 with Retry-After, and other tokens are unaffected", async () => {
   const world = await Deployment.start();
-  for (let index = 0; index < API_LIMITS.apiRequestBurst; index++) {
+  for (let index = 0; index < API_REQUEST_BURST; index++) {
     expect((await world.request("/v1/purges/none", { as: "read" })).status).toBe(404);
   }
   const refused = await world.request("/v1/purges/none", { as: "read" });

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
+import { TELL_CHANGES_MILLIS } from "../../../control-plane/hub/change-log.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { LEASES_EXPIRE_AFTER } from "../../../control-plane/hub/receipts/lease-times.ts";
 import { met, shard, THREE } from "./hub-world.ts";
@@ -97,7 +98,7 @@ describe("a change applies", () => {
     const network = await leased();
     shard(network, "weur", 0).answering = false;
     await network.run(100);
-    const expected = { took: HUB_LIMITS.tellChangesMillis, appliesAfter: LEASES_EXPIRE_AFTER - 100 };
+    const expected = { took: TELL_CHANGES_MILLIS, appliesAfter: LEASES_EXPIRE_AFTER - 100 };
     expect(await change(network, [7])).toEqual(expected);
   });
 

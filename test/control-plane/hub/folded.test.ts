@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
+import { PURGE_RECORDS } from "../../../control-plane/purge/room.ts";
 import { Network } from "./network.ts";
 
 test("a hub logs folds with the tokens responsible, and only when there are too many purges", async () => {
@@ -14,7 +14,7 @@ test("a hub logs folds with the tokens responsible, and only when there are too 
     }));
   await network.purge("weur", { scopes: flood(0), by: "flood" });
   expect(network.notes).toEqual([]);
-  for (let sent = LIMITS.purgeScopes; sent <= PURGE_LIMITS.purgeRecords; sent += LIMITS.purgeScopes) {
+  for (let sent = LIMITS.purgeScopes; sent <= PURGE_RECORDS; sent += LIMITS.purgeScopes) {
     await network.purge("weur", { scopes: flood(sent), by: "flood" });
   }
   expect(network.notes.find(({ region }) => region === "weur")).toMatchObject({

@@ -5,6 +5,7 @@
 import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
+import { GOSSIP_REPAIR_FIRST_MILLIS } from "../../../control-plane/hub/gossip/fan-out.ts";
 import { GOSSIP_LIMITS } from "../../../control-plane/hub/gossip/limits.ts";
 import type { PurgeOutcome } from "../../../control-plane/hub/hub.ts";
 import { messages } from "../../../control-plane/hub/messages.ts";
@@ -399,7 +400,7 @@ describe("hubs between which messages are lost, repeated, reordered and cut", ()
         await network.run(10);
       }
       // Earlier than the first repair.
-      await network.run(GOSSIP_LIMITS.gossipRepairFirstMillis / 2 - 100);
+      await network.run(GOSSIP_REPAIR_FIRST_MILLIS / 2 - 100);
       const [one, other] = network.vectors();
       expect(one, `seed ${seed}`).toEqual(other);
     }

@@ -3,12 +3,12 @@
 
 import { expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { GOSSIP_LIMITS } from "../../../control-plane/hub/gossip/limits.ts";
+import { GOSSIP_DIRECT } from "../../../control-plane/hub/gossip/fan-out.ts";
 import { regionSet } from "../../../control-plane/membership/majority.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import { Network } from "./network.ts";
 
-const regions = Array.from({ length: GOSSIP_LIMITS.gossipDirect + 2 }, (_, index) => `h${index}` as RegionId);
+const regions = Array.from({ length: GOSSIP_DIRECT + 2 }, (_, index) => `h${index}` as RegionId);
 const [own, first, second, third] = regions as [RegionId, RegionId, RegionId, RegionId];
 
 const exchange = (network: Network, region: RegionId, vector: Vector, holders = {}) =>
@@ -33,7 +33,7 @@ test("with many hubs, a hub reports which others are up to date, and accepts suc
 });
 
 test("with few hubs, a hub reports vectors", () => {
-  const network = new Network(regions.slice(0, GOSSIP_LIMITS.gossipDirect + 1));
+  const network = new Network(regions.slice(0, GOSSIP_DIRECT + 1));
   const answer = exchange(network, first, {});
   expect([answer.holders, answer.held?.[first]?.hub]).toEqual([undefined, `${first}.aaaaaa`]);
 });

@@ -4,9 +4,9 @@
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { type AuditedEvent, ENTRY_KINDS, entryKind, isAudited } from "../../../control-plane/hub/audit/entry.ts";
-import { AUDIT_LIMITS } from "../../../control-plane/hub/audit/limits.ts";
 import type { HeldBy } from "../../../control-plane/hub/gossip/peer-vectors.ts";
 import type { Checkpoint, EventLog, LogBase, Remembered } from "../../../control-plane/hub/log/log.ts";
+import { AUDIT_ENTRIES } from "../../../control-plane/hub/log/log.worker.ts";
 import type { ControlEvent, PurgeEvent } from "../../../control-plane/purge/event.ts";
 import { type LogPlace, newestFirst } from "../../../control-plane/purge/log-order.ts";
 import { covers, type Dot, formatDot, type HubId, type Vector } from "../../../control-plane/purge/vector.ts";
@@ -110,7 +110,7 @@ export class MemoryLog implements EventLog {
       newestFirst,
     );
     this.#content.trail = ENTRY_KINDS.flatMap((kind) =>
-      trail.filter((event) => entryKind(event) === kind).slice(0, AUDIT_LIMITS.auditEntries),
+      trail.filter((event) => entryKind(event) === kind).slice(0, AUDIT_ENTRIES),
     ).sort(newestFirst);
   }
 

@@ -4,8 +4,9 @@
 import { expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
-import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
+import { AWAY_PROBE_MILLIS, OWED_BURST, OWED_PURGE_BYTES } from "../../../control-plane/hub/owed-changes.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import { OWED_BYTES, OWED_SCOPES } from "../../../control-plane/purge/widen.ts";
 import type { OwedChange } from "../../../control-plane/purge/wire.ts";
 import { met, shard, THREE } from "./hub-world.ts";
 import { type Network, SETTLING } from "./network.ts";
@@ -44,9 +45,9 @@ test("the first changes are accepted at once, and further ones share the next pu
   const paths = many(40, "/");
   const states: string[] = [];
   for (const path of paths) states.push(await take(network, [path], EVERYWHERE));
-  expect(states).toEqual(paths.map((_, index) => (index < HUB_LIMITS.owedBurst ? "accepted" : "deferred")));
+  expect(states).toEqual(paths.map((_, index) => (index < OWED_BURST ? "accepted" : "deferred")));
   await network.run(2_000);
-  expect(purges(network)).toHaveLength(HUB_LIMITS.owedBurst + 1);
+  expect(purges(network)).toHaveLength(OWED_BURST + 1);
   expect(alive(network, "apac", paths)).toEqual([]);
 });
 
@@ -57,10 +58,10 @@ test("an outage with a write each second takes a purge a minute, and the region 
     await take(network, [path]);
     await network.run(1_000);
   }
-  expect(purges(network).length).toBeLessThanOrEqual(HUB_LIMITS.owedBurst + 11);
+  expect(purges(network).length).toBeLessThanOrEqual(OWED_BURST + 11);
   expect(alive(network, "enam", paths.slice(0, 500))).toEqual([]);
   network.isolate("apac", false);
-  await network.run(2 * HUB_LIMITS.awayProbeMillis + HUB_LIMITS.peerTimeoutMillis);
+  await network.run(2 * AWAY_PROBE_MILLIS + HUB_LIMITS.peerTimeoutMillis);
   expect(alive(network, "apac", [...paths, "/other"])).toEqual(["/other"]);
   await network.run(SETTLING);
   expect(network.isIdle).toBe(true);
@@ -75,7 +76,7 @@ test("a flood during an outage invalidates no other page of a healthy region, an
   }
   const others = ["/", "/comments/other"];
   expect(alive(network, "enam", others)).toEqual(others);
-  const allowed = (HUB_LIMITS.owedBurst + 7) * HUB_LIMITS.owedPurgeBytes + PURGE_LIMITS.owedBytes;
+  const allowed = (OWED_BURST + 7) * OWED_PURGE_BYTES + OWED_BYTES;
   expect(JSON.stringify(purges(network).map(({ scopes }) => scopes)).length).toBeLessThan(allowed);
   network.isolate("apac", false);
   await network.run(10_000);
@@ -85,7 +86,7 @@ test("a flood during an outage invalidates no other page of a healthy region, an
 test("a flood on a route with `everywhere` is widened once a minute, and other changes pass it", async () => {
   const network = await met(THREE);
   for (let second = 0; second < 30; second += 1) {
-    await take(network, many(PURGE_LIMITS.owedScopes + 1, "/comments/"), EVERYWHERE);
+    await take(network, many(OWED_SCOPES + 1, "/comments/"), EVERYWHERE);
     await network.run(1_000);
   }
   await take(network, ["/news"], EVERYWHERE);
@@ -103,7 +104,7 @@ test("changes that wait survive a restart of their hub, and so does the pace", a
   network.kill("weur");
   network.start("weur");
   await network.run(10_000);
-  expect(purges(network)).toHaveLength(HUB_LIMITS.owedBurst);
+  expect(purges(network)).toHaveLength(OWED_BURST);
   network.isolate("apac", false);
   await network.run(10_000);
   expect(alive(network, "apac", paths)).toEqual([]);

@@ -4,14 +4,19 @@
 import { describe, expect, test } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import { LEASES_EXPIRE_AFTER } from "../../../control-plane/hub/receipts/lease-times.ts";
-import { aimOf, describe as described, nextStep, type RingState } from "../../../control-plane/hub/region-ring.ts";
+import {
+  aimOf,
+  describe as described,
+  nextStep,
+  RING_OVERLAP_MILLIS,
+  type RingState,
+} from "../../../control-plane/hub/region-ring.ts";
 import type { ShardsEvent } from "../../../control-plane/purge/event.ts";
 import { Network } from "./network.ts";
 
 const WEEK = 7 * 86_400_000;
-const OVERLAP = HUB_LIMITS.ringOverlapMillis;
+const OVERLAP = RING_OVERLAP_MILLIS;
 const aim = (...weights: number[]) => ({ weights, overlap: millis(OVERLAP), storedFor: millis(WEEK) });
 
 describe("the steps of a change", () => {

@@ -8,6 +8,7 @@ import { roundTrip } from "../../../config/runtime/world/distance.ts";
 import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Receipt } from "../../../control-plane/hub/commands.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
+import { GOSSIP_PAUSE_MILLIS } from "../../../control-plane/hub/peers/peer-link.ts";
 import { met, NINE, receiptOf } from "./hub-world.ts";
 import type { Network } from "./network.ts";
 
@@ -81,7 +82,7 @@ describe("hundreds of purges a second", () => {
     const receipts = await network.finish(Promise.all(outcomes));
     expect(receipts.every(({ state }) => state === "complete")).toBe(true);
     expect(Math.max(...receipts.flatMap(delays))).toBeLessThanOrEqual(1.5 * LARGEST + STEP);
-    const most = from.length * (NINE.length - 1) * ((every * count) / HUB_LIMITS.gossipPauseMillis + 10);
+    const most = from.length * (NINE.length - 1) * ((every * count) / GOSSIP_PAUSE_MILLIS + 10);
     expect(network.delivered.get("exchange")).toBeLessThanOrEqual(most);
     // Each hub gets each purge once, from the accepting hub. A few purges also arrive with answers to queries for a
     // hearing.

@@ -7,6 +7,7 @@ import { epochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { TokenChange, TokenCommand, TokenList } from "../../../control-plane/hub/commands.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
+import { TOKEN_CREATORS } from "../../../control-plane/hub/token-registry.ts";
 import { met, THREE } from "./hub-world.ts";
 import type { Network } from "./network.ts";
 
@@ -219,7 +220,7 @@ test("revoking a token also finds what it created through a token that is over",
 test("a token that was created through too many others creates none", async () => {
   const network = await met(THREE);
   let creator: string | undefined;
-  for (let depth = 0; depth <= HUB_LIMITS.tokenCreators; depth += 1) {
+  for (let depth = 0; depth <= TOKEN_CREATORS; depth += 1) {
     [creator] = (await change(network, create(network, "weur", `token${"x".repeat(depth)}`, { creator }))).ids;
   }
   expect(await refusalOf(network, create(network, "weur", "last", { creator }))).toBe("too-many-tokens");

@@ -13,10 +13,10 @@ import {
 } from "../../../config/runtime/metrics/metric-catalogue.ts";
 import { type Measurements, type MeterPush, Tally } from "../../../config/runtime/metrics/tally.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
-import { MeterLedger, type StoredLedger } from "../../../control-plane/meter/ledger.ts";
+import { GAUGE_MILLIS, MeterLedger, type StoredLedger } from "../../../control-plane/meter/ledger.ts";
 import { METER_LIMITS } from "../../../control-plane/meter/limits.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
-import { addTo, emptyTotals, mergeTotals } from "../../../control-plane/meter/totals.ts";
+import { addTo, emptyTotals, METER_SERIES, mergeTotals } from "../../../control-plane/meter/totals.ts";
 
 const T0 = epochMillis(1_800_000_000_000);
 const at = (millis: number): EpochMillis => epochMillis(T0 + millis);
@@ -136,8 +136,8 @@ test("a gauge that is no longer set disappears", () => {
   const ledger = new MeterLedger(undefined, T0, "isolate");
   ledger.add(push("a", 1, { gauges: { [ENTRIES]: 5 } }), at(0));
   ledger.add(push("a", 2, { gauges: { [ENTRIES]: 7 } }), at(1000));
-  expect(ledger.totals(at(1000 + METER_LIMITS.gaugeMillis)).totals.gauges).toEqual({ [ENTRIES]: 7 });
-  expect(ledger.totals(at(1001 + METER_LIMITS.gaugeMillis)).totals.gauges).toEqual({});
+  expect(ledger.totals(at(1000 + GAUGE_MILLIS)).totals.gauges).toEqual({ [ENTRIES]: 7 });
+  expect(ledger.totals(at(1001 + GAUGE_MILLIS)).totals.gauges).toEqual({});
 });
 
 /** A meter with as many sources and samples as it keeps. */
@@ -158,7 +158,7 @@ test.each(Object.keys(METRICS) as MetricName[])("a meter that is full of %s fits
   const many = <Value>(count: number, key: (index: number) => string, value: Value): Record<string, Value> =>
     Object.fromEntries(Array.from({ length: count }, (_, index) => [key(index), value]));
   const series = <Value>(value: Value) =>
-    many(METER_LIMITS.meterSeries + 5, (index) => [name, ...labels.map((of) => longest(of, index))].join("|"), value);
+    many(METER_SERIES + 5, (index) => [name, ...labels.map((of) => longest(of, index))].join("|"), value);
   const buckets = [...TIME_BUCKETS, 0].map(() => number);
   const deltas = {
     counter: () => ({ counters: series(number) }),
@@ -178,10 +178,10 @@ test.each(Object.keys(METRICS) as MetricName[])("a meter that is full of %s fits
 test("series beyond a meter's limit are dropped, and counted", () => {
   const ledger = new MeterLedger(undefined, T0, "isolate");
   const counters: Record<string, number> = {};
-  for (let index = 0; index < METER_LIMITS.meterSeries + 5; index++) counters[`${REQUESTS}${index}`] = 1;
+  for (let index = 0; index < METER_SERIES + 5; index++) counters[`${REQUESTS}${index}`] = 1;
   ledger.add(push("a", 1, { counters }), T0);
   const stored = ledger.stored().totals.counters;
-  expect(Object.keys(stored).length).toBe(METER_LIMITS.meterSeries + 1);
+  expect(Object.keys(stored).length).toBe(METER_SERIES + 1);
   expect(stored.meridian_metric_updates_dropped_total).toBe(5);
 });
 

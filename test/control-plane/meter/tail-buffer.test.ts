@@ -3,8 +3,13 @@
 import { expect, test } from "vitest";
 import type { TailFilter, TailLine, TailPosition } from "../../../config/runtime/metrics/tail.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
-import { METER_LIMITS } from "../../../control-plane/meter/limits.ts";
-import { TailBuffer } from "../../../control-plane/meter/tail-buffer.ts";
+import {
+  TAIL_LINES,
+  TAIL_LINES_PER_SECOND,
+  TAIL_REPORTS_PER_SECOND,
+  TailBuffer,
+  WATCH_RENEWED_MILLIS,
+} from "../../../control-plane/meter/tail-buffer.ts";
 
 const T0 = epochMillis(1_800_000_000_000);
 const at = (time: number): EpochMillis => epochMillis(T0 + time);
@@ -60,10 +65,10 @@ test("long filters, such as those of a token with many hosts, are not sent to ed
 test("lines that had to make room are counted as omitted", () => {
   const buffer = new TailBuffer("a");
   const { next } = read(buffer);
-  const many = Array.from({ length: METER_LIMITS.tailLines + 5 }, (_, index) => `/${index}`);
+  const many = Array.from({ length: TAIL_LINES + 5 }, (_, index) => `/${index}`);
   buffer.add(report(many), T0);
   const { paths, omitted } = read(buffer, next);
-  expect([paths.length, paths[0], omitted]).toEqual([METER_LIMITS.tailLines, "/5", 5]);
+  expect([paths.length, paths[0], omitted]).toEqual([TAIL_LINES, "/5", 5]);
 });
 
 test("after a restart of the meter a listener gets what has arrived since", () => {
@@ -78,11 +83,11 @@ test("after a restart of the meter a listener gets what has arrived since", () =
 test("shards are told at once of a new listener, then every few seconds, and not after the last one has left", () => {
   const buffer = new TailBuffer("a");
   read(buffer);
-  expect(buffer.news(T0)).toEqual({ lasts: 3 * METER_LIMITS.watchRenewedMillis, filters: [{}] });
+  expect(buffer.news(T0)).toEqual({ lasts: 3 * WATCH_RENEWED_MILLIS, filters: [{}] });
   expect(buffer.news(at(1_000))).toBeUndefined();
   read(buffer, undefined, { status: ["5xx"] }, "two", at(1_000));
   expect(buffer.news(at(1_000))?.filters).toEqual([{}, { status: ["5xx"] }]);
-  expect(buffer.news(at(1_000 + METER_LIMITS.watchRenewedMillis))).toBeDefined();
+  expect(buffer.news(at(1_000 + WATCH_RENEWED_MILLIS))).toBeDefined();
   expect(buffer.wanted(at(5_000))?.filters).toHaveLength(2);
   expect(buffer.wanted(at(30_000))).toBeUndefined();
   read(buffer, undefined, {}, "three", at(30_000));
@@ -91,12 +96,12 @@ test("shards are told at once of a new listener, then every few seconds, and not
 
 test("the more isolates report, the less often and the less each may report", () => {
   const buffer = new TailBuffer("a");
-  expect(buffer.add(report([]), T0)).toEqual({ v: 1, pause: 1_000, lines: METER_LIMITS.tailLinesPerSecond });
+  expect(buffer.add(report([]), T0)).toEqual({ v: 1, pause: 1_000, lines: TAIL_LINES_PER_SECOND });
   let pace = buffer.add(report([]), T0);
   for (let edge = 0; edge < 1_000; edge += 1) pace = buffer.add(report([], 0, `edge ${edge}`), T0);
   const reports = 1_001 / (pace.pause / 1_000);
-  expect(reports).toBeLessThanOrEqual(METER_LIMITS.tailReportsPerSecond);
-  expect(reports * pace.lines).toBeLessThanOrEqual(METER_LIMITS.tailLinesPerSecond);
+  expect(reports).toBeLessThanOrEqual(TAIL_REPORTS_PER_SECOND);
+  expect(reports * pace.lines).toBeLessThanOrEqual(TAIL_LINES_PER_SECOND);
   // Isolates that have stopped do not count any more.
   expect(buffer.add(report([]), at(60_000)).pause).toBe(1_000);
 });

@@ -9,7 +9,7 @@ import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { isNewEnough, joinSettles, type Settles } from "../../../control-plane/purge/settle.ts";
-import { SettleWindows } from "../../../control-plane/purge/settle-windows.ts";
+import { SETTLE_SKEW_MILLIS, SettleWindows } from "../../../control-plane/purge/settle-windows.ts";
 import { EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts";
 
 const HUB = "weur.aaaa";
@@ -182,7 +182,7 @@ describe("a node does not store refills", () => {
 
   test("unless the time ended long before: a node that starts tomorrow caches at once", () => {
     const hub = hubWith(purge(1, { kind: "everything" }, { settleSeconds: 10 }));
-    const over = 10_000 + PURGE_LIMITS.settleSkewMillis;
+    const over = 10_000 + SETTLE_SKEW_MILLIS;
     expect(shardOf(hub, over - 1).settles(TAGGED, at(over), UNKNOWN)).toBeDefined();
     expect(shardOf(hub, over).settles(TAGGED, at(over), UNKNOWN)).toBeUndefined();
   });

@@ -1,7 +1,7 @@
 // Changes by unsafe methods and reloads, and the copies that edges have of what they change.
 
 import { describe, expect, test } from "vitest";
-import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
+import { LISTED_CHANGES } from "../../../control-plane/purge/changes.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { EdgeWorld, FRESH } from "../../fixtures/edge-world.ts";
 
@@ -119,8 +119,8 @@ describe("a change by an unsafe method", () => {
     const { count, ...rest } = world.changes;
     world.changes = {
       ...rest,
-      count: count + PURGE_LIMITS.listedChanges,
-      scopes: Array(PURGE_LIMITS.listedChanges).fill(7),
+      count: count + LISTED_CHANGES,
+      scopes: Array(LISTED_CHANGES).fill(7),
     };
     await world.pass(LEASE);
     await elsewhere(world);

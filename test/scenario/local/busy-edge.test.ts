@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { REGIONS } from "../../../config/runtime/world/regions.ts";
 import { closeDoor, openOn } from "../../../control-plane/tools/local/door/door.node.ts";
 import { createFrontDoor } from "../../../control-plane/tools/local/door/doors.node.ts";
-import { LOCAL_LIMITS } from "../../../control-plane/tools/local/limits.ts";
+import { REGION_REQUESTS } from "../../../control-plane/tools/local/door/region-queue.ts";
 
 const CLIENTS = 100;
 
@@ -53,11 +53,11 @@ test("requests whose clients leave while an edge is busy do not reach it", async
     socket.write("GET / HTTP/1.1\r\nHost: site.test\r\n\r\n");
     return socket;
   });
-  await expect.poll(() => [arrived, received]).toEqual([CLIENTS, LOCAL_LIMITS.regionRequests]);
+  await expect.poll(() => [arrived, received]).toEqual([CLIENTS, REGION_REQUESTS]);
   for (const client of clients) client.destroy();
   await expect.poll(() => left).toBe(CLIENTS);
   isBusy = false;
   for (const response of pending) response.end();
   expect(await (await fetch(`http://127.0.0.1:${port}/`)).text()).toBe("answered");
-  expect(received).toBe(LOCAL_LIMITS.regionRequests + 1);
+  expect(received).toBe(REGION_REQUESTS + 1);
 });

@@ -7,9 +7,10 @@ import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { ApiClient } from "../../../control-plane/tools/cli/client.node.ts";
-import { SITE_LIMITS } from "../../../control-plane/tools/cli/doctor/site/limits.ts";
+import { COMPARED_BYTES } from "../../../control-plane/tools/cli/doctor/site/fetch-response.node.ts";
 import { checkSite } from "../../../control-plane/tools/cli/doctor/site/site-checks.ts";
 import { siteFacts } from "../../../control-plane/tools/cli/doctor/site/site-facts.node.ts";
+import { COMPARED_FILES, COMPARED_PAGES, COMPARED_URLS } from "../../../control-plane/tools/cli/doctor/site/walk.ts";
 import { type Running, startCdn } from "../../fixtures/cluster.node.ts";
 
 interface Page {
@@ -62,7 +63,7 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
   }),
   translated: (headers) => ({ fields: { vary: "Accept-Language" }, body: `<html lang="${languageOf(headers)}">` }),
   growing: () => ({ body: "news ".repeat(asked.length) }),
-  huge: () => ({ fields: { "content-encoding": "gzip" }, body: gzipSync("x".repeat(3 * SITE_LIMITS.comparedBytes)) }),
+  huge: () => ({ fields: { "content-encoding": "gzip" }, body: gzipSync("x".repeat(3 * COMPARED_BYTES)) }),
   endless: () => redirect(`/${asked.length}/endless`),
   trap: () => redirect("/logout"),
   portal: () => ({
@@ -175,14 +176,14 @@ test("a stored page that the origin has changed is reported with the change", as
 
 test("only a few links are requested, and no action or other site among them", async () => {
   await findings("/portal");
-  expect(new Set(asked).size).toBe(1 + SITE_LIMITS.comparedPages + SITE_LIMITS.comparedFiles);
+  expect(new Set(asked).size).toBe(1 + COMPARED_PAGES + COMPARED_FILES);
   expect(asked).toContain("/trap");
   expect(asked.join()).not.toMatch(/logout|foreign/);
 });
 
 test("redirects to ever new URLs end at the limit", async () => {
   await findings("/endless");
-  expect(new Set(asked).size).toBe(SITE_LIMITS.comparedUrls);
+  expect(new Set(asked).size).toBe(COMPARED_URLS);
 });
 
 test("a secret that only the control API names is not sent", async () => {

@@ -5,7 +5,12 @@ import type { Server } from "node:http";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
-import { closeDoor, createDoor, openOn } from "../../../control-plane/tools/local/door/door.node.ts";
+import {
+  closeDoor,
+  createDoor,
+  DOOR_REQUEST_HEAD_BYTES,
+  openOn,
+} from "../../../control-plane/tools/local/door/door.node.ts";
 import { LOCAL_LIMITS } from "../../../control-plane/tools/local/limits.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { ORIGIN_HEADER_BYTES } from "../../../origin/failure.ts";
@@ -160,9 +165,9 @@ describe("heads", () => {
     ["GET", get],
     ["POST", post],
   ] as const)("of a %s beyond the door's limit get a 431 that says the limit", async (_name, ask) => {
-    const answer = await exchange(ask(filler(LOCAL_LIMITS.doorRequestHeadBytes / 1024 + 2)));
+    const answer = await exchange(ask(filler(DOOR_REQUEST_HEAD_BYTES / 1024 + 2)));
     expect(statusOf(answer)).toBe(431);
-    expect(answer).toContain(String(LOCAL_LIMITS.doorRequestHeadBytes));
+    expect(answer).toContain(String(DOOR_REQUEST_HEAD_BYTES));
     expect(answer).toContain("application/problem+json");
   });
 

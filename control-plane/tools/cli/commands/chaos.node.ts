@@ -7,7 +7,6 @@ import { type Millis, seconds } from "../../../../config/runtime/units.ts";
 import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
 import { SteadyClients } from "../../chaos/clients.node.ts";
 import { defaultFaults, FAULT_KINDS, type LocalFault, parseFault, type Targets } from "../../chaos/faults.ts";
-import { CHAOS_LIMITS } from "../../chaos/limits.ts";
 import { causeFaults } from "../../chaos/run.node.ts";
 import {
   type ChaosSample,
@@ -25,6 +24,11 @@ import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount, formatDuration } from "../text/measures.ts";
 import { type Column, drawTable, right } from "../text/table.node.ts";
 import { wholeNumber } from "../whole-number.node.ts";
+
+/** Requests a second from each place: more would measure the machine. */
+export const MOST_PER_SECOND = 50;
+/** Seconds that a fault may last. */
+export const FAULT_SECONDS = 600;
 
 interface ChaosCommandOptions {
   readonly for: number;
@@ -45,9 +49,9 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .command("chaos")
     .description("cause faults in the local run, and see what clients notice")
     .argument("[faults...]", "faults to cause, in this order (default: the most common ones)")
-    .option("--for <seconds>", "how long each fault lasts", wholeNumber(1, CHAOS_LIMITS.faultSeconds), 10)
-    .option("--rest <seconds>", "time to recover after each fault", wholeNumber(1, CHAOS_LIMITS.faultSeconds), 10)
-    .option("--rate <n>", "requests a second from each place", wholeNumber(1, CHAOS_LIMITS.perSecond), 5)
+    .option("--for <seconds>", "how long each fault lasts", wholeNumber(1, FAULT_SECONDS), 10)
+    .option("--rest <seconds>", "time to recover after each fault", wholeNumber(1, FAULT_SECONDS), 10)
+    .option("--rate <n>", "requests a second from each place", wholeNumber(1, MOST_PER_SECOND), 5)
     .option("--places <list>", "where clients are: JP,DE,BR (default: one place near each region)")
     .option("--path <path...>", "paths to request (default: /)")
     .option("--json", "print the report as JSON and nothing else on standard output")

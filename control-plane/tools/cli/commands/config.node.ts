@@ -18,7 +18,6 @@ import { CONFIG_NAME } from "../../package/locations.node.ts";
 import type { ApiAnswer, ApiClient } from "../client.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
-import { CLI_LIMITS } from "../limits.ts";
 import { readListFile } from "../list-file.node.ts";
 import { readRun } from "../local-run.node.ts";
 import { noteOldSettings } from "../own-configuration.node.ts";
@@ -27,6 +26,9 @@ import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { differences } from "../text/config-differences.ts";
 import { differencesText, historyText, previewText, progressText, unappliedText } from "../text/config-text.node.ts";
 import { wholeNumber } from "../whole-number.node.ts";
+
+/** The pause between two looks at a change of the configuration. */
+const ROLLOUT_PAUSE_MILLIS = 1_000;
 
 interface ApplyOptions extends CommonOptions {
   readonly comment?: string;
@@ -237,7 +239,7 @@ async function follow({ client, terminal }: ConfigCall, first: ConfigState): Pro
     const text = progressText(state);
     if (text !== said) terminal.err(text);
     said = text;
-    await setTimeout(CLI_LIMITS.rolloutPauseMillis);
+    await setTimeout(ROLLOUT_PAUSE_MILLIS);
     const answer = await client.ask(ROUTES.config, {});
     if (answer.kind === "failed") return answer;
     state = answer.value;

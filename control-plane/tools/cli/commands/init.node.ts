@@ -26,8 +26,10 @@ import { configurationText } from "../init/configuration-text.ts";
 import { isFixedHost } from "../init/find-host.ts";
 import { askerOf } from "../init/look.node.ts";
 import { survey } from "../init/survey.ts";
-import { CLI_LIMITS } from "../limits.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
+
+/** How long the whole look of `init` may take. */
+const WHOLE_LOOK_MILLIS = 120_000;
 
 interface InitOptions {
   readonly host?: string;
@@ -77,7 +79,7 @@ async function init(
   if (print !== true && force !== true && !(await mayReplace(DEFAULT_CONFIG))) {
     return fail(`${CONFIG_NAME} is no longer the example's: use --force to replace it, or --print`);
   }
-  const ask = askerOf(url.origin, AbortSignal.timeout(CLI_LIMITS.wholeLookMillis));
+  const ask = askerOf(url.origin, AbortSignal.timeout(WHOLE_LOOK_MILLIS));
   const found = await survey(ask, url, `127.0.0.1:${DEFAULT_FRONT_DOOR}`, host);
   if (found.kind === "failed") return fail(found.reason);
   const advice = adviceOn(found);

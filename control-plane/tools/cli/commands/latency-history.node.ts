@@ -8,11 +8,13 @@ import { formatMillis } from "../../latency/text.ts";
 import type { CommonOptions } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { historyFile } from "../latency/latency-run.node.ts";
-import { CLI_LIMITS } from "../limits.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { percent } from "../text/comparison-text.node.ts";
 import { drawTable, right } from "../text/table.node.ts";
 import { wholeNumber } from "../whole-number.node.ts";
+
+/** Runs in a line of the history: more than a wide terminal has columns. */
+const HISTORY_RUNS = 200;
 
 interface HistoryOptions extends CommonOptions {
   readonly url?: string;
@@ -25,7 +27,7 @@ export function registerHistory(latency: Command, terminal: Terminal): void {
     .command("history")
     .description("show how latency developed over earlier runs")
     .option("--url <url>", "only runs of URLs that begin with this")
-    .option("--last <n>", "at most so many runs of each URL", wholeNumber(2, CLI_LIMITS.historyRuns), 40)
+    .option("--last <n>", "at most so many runs of each URL", wholeNumber(2, HISTORY_RUNS), 40)
     .option("--json", "print one JSON object and nothing else on standard output")
     .addHelpText(
       "after",

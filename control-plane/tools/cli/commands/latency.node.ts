@@ -10,10 +10,19 @@ import { addCommonOptions, connect } from "../common-options.node.ts";
 import { EXIT, type ExitCode } from "../exit-codes.ts";
 import { type LatencyOptions, readLatencyRequest } from "../latency/latency-request.node.ts";
 import { runLatency } from "../latency/latency-run.node.ts";
-import { CLI_LIMITS } from "../limits.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { interval, wholeNumber } from "../whole-number.node.ts";
 import { registerHistory } from "./latency-history.node.ts";
+
+/** Concurrent probes: more would measure this machine's load. */
+const LATENCY_CONCURRENCY = 64;
+/**
+ * How often a measurement is repeated: a run takes seconds, and a process that waits longer than a day is better a
+ * cron job.
+ */
+const LATENCY_EVERY = { least: 10_000, most: 86_400_000 };
+/** Requests a second: one process can send so many without being late itself. */
+export const LATENCY_PER_SECOND = 500;
 
 interface RepeatedOptions extends LatencyOptions {
   /** Milliseconds. */
@@ -48,20 +57,20 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       .option(
         "--concurrency <n>",
         "concurrent probes; more finish sooner but distort the measurement",
-        wholeNumber(1, CLI_LIMITS.latencyConcurrency),
+        wholeNumber(1, LATENCY_CONCURRENCY),
         4,
       )
       .option(
         "--rate <n>",
         "send so many requests a second, however long responses take",
-        wholeNumber(1, LATENCY_LIMITS.latencyPerSecond),
+        wholeNumber(1, LATENCY_PER_SECOND),
       )
       .addOption(
         new Option("--probes <network>", "measure a public --url from probes in other countries").choices([
           "globalping",
         ]),
       )
-      .option("--every <time>", "repeat until Ctrl-C, every 30s, 10m or 1h", interval(LATENCY_LIMITS.latencyEvery)),
+      .option("--every <time>", "repeat until Ctrl-C, every 30s, 10m or 1h", interval(LATENCY_EVERY)),
   )
     .addHelpText(
       "after",

@@ -11,10 +11,13 @@ import { CONFIG_NAME } from "../../package/locations.node.ts";
 import type { ApiClient, FailedAnswer } from "../client.node.ts";
 import { addCommonOptions, type CommandResult, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
-import { CLI_LIMITS } from "../limits.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatDuration } from "../text/measures.ts";
 import { type AnsweredRegion, namedShards, ringText, weightsIn } from "../text/ring-text.ts";
+
+/** How long a change of a region's shards is followed, and how often: it takes about three seconds. */
+export const RING_MILLIS = 30_000;
+const RING_PAUSE_MILLIS = 300;
 
 /** As the API takes them: a number, or a weight for each. */
 type Shards = number | readonly number[];
@@ -74,8 +77,8 @@ async function change(
   if (answer.kind === "failed") return answer;
   if (!isDone(answer.value))
     terminal.err(`${id} changes from ${namedShards(weightsIn(before))} to ${namedShards(weightsOf(shards))} ...`);
-  while (!isDone(answer.value) && performance.now() - begunAt < CLI_LIMITS.ringMillis) {
-    await setTimeout(CLI_LIMITS.ringPauseMillis);
+  while (!isDone(answer.value) && performance.now() - begunAt < RING_MILLIS) {
+    await setTimeout(RING_PAUSE_MILLIS);
     answer = await client.ask(ROUTES.region, { parameters: { id } });
     if (answer.kind === "failed") return answer;
   }

@@ -11,10 +11,15 @@ import { ROUTES } from "../../../api/routes.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import type { CommandFailure } from "../failure.ts";
-import { CLI_LIMITS } from "../limits.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount, formatDuration } from "../text/measures.ts";
 import { wholeNumber } from "../whole-number.node.ts";
+
+/** The longest silence of a stream of requests: the API sends a line every five seconds. */
+const TAIL_SILENCE_MILLIS = 20_000;
+/** How often in a row a lost stream is requested again, and by how much longer each pause is than the one before. */
+const TAIL_RETRIES = 10;
+const TAIL_RETRY_MILLIS = 500;
 
 interface TailOptions extends CommonOptions {
   readonly status?: string;
@@ -73,7 +78,7 @@ async function tail(command: Command, terminal: Terminal): Promise<void> {
     do {
       const query = { status, method, outcome, host, path, region, after };
       after = undefined;
-      const failure = await client.follow(ROUTES.tail, { query }, CLI_LIMITS.tailSilenceMillis, (event) => {
+      const failure = await client.follow(ROUTES.tail, { query }, TAIL_SILENCE_MILLIS, (event) => {
         if (event.kind === "ended") after = event.after;
         failures = 0;
         if (event.kind === "listening" && query.after === undefined) {
@@ -88,10 +93,9 @@ async function tail(command: Command, terminal: Terminal): Promise<void> {
       });
       if (failure === undefined) continue;
       failures += 1;
-      if (!hasListened || !mayPass(failure) || failures > CLI_LIMITS.tailRetries)
-        return fail(failure, options, terminal);
+      if (!hasListened || !mayPass(failure) || failures > TAIL_RETRIES) return fail(failure, options, terminal);
       if (failures === 1) terminal.err("The connection was lost. Requests are not shown until it is restored.");
-      await sleep(CLI_LIMITS.tailRetryMillis * (failures - 1));
+      await sleep(TAIL_RETRY_MILLIS * (failures - 1));
     } while ((after !== undefined || failures > 0) && left > 0);
     if (left <= 0) return terminal.exit(EXIT.done);
     terminal.err("The API has ended the stream. It does that when the token expires or is revoked.");

@@ -6,8 +6,14 @@ import { DEPLOYMENT_FIELD, type DeploymentMatch } from "../../../../config/deplo
 import { coversHost, hostPattern, type PublicRoute, pathPattern } from "../../../../config/deployment/public-routes.ts";
 import type { Millis } from "../../../../config/runtime/units.ts";
 import type { ConnectionFault } from "../../connection-faults.ts";
-import { CLI_LIMITS } from "../limits.ts";
 import { type AccountHosts, rivalsFor, whyNoRequests } from "./attachments.ts";
+
+/**
+ * How long `deploy` waits for the hosts to reach the new version, and the pause between two tries. Routes take
+ * seconds, and the certificate of a new custom domain may take longer than anybody should wait.
+ */
+export const PROPAGATION_MILLIS = 120_000;
+export const PROPAGATION_PAUSE_MILLIS = 3_000;
 
 /** A response's head, or why there is none. `code` is the system's or TLS's. */
 export type HostAnswer =
@@ -67,7 +73,7 @@ export function targetsOf(
 const wrong = (cause: string): HostVerdict => ({ kind: "wrong", cause, mayPass: true });
 const unverified = (cause: string): HostVerdict => ({ kind: "unverified", cause });
 
-/** The verdict on a target. A cause that may pass by itself is tried again, for `propagationMillis`. */
+/** The verdict on a target. A cause that may pass by itself is tried again, for `PROPAGATION_MILLIS`. */
 export async function verdictOn(
   target: HostTarget,
   sought: SoughtDeployment,
@@ -79,12 +85,12 @@ export async function verdictOn(
   if (certain !== undefined) return { kind: "wrong", cause: certain };
   const { ask, now, pause } = ports;
   if (ask === undefined) return unverified("Cloudflare's API is on this machine, so no host was asked");
-  const until = now() + CLI_LIMITS.propagationMillis;
+  const until = now() + PROPAGATION_MILLIS;
   for (;;) {
     let verdict = judge(await ask(url.href, { [DEPLOYMENT_FIELD]: sought.version }), target, url, sought);
     if (verdict.kind === "reached" && target.role === "site") verdict = judgeOrigin(await ask(url.href, {}));
     if (verdict.kind === "reached" || !verdict.mayPass || now() >= until) return verdict;
-    await pause(CLI_LIMITS.propagationPauseMillis as Millis);
+    await pause(PROPAGATION_PAUSE_MILLIS as Millis);
   }
 }
 

@@ -15,8 +15,10 @@ import {
 import { whyNoControlHost } from "../../../../config/schema/rules.ts";
 import type { Config } from "../../../../config/schema/schema.ts";
 import { error, type Finding, warning } from "../deploy-checks.ts";
-import { CLI_LIMITS } from "../limits.ts";
 import { allRoutes, entrancesOf, originKind, type PlatformSettings, publicRoutes } from "../platform-settings.ts";
+
+/** The size of a variable of a Worker, which the platform limits to 5 KB. */
+const VARIABLE_BYTES = 5_000;
 
 /** Errors and warnings about the hosts of this environment. */
 export function checkHosts(settings: PlatformSettings, config: Config): Finding[] {
@@ -36,7 +38,7 @@ export function checkHosts(settings: PlatformSettings, config: Config): Finding[
 export function routesVariable(settings: PlatformSettings): string | undefined {
   const routes = publicRoutes(settings);
   const text = JSON.stringify(routes);
-  return routes.length > 0 && new TextEncoder().encode(text).length <= CLI_LIMITS.variableBytes ? text : undefined;
+  return routes.length > 0 && new TextEncoder().encode(text).length <= VARIABLE_BYTES ? text : undefined;
 }
 
 function checkRouteCount(settings: PlatformSettings, { origins }: Config): Finding[] {

@@ -3,11 +3,13 @@
 
 import type { Config, Origin } from "../../../../config/schema/schema.ts";
 import { isExampleOrigin } from "../../local/prepare/effective-config.ts";
-import { CLI_LIMITS } from "../limits.ts";
 import type { OriginFacts } from "./origin-checks.ts";
 import { fetchResponse } from "./site/fetch-response.node.ts";
 import type { SeenResponse } from "./site/observation.ts";
 import { linksOfPage, looksLikeAction } from "./site/page-links.ts";
+
+/** Linked pages that `doctor` and `deploy` request from each origin, to see in which fields it sends tags. */
+export const ORIGIN_PAGES = 6;
 
 /** The facts of all origins except the example, which runs only with the CDN. */
 export const originFacts = (origins: Config["origins"]): Promise<OriginFacts[]> =>
@@ -34,7 +36,7 @@ async function askOrigin({ url, host = "client" }: Origin): Promise<OriginFacts[
     if (path === "/") for (const next of pagesAfter(response, site)) paths.add(next);
   }
   // The set grows while it is read: the first page may only redirect to the one with the links.
-  let left: number = CLI_LIMITS.originPages;
+  let left: number = ORIGIN_PAGES;
   for (const path of paths) {
     if (PROBED.includes(path)) continue;
     const response = left-- > 0 ? await ask(path) : undefined;

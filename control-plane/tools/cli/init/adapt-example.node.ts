@@ -4,10 +4,12 @@
 
 import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";
 import { validate } from "../../../../config/schema/validate.ts";
-import { CLI_LIMITS } from "../limits.ts";
 import { adviceOn } from "./advice.ts";
 import { askerOf } from "./look.node.ts";
 import { survey } from "./survey.ts";
+
+/** How long the look of `up --origin` may delay the start. */
+const START_LOOK_MILLIS = 10_000;
 
 /** A configuration for one run, and what to tell the user about it. */
 export interface AdaptedExample {
@@ -18,7 +20,7 @@ export interface AdaptedExample {
 
 /** The example's configuration, adapted to the site at `url` behind the front door's `port`. */
 export async function adaptExample(example: ConfigInput, url: string, port: number): Promise<AdaptedExample> {
-  const signal = AbortSignal.timeout(CLI_LIMITS.startLookMillis);
+  const signal = AbortSignal.timeout(START_LOOK_MILLIS);
   const found = await survey(askerOf(url, signal), new URL(url), `127.0.0.1:${port}`);
   const init = `npx meridian init ${url}`;
   if (found.kind === "failed") {

@@ -3,18 +3,22 @@
 
 import { Agent } from "undici";
 import { originAddress } from "../../local/link/origin-address.node.ts";
-import { CLI_LIMITS } from "../limits.ts";
 import type { AskSite, Seen } from "./seen.ts";
+
+/** How long `init` waits for a response and for the rest of it, and how much of a page it reads. */
+const LOOK_MILLIS = 15_000;
+const LOOK_BODY_MILLIS = 5_000;
+const LOOK_CHARACTERS = 500_000;
 
 const NAVIGATION = { "user-agent": "meridian-init", accept: "text/html,*/*;q=0.8", "sec-fetch-dest": "document" };
 
 /** Asks the server at `origin` until `signal` aborts. `bodyMillis` is the most that the rest of a response may take. */
 export const askerOf =
-  (origin: string, signal: AbortSignal, bodyMillis: number = CLI_LIMITS.lookBodyMillis): AskSite =>
+  (origin: string, signal: AbortSignal, bodyMillis: number = LOOK_BODY_MILLIS): AskSite =>
   async (path, sent = {}): Promise<Seen> => {
     signal.throwIfAborted();
     const { tls = {} } = originAddress({ url: origin, host: sent.host });
-    const agent = new Agent({ headersTimeout: CLI_LIMITS.lookMillis, connect: tls });
+    const agent = new Agent({ headersTimeout: LOOK_MILLIS, connect: tls });
     try {
       const answer = await agent.request({ origin, path, method: "GET", headers: { ...NAVIGATION, ...sent }, signal });
       const fields = Object.entries(answer.headers).map(([name, value]) => [name, [value].flat().join(", ")]);
@@ -29,7 +33,7 @@ export const askerOf =
       try {
         for await (const piece of answer.body) {
           if (isText) text += decoder.decode(piece, { stream: true });
-          if (!isText || text.length > CLI_LIMITS.lookCharacters) break;
+          if (!isText || text.length > LOOK_CHARACTERS) break;
         }
       } catch (error) {
         // The beginning of a page that never ends is enough.
@@ -37,7 +41,7 @@ export const askerOf =
       } finally {
         clearTimeout(timer);
       }
-      const start = text.slice(0, CLI_LIMITS.lookCharacters);
+      const start = text.slice(0, LOOK_CHARACTERS);
       return { path, status: answer.statusCode, fields: Object.fromEntries(fields), text: start };
     } finally {
       await agent.destroy();

@@ -7,6 +7,9 @@ import { CLI_LIMITS } from "../limits.ts";
 import { type FirstPage, findHost, type Naming, namingOf } from "./find-host.ts";
 import { type AskSite, cookiesSetBy, isFile, linksIn, redirectOf, type Seen, variesBy } from "./seen.ts";
 
+/** How many linked pages `init` requests, each up to four times: enough for a site's main navigation. */
+const LOOKED_AT_PAGES = 12;
+
 /** What a look has found. */
 export interface SiteSurvey {
   readonly kind: "survey";
@@ -59,7 +62,7 @@ export async function survey(ask: AskSite, start: URL, door: string, host?: stri
   const samples = new Set([...new Map(files.map((path) => [path.split("/")[1], path])).values(), ...files]);
   const pages = links
     .filter((path) => !isFile(path) && !looksLikeAction(new URL(site + path), "document"))
-    .slice(0, CLI_LIMITS.lookedAtPages);
+    .slice(0, LOOKED_AT_PAGES);
   for (const path of [...[...samples].slice(0, CLI_LIMITS.lookedAt), ...pages]) {
     const one = await tryTo(path);
     // File servers redirect a link to a folder to its name with a slash.

@@ -6,7 +6,6 @@ import { dirname, resolve } from "node:path";
 import type { Command } from "commander";
 import { parseSlowdownLimit, type SlowdownLimit } from "../../latency/compare/gate.ts";
 import { readSavedRun, type SavedRun } from "../../latency/compare/saved-run.node.ts";
-import { LATENCY_LIMITS } from "../../latency/limits.ts";
 import { type ProbePlace, parsePlaces } from "../../latency/places.ts";
 import type { GlobalpingOptions } from "../../latency/probes/globalping.node.ts";
 import { requestPath } from "../../latency/request-path.ts";
@@ -15,6 +14,12 @@ import { bareValue } from "../bare-value.ts";
 import { type CommonOptions, isLoopback } from "../common-options.node.ts";
 import { readRun } from "../local-run.node.ts";
 import type { Terminal } from "../terminal.node.ts";
+
+/**
+ * Probes of Globalping for one run. Its API accepts 50 without an account, and 250 results an hour: a run uses two
+ * for each probe.
+ */
+const GLOBALPING_PROBES = 50;
 
 const DEFAULT_FRONT_DOOR = "http://127.0.0.1:8787";
 /** Enough for a table, and for a comparison of p90 between runs from five places. */
@@ -147,8 +152,8 @@ export function readGlobalping(
     return /^[A-Z]{2}$/.test(from) ? { ...place, from } : usage(`--probes takes countries only, such as JP: "${from}"`);
   });
   const probesPerPlace = options.samples ?? PROBES_PER_PLACE;
-  if (countries.length * probesPerPlace > LATENCY_LIMITS.globalpingProbes) {
-    usage(`--probes uses at most ${LATENCY_LIMITS.globalpingProbes} probes: give fewer --places or --samples`);
+  if (countries.length * probesPerPlace > GLOBALPING_PROBES) {
+    usage(`--probes uses at most ${GLOBALPING_PROBES} probes: give fewer --places or --samples`);
   }
   // CI sets an empty variable for a missing secret, and a run needs no account.
   const token = bareValue(environment.GLOBALPING_TOKEN ?? "") || undefined;

@@ -8,12 +8,16 @@ import type { Given } from "../../../api/route.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { dryRunSchema, receiptSchema } from "../../../api/schemas.ts";
 import { fieldsOf, keyOfBatch } from "../../../lists/batches.ts";
-import { LIST_LIMITS } from "../../../lists/limits.ts";
 import type { Listed } from "../../../lists/read-list.ts";
 import type { ApiAnswer, ApiClient } from "../client.node.ts";
 import { type CommandFailure, maybeSent } from "../failure.ts";
 import { CLI_LIMITS } from "../limits.ts";
 import type { ApiReceipt } from "../text/receipt-text.node.ts";
+
+/** How often in a row one batch waits for the API's rate. Beyond that, somebody else is using up the token's. */
+const RATE_WAITS = 20;
+/** A purge that waits longer than this for the API's rate says so. */
+const SILENT_WAIT_MILLIS = 5_000;
 
 export type ApiDryRun = z.output<typeof dryRunSchema>;
 
@@ -95,9 +99,8 @@ async function ask<Value extends ApiReceipt | ApiDryRun>(
     if (answer.kind === "answer") return answer;
     const { failure } = answer;
     const pause = failure.kind === "problem" && failure.problem.status === 429 ? failure.retryAfterMillis : undefined;
-    if (pause && ++waits <= LIST_LIMITS.rateWaits) {
-      if (pause > CLI_LIMITS.silentWaitMillis)
-        say(`The token's rate of purges is used up: waiting for ${pause / 1000} s.`);
+    if (pause && ++waits <= RATE_WAITS) {
+      if (pause > SILENT_WAIT_MILLIS) say(`The token's rate of purges is used up: waiting for ${pause / 1000} s.`);
       await setTimeout(pause);
     } else if (maybeSent(failure) && !isRepeated) isRepeated = true;
     else return answer;

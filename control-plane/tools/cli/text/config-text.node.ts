@@ -1,30 +1,32 @@
 // Formats versions of the configuration: what a file would change, how a change spreads, and the history.
 
 import type { ConfigState, Preview } from "../../../api/rollout/schemas.ts";
-import { CLI_LIMITS } from "../limits.ts";
 import type { Unapplied } from "../settings-file.node.ts";
 import type { Terminal } from "../terminal.node.ts";
 import type { Difference } from "./config-differences.ts";
 import { formatShare } from "./measures.ts";
 import { drawTable } from "./table.node.ts";
 
+/** Differences that `config diff` prints, and characters of each value: a list of redirects may have megabytes. */
+const SHOWN_DIFFERENCES = 500;
+const DIFFERENCE_CHARACTERS = 4_096;
+
 type Colours = Pick<Terminal, "colours">;
 
 export function differencesText(version: string, found: readonly Difference[], { colours }: Colours): string {
   if (found.length === 0) return `No differences from version ${version}, which the regions use.`;
-  const { shownDifferences, differenceCharacters } = CLI_LIMITS;
   const cut = (text: string): string =>
-    text.length <= differenceCharacters ? text : `${text.slice(0, differenceCharacters)}... (--json has all of it)`;
+    text.length <= DIFFERENCE_CHARACTERS ? text : `${text.slice(0, DIFFERENCE_CHARACTERS)}... (--json has all of it)`;
   const side = (sign: string, value: unknown): string[] =>
     value === undefined ? [] : [`  ${sign} ${cut(JSON.stringify(value))}`];
   const lines = found
-    .slice(0, shownDifferences)
+    .slice(0, SHOWN_DIFFERENCES)
     .flatMap(({ path, from, to }) => [
       colours.bold(path),
       ...side("-", from).map(colours.red),
       ...side("+", to).map(colours.green),
     ]);
-  const more = found.length - shownDifferences;
+  const more = found.length - SHOWN_DIFFERENCES;
   return [...lines, ...(more > 0 ? [`${more} more differences: --json lists all.`] : [])].join("\n");
 }
 

@@ -7,7 +7,11 @@ import { upgradeLatencyReport } from "../../../../config/legacy/outputs.ts";
 import { parseJson } from "../../../../config/runtime/parse-json.ts";
 import { readShape } from "../../../../config/runtime/read-shape.ts";
 import { readText } from "../../../../config/runtime/read-text.node.ts";
+import { MiB } from "../../../../config/runtime/units.ts";
 import { LATENCY_LIMITS } from "../limits.ts";
+
+/** A saved run. The largest has 64 places with three series of 10,000 times. */
+const SAVED_RUN_BYTES = 32 * MiB;
 
 const series = z.object({
   times: z.array(z.number().nonnegative()).max(LATENCY_LIMITS.latencySamples),
@@ -45,7 +49,7 @@ export async function readSavedRun(file: string): Promise<SavedRun> {
     (error: NodeJS.ErrnoException) =>
       refuse(error.code === "ENOENT" ? "does not exist" : `cannot be read (${error.code})`),
   );
-  if (size > LATENCY_LIMITS.savedRunBytes) refuse("is too large for a saved run");
+  if (size > SAVED_RUN_BYTES) refuse("is too large for a saved run");
   const saved = readText(file);
   if (saved.kind === "unreadable") throw new Error(saved.detail);
   const json = parseJson(saved.text);

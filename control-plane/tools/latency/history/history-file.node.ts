@@ -4,15 +4,14 @@
 import { mkdir, rename, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { readTextLeniently } from "../../../../config/runtime/read-text.node.ts";
+import { MiB } from "../../../../config/runtime/units.ts";
 import { appendLines } from "../../append-lines.node.ts";
-import { LATENCY_LIMITS } from "../limits.ts";
+
+/** The history of runs: a run from five places takes 1 KB, so this is a week of one every ten minutes. */
+const HISTORY_BYTES = 1 * MiB;
 
 /** Appends a line. Rejects with the system's error if the file cannot be written. */
-export async function appendToHistory(
-  file: string,
-  line: string,
-  limit: number = LATENCY_LIMITS.historyBytes,
-): Promise<void> {
+export async function appendToHistory(file: string, line: string, limit: number = HISTORY_BYTES): Promise<void> {
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   appendLines(file, [line]);
   if ((await stat(file)).size <= limit) return;

@@ -6,14 +6,20 @@
 import { Agent, request } from "undici";
 import * as z from "zod";
 import { readShape } from "../../../../config/runtime/read-shape.ts";
-import { epochMillis, millis } from "../../../../config/runtime/units.ts";
-import { LATENCY_LIMITS } from "../limits.ts";
+import { epochMillis, MiB, millis } from "../../../../config/runtime/units.ts";
 import type { LoadClock } from "../load.ts";
 import { notesOn } from "../notes.ts";
 import { observe } from "../observation.ts";
 import type { ProbePlace } from "../places.ts";
 import type { LatencyReport } from "../report.ts";
 import { Collector, type ProbeResult } from "../summary.ts";
+
+/** How long a measurement may take: probes have up to 30 s, and the API asks for at least 10 s more. */
+const GLOBALPING_MILLIS = 60_000;
+/** The pause that the API asks for between an answer and the next request for the same measurement. */
+const GLOBALPING_PAUSE_MILLIS = 500;
+/** The largest answer: 50 results with 10 KB of body and their fields, several times over. */
+const GLOBALPING_BYTES = 8 * MiB;
 
 /** An HTTP measurement. `locations` can be an earlier measurement's id: then the same probes are used. */
 const measurementRequest = (url: URL, locations: string | readonly { country: string; limit: number }[]) => ({
@@ -92,7 +98,7 @@ export interface GlobalpingOptions {
   /** An account's token, for more measurements an hour. */
   readonly token?: string;
   readonly url: URL;
-  /** Countries by their two letters, at most `globalpingProbes` with their probes. */
+  /** Countries by their two letters, at most `GLOBALPING_PROBES` with their probes. */
   readonly places: readonly (ProbePlace & { readonly from: string })[];
   readonly probesPerPlace: number;
   readonly clock: LoadClock;
@@ -148,7 +154,7 @@ export async function measureByGlobalping(
 
 class GlobalpingClient {
   readonly #options: GlobalpingOptions;
-  readonly #dispatcher = new Agent({ maxResponseSize: LATENCY_LIMITS.globalpingBytes });
+  readonly #dispatcher = new Agent({ maxResponseSize: GLOBALPING_BYTES });
 
   constructor(options: GlobalpingOptions) {
     this.#options = options;
@@ -162,9 +168,9 @@ class GlobalpingClient {
   /** Waits for the results. The API asks for half a second between an answer and the next request. */
   async finish(id: string): Promise<GlobalpingMeasurement> {
     const { clock } = this.#options;
-    const giveUpAt = clock.now() + LATENCY_LIMITS.globalpingMillis;
+    const giveUpAt = clock.now() + GLOBALPING_MILLIS;
     while (clock.now() < giveUpAt) {
-      await clock.until(millis(clock.now() + LATENCY_LIMITS.globalpingPauseMillis));
+      await clock.until(millis(clock.now() + GLOBALPING_PAUSE_MILLIS));
       const found = await this.#ask("GET", `/v1/measurements/${id}`, measurement);
       if (found.status !== "in-progress") return found;
     }
@@ -183,8 +189,8 @@ class GlobalpingClient {
     const response = await request(new URL(path, api), {
       method,
       dispatcher: this.#dispatcher,
-      headersTimeout: LATENCY_LIMITS.globalpingMillis,
-      bodyTimeout: LATENCY_LIMITS.globalpingMillis,
+      headersTimeout: GLOBALPING_MILLIS,
+      bodyTimeout: GLOBALPING_MILLIS,
       headers: {
         "user-agent": "meridian-latency",
         ...(body === undefined ? {} : { "content-type": "application/json" }),

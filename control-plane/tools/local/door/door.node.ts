@@ -11,10 +11,24 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse, S
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { printable } from "../../../../config/runtime/printable.ts";
-import { LOCAL_LIMITS } from "../limits.ts";
+import { KiB } from "../../../../config/runtime/units.ts";
 import { PortInUse } from "../prepare/free-ports.node.ts";
 import { type Handed, hand, handUpgrade, type ProxyPassage } from "./proxy.node.ts";
 import { requestTarget } from "./request-target.ts";
+
+/** How long a connection beyond `DOOR_CONNECTIONS` may take to read its refusal. */
+const REFUSED_CONNECTION_MILLIS = 1_000;
+/**
+ * A request's line and fields at a door: more than `requestFieldBytes` and a URL, so that the edge rejects excess
+ * itself, and less than the 128 KiB that workerd reads of a head.
+ */
+export const DOOR_REQUEST_HEAD_BYTES = 112 * KiB;
+/**
+ * Client connections of a door; more get 503, and beyond the second value are closed. Each takes a file descriptor,
+ * and another while its request is at a region.
+ */
+export const DOOR_CONNECTIONS = 12_288;
+const DOOR_CONNECTIONS_REFUSED = 1_024;
 
 export interface DoorOptions {
   /** The door's name in `Proxy-Status`. */
@@ -22,13 +36,13 @@ export interface DoorOptions {
   readonly choose: (request: IncomingMessage) => ProxyPassage;
   /** Called with the outcome of each request. */
   readonly onHanded?: (request: IncomingMessage, handed: Handed) => void;
-  /** Clients' connections at once; LOCAL_LIMITS.doorConnections by default. */
+  /** Clients' connections at once; DOOR_CONNECTIONS by default. */
   readonly connections?: number;
 }
 
 /** Makes a door; `listen` opens it. */
 export function createDoor(options: DoorOptions): Server {
-  const { name, connections = LOCAL_LIMITS.doorConnections } = options;
+  const { name, connections = DOOR_CONNECTIONS } = options;
   /** Connections beyond the limit, which were already answered. */
   const refused = new WeakSet<Duplex>();
   const server = createServer(
@@ -37,7 +51,7 @@ export function createDoor(options: DoorOptions): Server {
     {
       requestTimeout: 0,
       noDelay: true,
-      maxHeaderSize: LOCAL_LIMITS.doorRequestHeadBytes,
+      maxHeaderSize: DOOR_REQUEST_HEAD_BYTES,
       // `requestTarget` refuses a request without Host, with an explanation.
       requireHostHeader: false,
       shouldUpgradeCallback: ({ method, headers }) =>
@@ -82,10 +96,10 @@ export function createDoor(options: DoorOptions): Server {
     const detail = `This door accepts at most ${connections} connections.`;
     socket.on("error", () => socket.destroy());
     socket.end(wireOf(problemOf(name, 503, detail, "too-many-connections")));
-    setTimeout(() => socket.destroy(), LOCAL_LIMITS.refusedConnectionMillis).unref();
+    setTimeout(() => socket.destroy(), REFUSED_CONNECTION_MILLIS).unref();
   });
   // Beyond this, connections are closed unanswered: each answer takes a file descriptor.
-  server.maxConnections = connections + LOCAL_LIMITS.doorConnectionsRefused;
+  server.maxConnections = connections + DOOR_CONNECTIONS_REFUSED;
   server.on("clientError", (error: NodeJS.ErrnoException, socket: Duplex) => {
     // Only a fault before the first answer can be answered, and only if the connection is still open.
     if (!socket.writable || error.code === "ECONNRESET" || refused.has(socket)) socket.destroy();
@@ -190,7 +204,7 @@ function problemOf(name: string, status: number, detail: string, special?: keyof
 /** The problem for a request that could not be parsed. */
 function faultOf(name: string, { code = "" }: NodeJS.ErrnoException): DoorProblem {
   if (code === "HPE_HEADER_OVERFLOW") {
-    const detail = `The request line and fields exceed ${LOCAL_LIMITS.doorRequestHeadBytes} bytes.`;
+    const detail = `The request line and fields exceed ${DOOR_REQUEST_HEAD_BYTES} bytes.`;
     return problemOf(name, 431, detail);
   }
   if (code === "ERR_HTTP_REQUEST_TIMEOUT") return problemOf(name, 408, "The request's head did not arrive in time.");
@@ -219,7 +233,7 @@ function refuse(response: ServerResponse, { status, fields, body }: DoorProblem)
 /** Opens a server on 127.0.0.1. Returns its port. Throws `PortInUse` if the port is unavailable. */
 export async function openOn(server: Server, port: number, purpose = "door"): Promise<number> {
   // With Node's default of 511, most clients of a crowd would have to connect again, after pauses that double.
-  server.listen({ port, host: "127.0.0.1", backlog: LOCAL_LIMITS.doorConnections });
+  server.listen({ port, host: "127.0.0.1", backlog: DOOR_CONNECTIONS });
   try {
     await once(server, "listening");
   } catch (error) {

@@ -10,7 +10,33 @@
 // once, and one fill answers all. So they are no overload: they wait in a queue of their own, after all others.
 
 import { between, type EpochMillis } from "../../../../config/runtime/units.ts";
-import { LOCAL_LIMITS } from "../limits.ts";
+
+/**
+ * Requests that may need a region's process at the same time: enough that it always has work, and so few that it
+ * answers the last one long before its client leaves.
+ */
+export const REGION_REQUESTS = 8;
+/**
+ * A request that has waited longer than this at the front door comes last, and is refused if the region is
+ * overloaded. Requests to a shard may queue for as long (`queuedMillis`).
+ */
+export const REGION_QUEUE_MILLIS = 600;
+/**
+ * A region is overloaded if new requests have had to wait for this long without a pause: longer than a process may
+ * stall before it counts as unresponsive.
+ */
+export const REGION_OVERLOAD_MILLIS = 3_000;
+/** So many requests for one URL that wait for an origin are a crowd. Hits rarely wait, and never so many. */
+const CROWD_REQUESTS = 64;
+/** So is one such request, if so many more for its URL wait at the door. */
+const CROWD_WAITING_REQUESTS = 512;
+/** How long after its fill a crowd's requests are no overload: a busy process answers a full door in that time. */
+const CROWD_MILLIS = 20_000;
+/**
+ * Requests of a crowd that a region gets before it answers one; the others wait at the door, without a second
+ * connection. It is as many as an edge sends straight to an origin, so long polls are not held back.
+ */
+export const CROWD_PARKED_REQUESTS = 4_096;
 
 /** What a request does next. `silent`: the region does not answer. `left`: its client has left. */
 export type Turn = "send" | "overloaded" | "silent" | "left";
@@ -95,7 +121,7 @@ export class RegionQueue {
 
   #advance(): void {
     const now = this.#now();
-    while (this.#sent.size < LOCAL_LIMITS.regionRequests) {
+    while (this.#sent.size < REGION_REQUESTS) {
       const waiting = this.#nextQueue();
       // Late requests come last. If the oldest always came first, all would be late, and their clients about to leave.
       const [next] = waiting?.splice(Math.max(0, firstTimely(waiting, now)), 1) ?? [];
@@ -106,7 +132,7 @@ export class RegionQueue {
     // After a burst, however large, late requests have their turn. In an overload, newer ones always come first.
     const timely = firstTimely(this.#waiting, now);
     if (timely < 0) this.#keptUpAt = now;
-    const isOverloaded = between(this.#keptUpAt, now) > LOCAL_LIMITS.regionOverloadMillis;
+    const isOverloaded = between(this.#keptUpAt, now) > REGION_OVERLOAD_MILLIS;
     if (isOverloaded) dismiss(this.#waiting.splice(0, timely), "overloaded");
     for (const [url, crowd] of this.#crowds) {
       if (this.#isCrowded(crowd)) continue;
@@ -120,13 +146,13 @@ export class RegionQueue {
   #nextQueue(): Queued[] | undefined {
     if (this.#waiting.length > 0) return this.#waiting;
     for (const { waiting, parked } of this.#crowds.values())
-      if (waiting.length > 0 && parked.size < LOCAL_LIMITS.crowdParkedRequests) return waiting;
+      if (waiting.length > 0 && parked.size < CROWD_PARKED_REQUESTS) return waiting;
     return undefined;
   }
 
   #isCrowded({ parked, crowdedAt }: OfOneUrl): boolean {
-    if (parked.size >= LOCAL_LIMITS.crowdRequests) return true;
-    return crowdedAt !== undefined && between(crowdedAt, this.#now()) <= LOCAL_LIMITS.crowdMillis;
+    if (parked.size >= CROWD_REQUESTS) return true;
+    return crowdedAt !== undefined && between(crowdedAt, this.#now()) <= CROWD_MILLIS;
   }
 
   #park(queued: Queued): void {
@@ -136,10 +162,10 @@ export class RegionQueue {
     this.#urls.set(url, ofUrl);
     ofUrl.parked.add(queued);
     // While a crowd connects, the door itself is busy and parks few requests. So those that wait here count as well.
-    const isFew = ofUrl.parked.size < LOCAL_LIMITS.crowdRequests;
+    const isFew = ofUrl.parked.size < CROWD_REQUESTS;
     const waiting = isFew ? this.#waiting.filter((other) => other.url === url).length : 0;
-    if (waiting >= LOCAL_LIMITS.crowdWaitingRequests) ofUrl.crowdedAt = this.#now();
-    else if (ofUrl.parked.size !== LOCAL_LIMITS.crowdRequests) return;
+    if (waiting >= CROWD_WAITING_REQUESTS) ofUrl.crowdedAt = this.#now();
+    else if (ofUrl.parked.size !== CROWD_REQUESTS) return;
     this.#crowds.set(url, ofUrl);
     for (const other of this.#waiting) if (other.url === url) ofUrl.waiting.push(other);
     this.#waiting = this.#waiting.filter((other) => other.url !== url);
@@ -149,7 +175,7 @@ export class RegionQueue {
   #unpark(queued: Queued): boolean {
     const ofUrl = this.#urls.get(queued.url);
     if (ofUrl === undefined || !ofUrl.parked.has(queued)) return false;
-    if (ofUrl.parked.size >= LOCAL_LIMITS.crowdRequests) ofUrl.crowdedAt = this.#now();
+    if (ofUrl.parked.size >= CROWD_REQUESTS) ofUrl.crowdedAt = this.#now();
     ofUrl.parked.delete(queued);
     if (ofUrl.parked.size === 0) this.#urls.delete(queued.url);
     return true;
@@ -181,7 +207,7 @@ function firstTimely(waiting: readonly Queued[], now: EpochMillis): number {
   let [low, high] = [0, waiting.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (between((waiting[middle] as Queued).since, now) <= LOCAL_LIMITS.regionQueueMillis) high = middle;
+    if (between((waiting[middle] as Queued).since, now) <= REGION_QUEUE_MILLIS) high = middle;
     else low = middle + 1;
   }
   return low === waiting.length ? -1 : low;

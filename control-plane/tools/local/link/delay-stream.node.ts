@@ -2,9 +2,13 @@
 // is delayed like its bytes. Back-pressure is real: a full queue, or a reader that does not read, stops the writer.
 
 import { Transform, type TransformCallback } from "node:stream";
-import { bytes, type Millis, millis } from "../../../../config/runtime/units.ts";
-import { LOCAL_LIMITS } from "../limits.ts";
+import { bytes, MiB, type Millis, millis } from "../../../../config/runtime/units.ts";
 import { DelayQueue } from "./delay-queue.ts";
+
+/** Bytes in flight in each direction of an emulated connection: 150 ms at 28 MB/s, more than a shop needs. */
+const LINK_BYTES = 4 * MiB;
+/** When a packet that a link lost is sent again: the least that TCP waits on most systems. */
+const RETRANSMISSION_MILLIS = 200;
 
 const END = Symbol("end of stream");
 
@@ -23,7 +27,7 @@ export class DelayStream extends Transform {
   constructor(delay: Millis) {
     super();
     this.#delay = delay;
-    this.#queue = new DelayQueue(delay, bytes(LOCAL_LIMITS.linkBytes));
+    this.#queue = new DelayQueue(delay, bytes(LINK_BYTES));
   }
 
   /**
@@ -46,7 +50,7 @@ export class DelayStream extends Transform {
 
   override _transform(chunk: Buffer, _encoding: BufferEncoding, callback: TransformCallback): void {
     const isLost = this.#loss > 0 && Math.random() < this.#loss;
-    this.#queue.delayBy(millis(this.#delay + (isLost ? LOCAL_LIMITS.retransmissionMillis : 0)));
+    this.#queue.delayBy(millis(this.#delay + (isLost ? RETRANSMISSION_MILLIS : 0)));
     this.#queue.push(chunk, bytes(chunk.byteLength), performance.now());
     if (this.#queue.isFull) this.#resumeWriter = callback;
     else callback();

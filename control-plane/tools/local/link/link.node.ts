@@ -8,9 +8,13 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { connect as connectTls } from "node:tls";
 import { type Millis, millis } from "../../../../config/runtime/units.ts";
 import { connectionFault } from "../../connection-faults.ts";
-import { LOCAL_LIMITS } from "../limits.ts";
 import { DelayStream } from "./delay-stream.node.ts";
 import type { OriginAddress } from "./origin-address.node.ts";
+
+/** Concurrent connections over one link: far more than workerd opens, so only a bug would reach it. */
+const LINK_CONNECTIONS = 4_096;
+/** How long a link waits for an origin's TLS handshake: less than the default wait for a response. */
+const LINK_HANDSHAKE_MILLIS = 15_000;
 
 /** How a link fails: `silent` delivers nothing, `reset` resets every connection at once. */
 export type Cut = "silent" | "reset";
@@ -67,7 +71,7 @@ export class Link {
     const oneWay = way === "whole" ? this.#options.oneWay : millis(0);
     // Half-open ends are kept: what an end has sent before it closed still has to arrive.
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (near) => this.#accept(near, oneWay));
-    server.maxConnections = LOCAL_LIMITS.linkConnections;
+    server.maxConnections = LINK_CONNECTIONS;
     this.#servers.push(server);
     await once(server.listen(0, "127.0.0.1"), "listening");
     return (server.address() as AddressInfo).port;
@@ -163,7 +167,7 @@ export class Link {
       const status = secure.authorizationError ? 526 : kind === "tls" ? 525 : unreachable;
       reportFailure(connection, status);
     };
-    secure.setTimeout(LOCAL_LIMITS.linkHandshakeMillis, () => secure.destroy(new Error("no handshake in time")));
+    secure.setTimeout(LINK_HANDSHAKE_MILLIS, () => secure.destroy(new Error("no handshake in time")));
     secure.on("error", report).once("secureConnect", () => {
       this.#join(connection, secure.off("error", report).setTimeout(0));
     });

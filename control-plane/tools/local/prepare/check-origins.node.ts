@@ -6,8 +6,12 @@ import { connect } from "node:net";
 import { connect as connectTls } from "node:tls";
 import type { Config } from "../../../../config/schema/schema.ts";
 import { connectionFault } from "../../connection-faults.ts";
-import { LOCAL_LIMITS } from "../limits.ts";
 import { type OriginAddress, originAddress } from "../link/origin-address.node.ts";
+
+/** How long a start waits for a connection to an origin: beyond this its first clients would give up too. */
+const ORIGIN_CHECK_MILLIS = 3_000;
+/** How long a run waits until it checks the origins again, while clients get errors: two messages a minute. */
+const ORIGIN_RECHECK_MILLIS = 30_000;
 
 /** A sentence for each origin that cannot be reached. */
 export async function checkOrigins(origins: Config["origins"]): Promise<readonly string[]> {
@@ -22,7 +26,7 @@ export async function checkOrigins(origins: Config["origins"]): Promise<readonly
 
 /**
  * Returns a function to call with the outcome of every request. After a gateway's error (502 to 504) it checks the
- * origins, at most once in `originRecheckMillis`, and reports those that cannot be reached.
+ * origins, at most once in `ORIGIN_RECHECK_MILLIS`, and reports those that cannot be reached.
  */
 export function recheckOrigins(
   origins: Config["origins"],
@@ -31,7 +35,7 @@ export function recheckOrigins(
   let nextAt = 0;
   return ({ status = 0 }) => {
     if (status < 502 || status > 504 || performance.now() < nextAt) return;
-    nextAt = performance.now() + LOCAL_LIMITS.originRecheckMillis;
+    nextAt = performance.now() + ORIGIN_RECHECK_MILLIS;
     void checkOrigins(origins).then((faults) => faults.forEach(report));
   };
 }
@@ -45,7 +49,7 @@ function whyUnreachable({ host, port, tls }: OriginAddress): Promise<string | un
       socket.destroy();
       resolve(fault);
     };
-    const late = setTimeout(() => finish("it did not accept the connection in time"), LOCAL_LIMITS.originCheckMillis);
+    const late = setTimeout(() => finish("it did not accept the connection in time"), ORIGIN_CHECK_MILLIS);
     socket.on(isSecure ? "secureConnect" : "connect", () => finish());
     socket.on("error", (error: NodeJS.ErrnoException) => {
       const { clause, advice } = connectionFault(error.code ?? "", error.message);

@@ -4,7 +4,14 @@
 // lost process is restarted**, as by any service supervisor. To keep a region down, stop it (`meridian region stop`).
 
 import { type Millis, millis } from "../../../../config/runtime/units.ts";
-import { LOCAL_LIMITS } from "../limits.ts";
+
+/** The pause before a lost process is restarted; it doubles with each loss in a row, up to the second value. */
+export const RESTART_PAUSE_MILLIS = 500;
+const RESTART_PAUSE_MAX_MILLIS = 8_000;
+/** Restarts in a row before giving up, a quarter of a minute after the first loss: further ones would fail too. */
+export const RESTARTS_IN_A_ROW = 5;
+/** After running for this long, a process's count of losses is reset. */
+export const SETTLED_AFTER_MILLIS = 60_000;
 
 /** A process's state. `losses` counts how often in a row it exited by itself or did not start. */
 export type Supervision =
@@ -47,12 +54,12 @@ export function supervise(state: Supervision, occurrence: Occurrence, now: Milli
 
 function afterLoss(state: Supervision, now: Millis): Supervision {
   if (state.kind !== "running" && state.kind !== "starting") return state;
-  const isSettled = state.kind === "running" && now - state.since >= LOCAL_LIMITS.settledAfterMillis;
+  const isSettled = state.kind === "running" && now - state.since >= SETTLED_AFTER_MILLIS;
   const losses = isSettled ? 1 : state.losses + 1;
-  if (losses > LOCAL_LIMITS.restartsInARow) return { kind: "failed", losses };
+  if (losses > RESTARTS_IN_A_ROW) return { kind: "failed", losses };
   return { kind: "waiting", losses, pause: pauseAfter(losses) };
 }
 
 /** The pause before the restart after so many losses in a row: it doubles up to a limit. */
 const pauseAfter = (losses: number): Millis =>
-  millis(Math.min(LOCAL_LIMITS.restartPauseMillis * 2 ** (losses - 1), LOCAL_LIMITS.restartPauseMaxMillis));
+  millis(Math.min(RESTART_PAUSE_MILLIS * 2 ** (losses - 1), RESTART_PAUSE_MAX_MILLIS));

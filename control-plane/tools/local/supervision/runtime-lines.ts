@@ -4,7 +4,12 @@
 
 import { type LogDetails, readLogLine } from "../../../../config/runtime/log-line.ts";
 import { storageFault } from "../../../../config/runtime/storage-fault.ts";
-import { LOCAL_LIMITS } from "../limits.ts";
+
+/** Characters of a runtime's error on the screen: two lines of a terminal. The log has all of it. */
+export const SCREEN_LINE_CHARACTERS = 160;
+/** How long a repeated error is not printed, and how many different ones are printed in that time. */
+export const REPEATED_LINE_MILLIS = 60_000;
+export const REPEATED_LINES = 20;
 
 /** A line as the runtime writes it. */
 export interface RuntimeLine {
@@ -67,9 +72,7 @@ export function screenText({ level, message }: RuntimeLine): string | undefined 
   const text = own === undefined ? message : [own.message, own.error].filter((part) => part !== undefined).join(": ");
   const first = text.split("\n", 1)[0]?.trim() ?? "";
   if (first === "") return undefined;
-  return first.length <= LOCAL_LIMITS.screenLineCharacters
-    ? first
-    : `${first.slice(0, LOCAL_LIMITS.screenLineCharacters - 3)}...`;
+  return first.length <= SCREEN_LINE_CHARACTERS ? first : `${first.slice(0, SCREEN_LINE_CHARACTERS - 3)}...`;
 }
 
 /** A shard's report about an origin's breaker; undefined for any other line. */
@@ -108,14 +111,14 @@ export function withheldNews({ message }: RuntimeLine): string | undefined {
 export class Repetition {
   readonly #printedAt = new Map<string, number>();
 
-  /** Whether to print `text` at `now`; then not again for `LOCAL_LIMITS.repeatedLineMillis`. */
+  /** Whether to print `text` at `now`; then not again for `REPEATED_LINE_MILLIS`. */
   isNews(text: string, now: number): boolean {
     for (const [old, at] of this.#printedAt) {
-      if (now - at < LOCAL_LIMITS.repeatedLineMillis) break;
+      if (now - at < REPEATED_LINE_MILLIS) break;
       this.#printedAt.delete(old);
     }
     // With so many different errors, more lines would not help; the log has them all.
-    if (this.#printedAt.has(text) || this.#printedAt.size >= LOCAL_LIMITS.repeatedLines) return false;
+    if (this.#printedAt.has(text) || this.#printedAt.size >= REPEATED_LINES) return false;
     this.#printedAt.set(text, now);
     return true;
   }

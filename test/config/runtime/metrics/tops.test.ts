@@ -12,8 +12,7 @@ import {
   takeTops,
 } from "../../../../config/runtime/metrics/tops.ts";
 import { epochMillis } from "../../../../config/runtime/units.ts";
-import { MeterLedger } from "../../../../control-plane/meter/ledger.ts";
-import { METER_LIMITS } from "../../../../control-plane/meter/limits.ts";
+import { MeterLedger, TOPS_HALVED_MILLIS } from "../../../../control-plane/meter/ledger.ts";
 import { decodePush } from "../../../../control-plane/meter/push.ts";
 
 const once = (cause?: string) => ({ requests: 1, causes: cause === undefined ? {} : { [cause]: 1 }, before: 0 });
@@ -105,7 +104,7 @@ describe("on their way to the meter", () => {
       tops: { urls: { [name]: { requests, causes: {}, before: 0 } } },
     });
     ledger.add(push(1, "/old", 100), start);
-    const later = epochMillis(start + METER_LIMITS.topsHalvedMillis);
+    const later = epochMillis(start + TOPS_HALVED_MILLIS);
     const again = new MeterLedger(structuredClone(ledger.stored()), later, "other");
     again.add(push(2, "/new", 60), later);
     expect(mostFrequent(again.tops.urls ?? {}).map(([name, { requests }]) => [name, requests])).toEqual([

@@ -1,7 +1,7 @@
 // What the API adds to the audit log, and that nothing which changes something escapes it.
 
 import { expect, test } from "vitest";
-import { AUDIT_LIMITS } from "../../../../control-plane/hub/audit/limits.ts";
+import { REFUSAL_BURST } from "../../../../control-plane/api/app.worker.ts";
 import { type ApiRequest, Deployment } from "../deployment.ts";
 
 interface Entry {
@@ -58,8 +58,8 @@ test("nobody can forge an entry: a refused request's path is one line without co
 test("a flood of refused requests costs few entries and few requests to hubs", async () => {
   const world = await Deployment.start();
   for (let count = 0; count < 200; count++) await world.request("/v1/stats", { bearer: `guess-${count}` });
-  expect(await entries(world)).toHaveLength(AUDIT_LIMITS.refusalBurst);
-  expect(world.hub("weur").asked.filter((path) => path === "POST /requests")).toHaveLength(AUDIT_LIMITS.refusalBurst);
+  expect(await entries(world)).toHaveLength(REFUSAL_BURST);
+  expect(world.hub("weur").asked.filter((path) => path === "POST /requests")).toHaveLength(REFUSAL_BURST);
 });
 
 test("warming that cannot be logged does not begin", async () => {

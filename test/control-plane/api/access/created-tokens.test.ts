@@ -4,6 +4,7 @@
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { API_LIMITS } from "../../../../control-plane/api/limits.ts";
+import { TAIL_MILLIS } from "../../../../control-plane/api/observe/tail.ts";
 import type { TokenEvent } from "../../../../control-plane/purge/event.ts";
 import { type ApiRequest, Deployment } from "../deployment.ts";
 
@@ -205,5 +206,5 @@ test("a stream of clients' requests ends when its token is revoked", async () =>
   const began = world.time;
   await post(world, "/v1/tokens/ci/revoke", {});
   for (let part = await stream?.read(); part !== undefined && !part.done; part = await stream?.read());
-  expect(world.time - began).toBeLessThan(API_LIMITS.tailMillis / 10);
+  expect(world.time - began).toBeLessThan(TAIL_MILLIS / 10);
 });

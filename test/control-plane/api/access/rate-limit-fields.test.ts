@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import { epochMillis } from "../../../../config/runtime/units.ts";
-import { API_LIMITS } from "../../../../control-plane/api/limits.ts";
+import { API_REQUEST_BURST } from "../../../../control-plane/api/access/admission.worker.ts";
 import { Deployment } from "../deployment.ts";
 
 /** The parameters of the field's first members, by name. */
@@ -24,7 +24,7 @@ test("as many requests are admitted as the first answer announces, and the next 
   const first = await ask();
   expect(first.headers.get("ratelimit-policy")).toBe('"requests";q=300;w=6');
   const { r = 0 } = membersOf(first.headers.get("ratelimit"))['"requests"'] ?? {};
-  expect(r).toBe(API_LIMITS.apiRequestBurst - 1);
+  expect(r).toBe(API_REQUEST_BURST - 1);
   for (let count = 0; count < r; count++) expect((await ask()).status).toBe(200);
   const refused = await ask();
   expect([refused.status, refused.headers.get("ratelimit")]).toEqual([429, '"requests";r=0;t=6']);

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { sha256 } from "../../../../config/runtime/digest.worker.ts";
 import type { TokenRecord } from "../../../../control-plane/api/access/access.ts";
 import { mayPurge, mayRead, rightsBeyond } from "../../../../control-plane/api/access/token-limits.ts";
-import { PURGE_LIMITS } from "../../../../control-plane/purge/limits.ts";
+import { SCOPE_DEPTH } from "../../../../control-plane/purge/purge-target.ts";
 import { parsePrefixScope, parseUrlScope } from "../../../../control-plane/purge/scope.ts";
 import { Deployment, TOKENS } from "../deployment.ts";
 
@@ -55,7 +55,7 @@ describe("a token limited to https://a.example/news", () => {
 });
 
 test("a prefix that purge sets cut is judged by what it then covers", () => {
-  const deep = `https://a.example/${"d/".repeat(PURGE_LIMITS.scopeDepth + 1)}`;
+  const deep = `https://a.example/${"d/".repeat(SCOPE_DEPTH + 1)}`;
   expect(mayPurge(record({ prefixes: [deep] }), { kind: "prefix", prefix: `${deep}x` })).toBe(false);
   expect(mayPurge(record({ prefixes: ["https://a.example/d"] }), { kind: "prefix", prefix: `${deep}x` })).toBe(true);
 });

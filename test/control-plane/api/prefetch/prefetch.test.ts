@@ -4,11 +4,12 @@ import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import { bytes, epochMillis, millis } from "../../../../config/runtime/units.ts";
 import type { Warmed, WarmQuery } from "../../../../config/runtime/warming.ts";
-import { PREFETCH_LIMITS } from "../../../../control-plane/api/prefetch/limits.ts";
 import type { PrefetchLine } from "../../../../control-plane/api/prefetch/lines.ts";
 import type { Prefetch } from "../../../../control-plane/api/prefetch/ports.ts";
-import { prefetch } from "../../../../control-plane/api/prefetch/prefetch.ts";
+import { PREFETCH_MILLIS, PREFETCH_VISITS, prefetch } from "../../../../control-plane/api/prefetch/prefetch.ts";
+import { PREFETCH_REDIRECTS } from "../../../../control-plane/api/prefetch/site-urls.ts";
 import { textOf } from "../../../../control-plane/api/prefetch/sitemap-text.worker.ts";
+import { MOST_SITEMAPS } from "../../../../control-plane/api/prefetch/sitemap-urls.ts";
 import { bodyOf, PrefetchRun, partsOf } from "../../../../control-plane/client/prefetch-run.ts";
 import { LIST_LIMITS } from "../../../../control-plane/lists/limits.ts";
 
@@ -131,16 +132,16 @@ describe("visits", () => {
 
   test("beyond the limit of one request are returned as whole URLs", async () => {
     const world = new World();
-    const urls = numbered(PREFETCH_LIMITS.prefetchVisits / 2 + 3);
+    const urls = numbered(PREFETCH_VISITS / 2 + 3);
     const ended = await world.run({ urls, regions: ["weur", "apac"] });
-    expect(world.asked).toHaveLength(PREFETCH_LIMITS.prefetchVisits);
+    expect(world.asked).toHaveLength(PREFETCH_VISITS);
     expect(ended.left).toEqual(urls.slice(-3));
   });
 
   test("do not start after the time limit, and the remaining URLs are returned", async () => {
     const world = new World();
     world.answering = () => {
-      world.time += PREFETCH_LIMITS.prefetchMillis / 2;
+      world.time += PREFETCH_MILLIS / 2;
       return {};
     };
     const ended = await world.run({ urls: numbered(5) }, 1);
@@ -254,7 +255,7 @@ describe("a sitemap", () => {
     const world = new World();
     world.answering = ({ url }) => ({ status: 302, redirect: `${url}x` });
     await world.run({ sitemap });
-    expect(world.asked).toHaveLength(PREFETCH_LIMITS.prefetchRedirects + 1);
+    expect(world.asked).toHaveLength(PREFETCH_REDIRECTS + 1);
   });
 
   test("in nested indexes is read once, even if they form a cycle", async () => {
@@ -268,10 +269,10 @@ describe("a sitemap", () => {
   });
 
   test.each([
-    ["sitemaps", PREFETCH_LIMITS.sitemaps + 4, 1, 0],
+    ["sitemaps", MOST_SITEMAPS + 4, 1, 0],
     ["URLs", 3, LIMITS.prefetchUrls / 2 + 1, 0],
     ["URLs in one sitemap", 1, 2 * LIMITS.prefetchUrls + 1, 0],
-    ["time", 3, 2, PREFETCH_LIMITS.prefetchMillis],
+    ["time", 3, 2, PREFETCH_MILLIS],
   ])("beyond a request's limit of %s is warmed whole, each page once", async (_limit, count, urlsEach, millisEach) => {
     const world = new World();
     const parts = numbered(count);
@@ -327,6 +328,6 @@ describe("a sitemap", () => {
       query.keep === undefined ? {} : text(urlset(...numbered(LIMITS.prefetchUrls + 7)))(query);
     const ended = await world.run({ urls: ["https://a.example/other"], sitemap });
     expect(ended.omitted).toBe(8);
-    expect(ended.left).toHaveLength(LIMITS.prefetchUrls - PREFETCH_LIMITS.prefetchVisits);
+    expect(ended.left).toHaveLength(LIMITS.prefetchUrls - PREFETCH_VISITS);
   });
 });

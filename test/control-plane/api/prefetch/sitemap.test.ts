@@ -2,8 +2,11 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { PREFETCH_LIMITS } from "../../../../control-plane/api/prefetch/limits.ts";
-import { InvalidSitemap, SitemapReader } from "../../../../control-plane/api/prefetch/sitemap.ts";
+import {
+  InvalidSitemap,
+  SITEMAP_TOKEN_CHARACTERS,
+  SitemapReader,
+} from "../../../../control-plane/api/prefetch/sitemap.ts";
 
 const urlset = (inside: string): string =>
   `<?xml version="1.0" encoding="UTF-8"?>\n<urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9">${inside}</urlset>`;
@@ -94,7 +97,7 @@ describe("a sitemap", () => {
   test.each(["<urlset><!--", "<urlset><url><loc>", "https://a.example/"])("is refused if %s never ends", (start) => {
     const reader = new SitemapReader(0, 10);
     reader.add(start);
-    expect(() => reader.add("a".repeat(PREFETCH_LIMITS.sitemapTokenCharacters + 1))).toThrow("too long");
+    expect(() => reader.add("a".repeat(SITEMAP_TOKEN_CHARACTERS + 1))).toThrow("too long");
   });
 
   test("of sitemaps is an index", () => {

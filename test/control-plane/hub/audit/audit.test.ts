@@ -2,9 +2,9 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
-import { type AuditFilter, entryOf, readAudit } from "../../../../control-plane/hub/audit/entry.ts";
-import { AUDIT_LIMITS } from "../../../../control-plane/hub/audit/limits.ts";
+import { AUDIT_SUBJECTS, type AuditFilter, entryOf, readAudit } from "../../../../control-plane/hub/audit/entry.ts";
 import { RefusalSampler } from "../../../../control-plane/hub/audit/refusal-sampler.ts";
+import { AUDIT_ENTRIES } from "../../../../control-plane/hub/log/log.worker.ts";
 import type { ControlEvent, PurgeEvent, Scope } from "../../../../control-plane/purge/event.ts";
 import type { LogPlace } from "../../../../control-plane/purge/log-order.ts";
 import { MemoryLog } from "../memory-log.ts";
@@ -74,19 +74,16 @@ test("an entry names the first scopes of a purge, without queries, in which site
   );
   const entry = entryOf(purge(1, urls));
   expect(entry).toMatchObject({ action: "purge", outcome: "done", of: 12 });
-  expect(entry.about).toHaveLength(AUDIT_LIMITS.auditSubjects);
+  expect(entry.about).toHaveLength(AUDIT_SUBJECTS);
   expect(JSON.stringify(entry)).not.toContain("s3cret");
 });
 
 test.each(["refused", "started"])("%s requests displace no changes", (outcome) => {
   const log = new MemoryLog();
   log.begin("weur.aaaa");
-  log.append([
-    drain(1),
-    ...Array.from({ length: AUDIT_LIMITS.auditEntries + 5 }, (_, index) => request(index + 2, outcome)),
-  ]);
-  expect(log.trail(AUDIT_LIMITS.auditEntries * 2)).toHaveLength(AUDIT_LIMITS.auditEntries + 1);
-  expect(log.trail(AUDIT_LIMITS.auditEntries * 2).at(-1)).toMatchObject({ kind: "drain" });
+  log.append([drain(1), ...Array.from({ length: AUDIT_ENTRIES + 5 }, (_, index) => request(index + 2, outcome))]);
+  expect(log.trail(AUDIT_ENTRIES * 2)).toHaveLength(AUDIT_ENTRIES + 1);
+  expect(log.trail(AUDIT_ENTRIES * 2).at(-1)).toMatchObject({ kind: "drain" });
 });
 
 test("of a flood of refusals some are logged, and each counts those before it", () => {

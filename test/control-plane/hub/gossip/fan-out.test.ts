@@ -2,7 +2,14 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { chooseTargets, repairDelay, sample } from "../../../../control-plane/hub/gossip/fan-out.ts";
+import {
+  chooseTargets,
+  GOSSIP_DIRECT,
+  GOSSIP_FAN_OUT,
+  GOSSIP_REPAIR_FIRST_MILLIS,
+  repairDelay,
+  sample,
+} from "../../../../control-plane/hub/gossip/fan-out.ts";
 import { GOSSIP_LIMITS } from "../../../../control-plane/hub/gossip/limits.ts";
 
 const peers = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
@@ -12,8 +19,8 @@ const never = (): number => {
 
 describe("the hubs to notify", () => {
   test("are all of them up to a limit, and a random few beyond it", () => {
-    expect(chooseTargets(peers(GOSSIP_LIMITS.gossipDirect), never)).toEqual(peers(GOSSIP_LIMITS.gossipDirect));
-    expect(chooseTargets(peers(GOSSIP_LIMITS.gossipDirect + 1), () => 0.999)).toHaveLength(GOSSIP_LIMITS.gossipFanOut);
+    expect(chooseTargets(peers(GOSSIP_DIRECT), never)).toEqual(peers(GOSSIP_DIRECT));
+    expect(chooseTargets(peers(GOSSIP_DIRECT + 1), () => 0.999)).toHaveLength(GOSSIP_FAN_OUT);
   });
 
   test("a sample has no peer twice and as many as there are", () => {
@@ -33,8 +40,8 @@ describe("the hubs to notify", () => {
 });
 
 test("the pauses between repairs grow up to a limit", () => {
-  expect(repairDelay(0, 0)).toBe(GOSSIP_LIMITS.gossipRepairFirstMillis);
-  expect(repairDelay(1, 0)).toBe(2 * GOSSIP_LIMITS.gossipRepairFirstMillis);
-  expect(repairDelay(1, 0.999)).toBeGreaterThanOrEqual(GOSSIP_LIMITS.gossipRepairFirstMillis);
+  expect(repairDelay(0, 0)).toBe(GOSSIP_REPAIR_FIRST_MILLIS);
+  expect(repairDelay(1, 0)).toBe(2 * GOSSIP_REPAIR_FIRST_MILLIS);
+  expect(repairDelay(1, 0.999)).toBeGreaterThanOrEqual(GOSSIP_REPAIR_FIRST_MILLIS);
   expect(repairDelay(1_000_000, 0)).toBe(GOSSIP_LIMITS.gossipRepairMostMillis);
 });

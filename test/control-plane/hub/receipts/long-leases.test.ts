@@ -5,12 +5,14 @@ import { LIMITS } from "../../../../config/limits.ts";
 import { millis, seconds } from "../../../../config/runtime/units.ts";
 import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import { HUB_LIMITS } from "../../../../control-plane/hub/limits.ts";
+import { CLAIM_RETRY_MILLIS } from "../../../../control-plane/hub/peers/lease-claims.ts";
 import {
   ALL_EXPIRE_AFTER,
   heldExpireAfter,
   longExpireAfter,
   unreachedExpireAfter,
 } from "../../../../control-plane/hub/receipts/lease-times.ts";
+import { LONG_LEASE_SHARE } from "../../../../control-plane/hub/receipts/long-leases.ts";
 import type { VersionCommand } from "../../../../control-plane/hub/rollout/messages.ts";
 import type { Dot } from "../../../../control-plane/purge/vector.ts";
 import { dotOf, met, receiptOf, THREE } from "../hub-world.ts";
@@ -20,7 +22,7 @@ const LONG = millis(30_000);
 /** Until then an edge can have a lease that a shard granted at the end of its own. */
 const VALID = LIMITS.leaseMillis + LONG;
 /** The longest wait for it without a restart. */
-const OVER = longExpireAfter(LONG) + LONG * HUB_LIMITS.longLeaseShare;
+const OVER = longExpireAfter(LONG) + LONG * LONG_LEASE_SHARE;
 const LONGEST = longExpireAfter(millis(LIMITS.edgeLeaseSeconds.most * 1_000));
 
 /** A deployment reaches these regions. No route serves while cut off, so hubs wait no longer than they must. */
@@ -240,7 +242,7 @@ describe("a hub permits long leases", () => {
     network.kill("enam");
     expect(await permitted(network, "apac")).toBeUndefined();
     network.start("enam");
-    await network.run(HUB_LIMITS.claimRetryMillis);
+    await network.run(CLAIM_RETRY_MILLIS);
     expect(await permitted(network, "apac")).toBe(LONG);
     network.kill("enam");
     restart(network, "apac");
@@ -253,7 +255,7 @@ describe("a hub permits long leases", () => {
     network.withoutClaims.add("enam");
     expect(await permitted(network, "apac")).toBeUndefined();
     network.withoutClaims.clear();
-    await network.run(HUB_LIMITS.claimRetryMillis);
+    await network.run(CLAIM_RETRY_MILLIS);
     expect(await permitted(network, "apac")).toBe(LONG);
     network.withoutClaims.add("enam");
     await network.run(LIMITS.hearingMillis);
@@ -299,7 +301,7 @@ describe("a hub permits long leases", () => {
       await network.run(200);
       notes.add(network.site("apac").log.recall("longLeases") ?? "");
     }
-    expect(notes.size).toBeLessThanOrEqual(2 / HUB_LIMITS.longLeaseShare + 2);
+    expect(notes.size).toBeLessThanOrEqual(2 / LONG_LEASE_SHARE + 2);
     expect(JSON.parse([...notes].at(-1) ?? "").permits.length).toBeLessThanOrEqual(25);
   });
 });

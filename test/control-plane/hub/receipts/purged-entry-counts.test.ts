@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { HUB_LIMITS } from "../../../../control-plane/hub/limits.ts";
-import { PurgedEntryCounts } from "../../../../control-plane/hub/receipts/purged-entry-counts.ts";
+import { COUNT_ENTRIES_MILLIS, PurgedEntryCounts } from "../../../../control-plane/hub/receipts/purged-entry-counts.ts";
 import { canonicalUrls } from "../../../../edge/request/cache-key.ts";
 import { countPurged } from "../../../../edge/shard/store/count-purged.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
@@ -66,18 +66,18 @@ describe("a hub", () => {
     expect(counts.counted(upTo(1), upTo(2))).toBeUndefined();
     counts.begin([dot(3)], at(0));
     expect(counts.counted(upTo(2), upTo(3))).toEqual(dot(3));
-    counts.begin([dot(4)], at(HUB_LIMITS.countEntriesMillis - 1));
+    counts.begin([dot(4)], at(COUNT_ENTRIES_MILLIS - 1));
     expect(counts.counted(upTo(3), upTo(4))).toBeUndefined();
     expect(counts.counted(upTo(2), upTo(4))).toBeUndefined();
     expect(counts.counted(upTo(2), { ...upTo(3), other: 1 })).toBeUndefined();
-    counts.begin([dot(5)], at(HUB_LIMITS.countEntriesMillis));
+    counts.begin([dot(5)], at(COUNT_ENTRIES_MILLIS));
     expect(counts.counted(upTo(4), upTo(5))).toEqual(dot(5));
   });
 
   test("remembers counts for as many purges as receipts", () => {
     const counts = new PurgedEntryCounts(() => 1);
     for (let counter = 1; counter <= HUB_LIMITS.receiptsRemembered + 1; counter += 1) {
-      counts.begin([dot(counter)], at(counter * HUB_LIMITS.countEntriesMillis));
+      counts.begin([dot(counter)], at(counter * COUNT_ENTRIES_MILLIS));
       counts.note(dot(counter), { 0: 1 });
     }
     expect([counts.of(dot(1)), counts.of(dot(2))]).toEqual([undefined, 1]);

@@ -8,6 +8,7 @@ import type { Receipt } from "../../../../control-plane/hub/commands.ts";
 import { HUB_LIMITS } from "../../../../control-plane/hub/limits.ts";
 import { LEASES_EXPIRE_AFTER, unreachedExpireAfter } from "../../../../control-plane/hub/receipts/lease-times.ts";
 import { parseCursor } from "../../../../control-plane/hub/receipts/purge-list.ts";
+import { AWAIT_LATE_MILLIS, AWAIT_SLICE_MILLIS } from "../../../../control-plane/hub/receipts/receipts.ts";
 import { PurgeSet } from "../../../../control-plane/purge/purge-set.ts";
 import { dotOf, met, receiptOf, refusalOf, shard, THREE } from "../hub-world.ts";
 import { SETTLING } from "../network.ts";
@@ -51,7 +52,7 @@ describe("a shard", () => {
     );
     expect(late.state).toBe("complete");
     expect((late.completeAt as number) - late.acceptedAt).toBeLessThanOrEqual(
-      LIMITS.leaseMillis + HUB_LIMITS.leaseMarginMillis + HUB_LIMITS.awaitSliceMillis,
+      LIMITS.leaseMillis + HUB_LIMITS.leaseMarginMillis + AWAIT_SLICE_MILLIS,
     );
   });
 
@@ -219,7 +220,7 @@ test.each(["applied", "complete"] as const)("a silent region does not delay clie
   const before = network.now;
   const { state, missing } = receiptOf(await network.purge("weur", { wait, timeoutSeconds: 1 }));
   expect([state, missing]).toEqual(["partial", ["apac"]]);
-  expect(network.now - before).toBeLessThanOrEqual(1_000 + HUB_LIMITS.awaitLateMillis);
+  expect(network.now - before).toBeLessThanOrEqual(1_000 + AWAIT_LATE_MILLIS);
 });
 
 describe("a purge that was complete", () => {

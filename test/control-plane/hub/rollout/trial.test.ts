@@ -9,6 +9,7 @@ import {
   countsOfTrial,
   judgeTrial,
   type RequestCounts,
+  TRIAL_ERRORS,
 } from "../../../../control-plane/hub/rollout/trial.ts";
 
 const counted = (requests: number, errors: number, originRequests = 0, originErrors = 0): RequestCounts => ({
@@ -33,14 +34,14 @@ const judge = ({ region, others = counted(1000, 0), earlier = counted(1000, 0), 
     { elapsed: millis(after * 1000), duration: seconds(60), proven: region.requests },
   ).kind;
 
-const { trialRequests: enough, trialErrors: few, trialExtensions } = ROLLOUT_LIMITS;
+const { trialRequests: enough, trialExtensions } = ROLLOUT_LIMITS;
 
 describe("a trial", () => {
   test.each<[string, Trial, string]>([
     ["passes after its time without errors", { region: counted(enough, 0) }, "passed"],
     ["continues until then", { region: counted(enough, 0), after: 59 }, "continues"],
     ["ends at once if errors rise", { region: counted(100, 10), after: 1 }, "failed"],
-    ["bears a few errors", { region: counted(enough, few - 1) }, "passed"],
+    ["bears a TRIAL_ERRORS errors", { region: counted(enough, TRIAL_ERRORS - 1) }, "passed"],
     ["bears as many errors as other regions have", { region: counted(100, 10), others: counted(1000, 100) }, "passed"],
     [
       "bears as many errors as the region had before",

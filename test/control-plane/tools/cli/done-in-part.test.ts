@@ -3,7 +3,7 @@
 import { afterEach, expect, it, vi } from "vitest";
 import { register as explain } from "../../../../control-plane/tools/cli/commands/explain.node.ts";
 import { register as region } from "../../../../control-plane/tools/cli/commands/region.node.ts";
-import { CLI_LIMITS } from "../../../../control-plane/tools/cli/limits.ts";
+import { RING_MILLIS } from "../../../../control-plane/tools/cli/commands/region-shards.node.ts";
 import { EXPLANATION, FakeApi, REGION_LIST } from "./fake-api.ts";
 import { runCommand } from "./run-command.ts";
 
@@ -37,7 +37,7 @@ it.each([
 it("a change of shards that is not in force in time exits with 3", async () => {
   const now = vi.spyOn(performance, "now").mockReturnValue(0);
   const address = await api.start(({ method }) => {
-    if (method === "POST") now.mockReturnValue(CLI_LIMITS.ringMillis);
+    if (method === "POST") now.mockReturnValue(RING_MILLIS);
     return { status: 200, body: SERVING };
   });
   const run = await runCommand(region, ["region", "shards", "enam", "8", "--api", address]);

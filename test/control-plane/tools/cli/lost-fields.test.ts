@@ -8,8 +8,7 @@ import { originSchema } from "../../../../config/schema/origin-schema.ts";
 import { register } from "../../../../control-plane/tools/cli/commands/init.node.ts";
 import type { CheckResult } from "../../../../control-plane/tools/cli/doctor/check-result.ts";
 import { checkOrigins } from "../../../../control-plane/tools/cli/doctor/origin-checks.ts";
-import { originFacts } from "../../../../control-plane/tools/cli/doctor/origin-facts.node.ts";
-import { CLI_LIMITS } from "../../../../control-plane/tools/cli/limits.ts";
+import { ORIGIN_PAGES, originFacts } from "../../../../control-plane/tools/cli/doctor/origin-facts.node.ts";
 import { runCommand } from "./run-command.ts";
 
 /** A site whose first page is a redirect away. Only its articles have `fields`, and each links to a further one. */
@@ -46,7 +45,7 @@ it("the check of origins finds such fields on linked pages, with few requests an
     { check: "origin shop tags", severity: "warning", detail: expect.stringContaining('"post-7"') },
     { check: "origin shop lifetime", severity: "warning", advice: expect.stringContaining("Meridian-CDN") },
   ]);
-  expect(asked).toHaveLength(4 + CLI_LIMITS.originPages);
+  expect(asked).toHaveLength(4 + ORIGIN_PAGES);
   expect(asked).not.toContain("/logout");
 });
 

@@ -4,10 +4,11 @@ import { expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import type { Scope } from "../../../../control-plane/purge/event.ts";
 import { PURGE_LIMITS } from "../../../../control-plane/purge/limits.ts";
+import { OTHER_CACHE_MARGIN_MILLIS } from "../../../../edge/shard/purges/settling.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../../fixtures/two-tiers.ts";
 
-const { otherCacheMillis: DISTRUST, otherCacheMarginMillis: MARGIN } = PURGE_LIMITS;
+const { otherCacheMillis: DISTRUST } = PURGE_LIMITS;
 const URL = { kind: "url", url: "http://site.test/a" } as const;
 const FRESH = { "cache-control": "max-age=600", etag: '"v1"' };
 const HIT = { ...FRESH, "cf-cache-status": "HIT", age: "100" };
@@ -139,7 +140,7 @@ const SCOPES: readonly Scope[] = [
 test.each(SCOPES)("after a purge of %o, a hit is stored if it is newer by the margin", async (scope) => {
   const world = new ShardWorld().joined();
   purge(world, scope);
-  await world.pass(MARGIN + 2_000);
+  await world.pass(OTHER_CACHE_MARGIN_MILLIS + 2_000);
   expect(await stores(world, { ...HIT, age: "3" })).toBe(false);
   expect(await stores(world, { ...HIT, age: "2" })).toBe(true);
 });
@@ -214,7 +215,7 @@ test("what the other cache fetched during a settle time is distrusted, unless it
 });
 
 test.each([
-  ["is newer by the margin", MARGIN + 2_000, "2"],
+  ["is newer by the margin", OTHER_CACHE_MARGIN_MILLIS + 2_000, "2"],
   ["comes after the distrust", DISTRUST, "100"],
 ])("a confirmation that %s ends a soft purge", async (_, pause, age) => {
   const world = new ShardWorld().joined();

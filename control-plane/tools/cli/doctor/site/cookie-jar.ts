@@ -3,7 +3,9 @@
 // and its consequences would only repeat that.
 
 import type { EpochMillis } from "../../../../../config/runtime/units.ts";
-import { SITE_LIMITS } from "./limits.ts";
+
+/** Cookies of one visitor: browsers keep at least as many for a site (RFC 6265 section 6.1). */
+const COMPARED_COOKIES = 50;
 
 export interface ParsedCookie {
   readonly name: string;
@@ -21,7 +23,7 @@ export function parseSetCookie(line: string): ParsedCookie {
   return { name, value, attributes: new Map(rest.map(([attribute, text]) => [attribute.toLowerCase(), text])) };
 }
 
-/** Keeps at most `comparedCookies` cookies, and ignores further ones. */
+/** Keeps at most `COMPARED_COOKIES` cookies, and ignores further ones. */
 export class CookieJar {
   readonly #cookies = new Map<string, { readonly value: string; readonly path: string }>();
 
@@ -32,7 +34,7 @@ export class CookieJar {
       const isExpired = maxAge === undefined ? Date.parse(attributes.get("expires") ?? "") <= now : Number(maxAge) <= 0;
       const path = attributes.get("path") ?? requestPath.slice(0, requestPath.lastIndexOf("/"));
       this.#cookies.delete(name);
-      if (!isExpired && this.#cookies.size < SITE_LIMITS.comparedCookies) this.#cookies.set(name, { value, path });
+      if (!isExpired && this.#cookies.size < COMPARED_COOKIES) this.#cookies.set(name, { value, path });
     }
   }
 

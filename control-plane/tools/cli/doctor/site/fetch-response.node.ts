@@ -5,12 +5,15 @@ import { createHash } from "node:crypto";
 import { pipeline, type Readable, type Transform } from "node:stream";
 import { createBrotliDecompress, createUnzip, createZstdDecompress } from "node:zlib";
 import { Agent } from "undici";
+import { MiB } from "../../../../../config/runtime/units.ts";
 import { type ConnectionFault, connectionFault } from "../../../connection-faults.ts";
 import { originAddress } from "../../../local/link/origin-address.node.ts";
 import { CLI_LIMITS } from "../../limits.ts";
-import { SITE_LIMITS } from "./limits.ts";
 import type { SeenResponse } from "./observation.ts";
 import type { SiteRequest } from "./walk.ts";
+
+/** How much of a body is read, after decoding. */
+export const COMPARED_BYTES = 1 * MiB;
 
 const DECODERS: ReadonlyMap<string, () => Transform> = new Map<string, () => Transform>([
   ["gzip", createUnzip],
@@ -64,9 +67,9 @@ async function contentOf(
   for await (const chunk of decoder === undefined ? body : pipeline(body, decoder(), () => undefined)) {
     chunks.push(chunk);
     length += chunk.length;
-    if (length > SITE_LIMITS.comparedBytes) break;
+    if (length > COMPARED_BYTES) break;
   }
-  const content = Buffer.concat(chunks, Math.min(length, SITE_LIMITS.comparedBytes));
+  const content = Buffer.concat(chunks, Math.min(length, COMPARED_BYTES));
   const isWhole = length === content.length;
   if (/^text\/|json|xml|javascript/i.test(type)) return { body: content.toString(), isWhole };
   // A longer digest would be masked as a random token.

@@ -7,7 +7,6 @@ import type { EpochMillis } from "../../../../../config/runtime/units.ts";
 import type { ConnectionFault } from "../../../connection-faults.ts";
 import { CookieJar } from "./cookie-jar.ts";
 import { differencesOf } from "./differences.ts";
-import { SITE_LIMITS } from "./limits.ts";
 import {
   hostAtOrigin,
   hostsOfSite,
@@ -22,6 +21,14 @@ import {
   type VisitorTrait,
 } from "./observation.ts";
 import { linksOfPage, looksLikeAction, type PageLink } from "./page-links.ts";
+
+/** URLs in all, with the targets of redirects. Each costs 12 requests, or 18 if it shows a difference. */
+export const COMPARED_URLS = 11;
+/** Pages and files that are taken from the first page's links. */
+export const COMPARED_PAGES = 4;
+export const COMPARED_FILES = 4;
+/** No further URL is begun after this time. */
+const COMPARISON_MILLIS = 60_000;
 
 /** A GET by default. `server` is the scheme, host and port to connect to. */
 export interface SiteRequest {
@@ -72,15 +79,15 @@ function newVisitors(): readonly [SiteVisitor, SiteVisitor] {
   ];
 }
 
-/** Observes at most `comparedUrls` URLs. It stops early when its time is over, or when it meets a rate limit. */
+/** Observes at most `COMPARED_URLS` URLs. It stops early when its time is over, or when it meets a rate limit. */
 export async function walkSite(start: URL, ports: WalkPorts): Promise<ObservedUrl[]> {
   const visitors = newVisitors();
-  const endAt = ports.now() + SITE_LIMITS.comparisonMillis;
+  const endAt = ports.now() + COMPARISON_MILLIS;
   const urls: ObservedUrl[] = [];
   const steps: WalkStep[] = [{ url: start, destination: "document" }];
   let hasLinks = false;
   for (const step of steps) {
-    if (urls.length >= SITE_LIMITS.comparedUrls || ports.now() >= endAt) break;
+    if (urls.length >= COMPARED_URLS || ports.now() >= endAt) break;
     const url = new URL(start.origin + pathAndQuery(step.url));
     const plan = urls.some((known) => known.url.href === url.href) ? undefined : await ports.plan(url);
     if (plan === undefined) continue;
@@ -121,7 +128,7 @@ function chooseLinks(links: readonly PageLink[], page: URL): PageLink[] {
   const ranked = [...distinct, ...similar];
   const pages = ranked.filter(({ destination }) => destination === "document");
   const files = ranked.filter(({ destination }) => destination !== "document");
-  return [...pages.slice(0, SITE_LIMITS.comparedPages), ...files.slice(0, SITE_LIMITS.comparedFiles)];
+  return [...pages.slice(0, COMPARED_PAGES), ...files.slice(0, COMPARED_FILES)];
 }
 
 async function observe(

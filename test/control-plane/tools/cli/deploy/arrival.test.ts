@@ -5,9 +5,14 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
 import { arrivalPorts } from "../../../../../control-plane/tools/cli/deploy/arrival.node.ts";
-import { type HostAnswer, targetsOf, verdictOn } from "../../../../../control-plane/tools/cli/deploy/arrival.ts";
+import {
+  type HostAnswer,
+  PROPAGATION_MILLIS,
+  PROPAGATION_PAUSE_MILLIS,
+  targetsOf,
+  verdictOn,
+} from "../../../../../control-plane/tools/cli/deploy/arrival.ts";
 import type { AccountHosts } from "../../../../../control-plane/tools/cli/deploy/attachments.ts";
-import { CLI_LIMITS } from "../../../../../control-plane/tools/cli/limits.ts";
 import { connectionFault } from "../../../../../control-plane/tools/connection-faults.ts";
 
 afterEach(() => vi.unstubAllEnvs());
@@ -70,10 +75,9 @@ test("a host fails if Meridian does not reach the origin, but not for the origin
 });
 
 test("a new version is awaited, but not for ever, and not where waiting cannot help", async () => {
-  const { propagationMillis, propagationPauseMillis } = CLI_LIMITS;
   const spreading = [fault("ENOTFOUND"), fault("EPROTO"), proxied(200), OTHER, SAME];
-  expect(await outcome(spreading)).toEqual({ said: "reached", waited: 4 * propagationPauseMillis });
-  expect((await outcome([OTHER])).waited).toBe(propagationMillis);
+  expect(await outcome(spreading)).toEqual({ said: "reached", waited: 4 * PROPAGATION_PAUSE_MILLIS });
+  expect((await outcome([OTHER])).waited).toBe(PROPAGATION_MILLIS);
   expect((await outcome([proxied(403, { "cf-mitigated": "challenge" })])).waited).toBe(0);
 });
 

@@ -1,7 +1,8 @@
 // `meridian purge --file` with more than one purge can take, against a fake API.
 
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { API_LIMITS } from "../../../../../control-plane/api/limits.ts";
+import { API_BODY_BYTES } from "../../../../../control-plane/api/body.worker.ts";
+import { REASON_CHARACTERS } from "../../../../../control-plane/api/purges/purge-body.ts";
 import { register } from "../../../../../control-plane/tools/cli/commands/purge.node.ts";
 import { type Answering, type Asked, FakeApi, problemReply, RECEIPT } from "../fake-api.ts";
 import { runCommand } from "../run-command.ts";
@@ -50,10 +51,9 @@ test("a list that one purge can take is one purge, with the given key and a rece
 
 test("long URLs are divided so that each request fits the API's body", async () => {
   const long = urlsUpTo(2_000, "x".repeat(1_000));
-  await purge((asked) => receipt(asked), long.join("\n"), "--reason", "é".repeat(API_LIMITS.reasonCharacters));
+  await purge((asked) => receipt(asked), long.join("\n"), "--reason", "é".repeat(REASON_CHARACTERS));
   expect(api.asked.flatMap(urlsOf)).toEqual(long);
-  for (const { body } of api.asked)
-    expect(Buffer.byteLength(JSON.stringify(body))).toBeLessThan(API_LIMITS.apiBodyBytes);
+  for (const { body } of api.asked) expect(Buffer.byteLength(JSON.stringify(body))).toBeLessThan(API_BODY_BYTES);
 });
 
 test("a batch beyond the API's rate is repeated after the time that the API names", async () => {

@@ -3,8 +3,15 @@
 
 import { describe, expect, test } from "vitest";
 import { type EpochMillis, epochMillis } from "../../../../../config/runtime/units.ts";
-import { type QueuePlace, RegionQueue, type Turn } from "../../../../../control-plane/tools/local/door/region-queue.ts";
-import { LOCAL_LIMITS } from "../../../../../control-plane/tools/local/limits.ts";
+import {
+  CROWD_PARKED_REQUESTS,
+  type QueuePlace,
+  REGION_OVERLOAD_MILLIS,
+  REGION_QUEUE_MILLIS,
+  REGION_REQUESTS,
+  RegionQueue,
+  type Turn,
+} from "../../../../../control-plane/tools/local/door/region-queue.ts";
 
 const COST_MILLIS = 20;
 const CAPACITY = 1_000 / COST_MILLIS;
@@ -121,12 +128,12 @@ describe("a region of the local run", () => {
   test("refuses nobody because it stalls after a quiet time", async () => {
     const world = new World();
     // They wait for an origin.
-    for (let sent = 0; sent < LOCAL_LIMITS.regionRequests; sent += 1) world.queue.enter("/page");
+    for (let sent = 0; sent < REGION_REQUESTS; sent += 1) world.queue.enter("/page");
     await world.pass(10_000);
     for (let work = 0; work < 800; work += COST_MILLIS) void world.process();
     await world.pass(2 * STEP_MILLIS);
     const first = new Client(world, { queued: true });
-    await world.pass(LOCAL_LIMITS.regionQueueMillis + 2 * STEP_MILLIS);
+    await world.pass(REGION_QUEUE_MILLIS + 2 * STEP_MILLIS);
     const second = new Client(world, { queued: true });
     await world.pass(1_000);
     expect([first.outcome, second.outcome]).toEqual(["answered", "answered"]);
@@ -168,7 +175,7 @@ describe("a crowd", () => {
     const probe = () => (probes++ === 0 ? Promise.resolve(true) : new Promise<boolean>(() => undefined));
     const queue = new RegionQueue(() => now, probe);
     const turns = new Set<Turn>();
-    for (; now < 2 * LOCAL_LIMITS.regionOverloadMillis; now = epochMillis(now + 500)) {
+    for (; now < 2 * REGION_OVERLOAD_MILLIS; now = epochMillis(now + 500)) {
       for (let count = 0; count < 1_000; count += 1) void queue.enter("/cold").turn.then((turn) => turns.add(turn));
       await new Promise(setImmediate);
     }
@@ -185,16 +192,15 @@ describe("a crowd", () => {
       const place = queue.enter(url);
       void place.turn.then(() => sent.push(place));
     };
-    const { crowdParkedRequests, regionRequests } = LOCAL_LIMITS;
-    for (let count = 0; count < 2 * crowdParkedRequests; count += 1) enter("/cold");
+    for (let count = 0; count < 2 * CROWD_PARKED_REQUESTS; count += 1) enter("/cold");
     await new Promise(setImmediate);
     const before = sent.length;
-    expect(before).toBeLessThanOrEqual(crowdParkedRequests + 2 * regionRequests);
+    expect(before).toBeLessThanOrEqual(CROWD_PARKED_REQUESTS + 2 * REGION_REQUESTS);
     expect(await queue.enter("/other").turn).toBe("send");
     for (const place of sent.slice(0, 1_000)) place.answered();
     for (const place of sent.slice(1_000, 2_000)) place.leave();
     await new Promise(setImmediate);
-    expect(sent.length - before).toBeGreaterThan(2_000 - 2 * regionRequests);
+    expect(sent.length - before).toBeGreaterThan(2_000 - 2 * REGION_REQUESTS);
   });
 });
 
@@ -218,27 +224,26 @@ describe("a place at the region", () => {
     };
     return { places, turns, probed };
   }
-  const { regionRequests } = LOCAL_LIMITS;
 
   test("is free again once the process has done what it could, however long the origin takes", async () => {
-    const { turns, probed } = fill(3 * regionRequests);
+    const { turns, probed } = fill(3 * REGION_REQUESTS);
     await probed(true);
-    expect(turns).toHaveLength(2 * regionRequests);
+    expect(turns).toHaveLength(2 * REGION_REQUESTS);
     await probed(true);
-    expect(turns).toHaveLength(3 * regionRequests);
+    expect(turns).toHaveLength(3 * REGION_REQUESTS);
   });
 
   test("is not free because its client has left", async () => {
-    const { places, turns, probed } = fill(regionRequests + 1);
-    for (const place of places.slice(0, regionRequests)) place.leave();
+    const { places, turns, probed } = fill(REGION_REQUESTS + 1);
+    for (const place of places.slice(0, REGION_REQUESTS)) place.leave();
     await new Promise(setImmediate);
-    expect(turns).toHaveLength(regionRequests);
+    expect(turns).toHaveLength(REGION_REQUESTS);
     await probed(true);
-    expect(turns).toHaveLength(regionRequests + 1);
+    expect(turns).toHaveLength(REGION_REQUESTS + 1);
   });
 
   test("is not waited for if the process does not answer", async () => {
-    const { turns, probed } = fill(regionRequests + 1);
+    const { turns, probed } = fill(REGION_REQUESTS + 1);
     await probed(false);
     expect(turns.at(-1)).toBe("silent");
   });

@@ -3,9 +3,10 @@
 
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../../../config/runtime/units.ts";
-import { LOCAL_LIMITS } from "../../../../../control-plane/tools/local/limits.ts";
 import {
   type Occurrence,
+  RESTARTS_IN_A_ROW,
+  SETTLED_AFTER_MILLIS,
   type Supervision,
   supervise,
 } from "../../../../../control-plane/tools/local/supervision/restart-policy.ts";
@@ -57,19 +58,19 @@ describe("a process", () => {
   test("that exits repeatedly is restarted after pauses that double, and then no longer", () => {
     let state = supervise({ kind: "stopped" }, "start-wanted", NOW);
     const pauses: number[] = [];
-    for (let loss = 0; loss < LOCAL_LIMITS.restartsInARow; loss++) {
+    for (let loss = 0; loss < RESTARTS_IN_A_ROW; loss++) {
       state = supervise(supervise(state, "started", NOW), "lost", millis(NOW + 10));
       if (state.kind !== "waiting") throw new Error(`given up after ${loss} losses`);
       pauses.push(state.pause);
       state = supervise(state, "due", NOW);
     }
     expect(pauses).toEqual([500, 1000, 2000, 4000, 8000]);
-    expect(supervise(state, "lost", NOW)).toEqual({ kind: "failed", losses: LOCAL_LIMITS.restartsInARow + 1 });
+    expect(supervise(state, "lost", NOW)).toEqual({ kind: "failed", losses: RESTARTS_IN_A_ROW + 1 });
   });
 
   test.each([
-    ["just settled", LOCAL_LIMITS.settledAfterMillis, 1],
-    ["not settled yet", LOCAL_LIMITS.settledAfterMillis - 1, 4],
+    ["just settled", SETTLED_AFTER_MILLIS, 1],
+    ["not settled yet", SETTLED_AFTER_MILLIS - 1, 4],
   ])("that ran and had %s counts its losses accordingly", (_, ran, losses) => {
     const running: Supervision = { kind: "running", losses: 3, since: NOW };
     expect(supervise(running, "lost", millis(NOW + ran))).toMatchObject({ kind: "waiting", losses });

@@ -2,11 +2,13 @@
 
 import { describe, expect, test } from "vitest";
 import { logLine } from "../../../../../config/runtime/log-line.ts";
-import { LOCAL_LIMITS } from "../../../../../control-plane/tools/local/limits.ts";
 import {
   failoverNews,
   originNews,
+  REPEATED_LINE_MILLIS,
+  REPEATED_LINES,
   Repetition,
+  SCREEN_LINE_CHARACTERS,
   screenText,
   stallNews,
   storageNews,
@@ -49,7 +51,7 @@ describe("a line of a region's runtime", () => {
       screenText({ level: "error", message: logLine("a shard failed to answer", { requestId: "a1", fault }) }),
     ).toBe("a shard failed to answer: TypeError: x is not a function");
     const long = screenText({ level: "error", message: "x".repeat(5000) });
-    expect(long).toHaveLength(LOCAL_LIMITS.screenLineCharacters);
+    expect(long).toHaveLength(SCREEN_LINE_CHARACTERS);
   });
 });
 
@@ -136,7 +138,7 @@ test("a request that another origin answered is reported with both names", () =>
 describe("a repeated line", () => {
   test("is printed once in a while, other lines at any time", () => {
     const said = new Repetition();
-    const later = LOCAL_LIMITS.repeatedLineMillis;
+    const later = REPEATED_LINE_MILLIS;
     expect([
       said.isNews("a", 0),
       said.isNews("a", later - 1),
@@ -147,9 +149,9 @@ describe("a repeated line", () => {
 
   test("is not printed beyond a number of different ones, which bounds memory", () => {
     const said = new Repetition();
-    for (let index = 0; index < LOCAL_LIMITS.repeatedLines; index++) expect(said.isNews(`${index}`, 0)).toBe(true);
+    for (let index = 0; index < REPEATED_LINES; index++) expect(said.isNews(`${index}`, 0)).toBe(true);
     expect(said.isNews("one more", 1)).toBe(false);
-    expect(said.isNews("one more", LOCAL_LIMITS.repeatedLineMillis)).toBe(true);
+    expect(said.isNews("one more", REPEATED_LINE_MILLIS)).toBe(true);
   });
 });
 

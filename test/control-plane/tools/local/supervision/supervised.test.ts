@@ -1,8 +1,11 @@
 // The supervisor with a child that tests can make exit: when it is restarted, and what is reported.
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { LOCAL_LIMITS } from "../../../../../control-plane/tools/local/limits.ts";
 import type { SupervisionNews } from "../../../../../control-plane/tools/local/supervision/restart-policy.ts";
+import {
+  RESTART_PAUSE_MILLIS,
+  RESTARTS_IN_A_ROW,
+} from "../../../../../control-plane/tools/local/supervision/restart-policy.ts";
 import { type Child, Supervised } from "../../../../../control-plane/tools/local/supervision/supervised.node.ts";
 
 class FakeChild implements Child {
@@ -37,14 +40,11 @@ afterEach(() => {
 test("a child that exits is restarted after its pause, and not before", async () => {
   supervised.lost("killed");
   expect(supervised.state).toBe("waiting");
-  await vi.advanceTimersByTimeAsync(LOCAL_LIMITS.restartPauseMillis - 1);
+  await vi.advanceTimersByTimeAsync(RESTART_PAUSE_MILLIS - 1);
   expect(child.starts).toBe(1);
   await vi.advanceTimersByTimeAsync(1);
   expect([child.starts, supervised.state]).toEqual([2, "running"]);
-  expect(news).toEqual([
-    { kind: "lost", why: "killed", pause: LOCAL_LIMITS.restartPauseMillis },
-    { kind: "restarted" },
-  ]);
+  expect(news).toEqual([{ kind: "lost", why: "killed", pause: RESTART_PAUSE_MILLIS }, { kind: "restarted" }]);
 });
 
 test("a child that its user stopped is not restarted", async () => {
@@ -75,9 +75,9 @@ test("a child that never starts again fails with its own message, after a clean-
   supervised.lost("killed");
   await vi.runAllTimersAsync();
   expect(supervised.state).toBe("failed");
-  expect(child.starts).toBe(1 + LOCAL_LIMITS.restartsInARow);
-  expect(child.stops).toBe(LOCAL_LIMITS.restartsInARow);
-  expect(news.at(-1)).toEqual({ kind: "failed", why: "no memory", losses: LOCAL_LIMITS.restartsInARow + 1 });
+  expect(child.starts).toBe(1 + RESTARTS_IN_A_ROW);
+  expect(child.stops).toBe(RESTARTS_IN_A_ROW);
+  expect(news.at(-1)).toEqual({ kind: "failed", why: "no memory", losses: RESTARTS_IN_A_ROW + 1 });
   child.fault = undefined;
   await supervised.start();
   expect(supervised.state).toBe("running");
