@@ -11,7 +11,7 @@ import type { CancelSignal, OriginPorts } from "./ports.ts";
 import { type SlotOutcome, Slots } from "./slots.ts";
 
 /** Requests that wait for a connection: as many as a shard has flights. */
-const CONNECTION_QUEUE = 4_096;
+export const CONNECTION_QUEUE = 4_096;
 /** The pause before the platform's limit is measured again, which doubles up to the second value. */
 export const MEASURE_AGAIN_MILLIS = 1_000;
 const MEASURE_AGAIN_MOST_MILLIS = 600_000;

@@ -2,12 +2,18 @@
 // tolerates the fault (a failing origin, a lost node). Each message has its own rate limit. So a fault in every request
 // costs little and hides no other.
 
-import { LIMITS } from "../limits.ts";
 import { type LogDetails, logLine } from "./log-line.ts";
 import { type Bucket, takeFrom } from "./token-bucket.ts";
 import { epochMillis } from "./units.ts";
 
-const RATE = { burst: LIMITS.logBurst, perSecond: LIMITS.logLinesPerSecond };
+/**
+ * Lines with the same message that an isolate may log at once, and then per second. Logging every request would cost
+ * more than serving it.
+ */
+export const LOG_BURST = 20;
+export const LOG_LINES_PER_SECOND = 1;
+
+const RATE = { burst: LOG_BURST, perSecond: LOG_LINES_PER_SECOND };
 /** By message, and messages are constants of the code. */
 const said = new Map<string, { readonly bucket: Bucket; readonly omitted: number }>();
 

@@ -2,8 +2,11 @@
 // and cookies. Clients choose these texts, so their number and length are limited. Beyond that, a call costs what it
 // would cost without this file.
 
-import { LIMITS } from "../limits.ts";
 import { ownCopy } from "./own-copy.ts";
+
+/** Texts that a memoized function remembers, and their length: more names than a site's visitors send, in 100 KB. */
+export const MEMOIZED_TEXTS = 512;
+export const MEMOIZED_CHARACTERS = 64;
 
 /** `derive`, called once for each text. All callers share its results, which must not be changed. */
 export function memoized<Result extends NonNullable<unknown>>(
@@ -11,10 +14,10 @@ export function memoized<Result extends NonNullable<unknown>>(
 ): (text: string) => Result {
   const results = new Map<string, Result>();
   return (text) => {
-    if (text.length > LIMITS.memoizedCharacters) return derive(text);
+    if (text.length > MEMOIZED_CHARACTERS) return derive(text);
     const known = results.get(text);
     if (known !== undefined) return known;
-    if (results.size >= LIMITS.memoizedTexts) results.clear();
+    if (results.size >= MEMOIZED_TEXTS) results.clear();
     const own = ownCopy(text);
     const result = derive(own);
     results.set(own, result);

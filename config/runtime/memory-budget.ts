@@ -17,14 +17,17 @@
 import { LIMITS } from "../limits.ts";
 import { type Bytes, bytes, MiB } from "./units.ts";
 
+/** How the budget is divided besides its fixed shares. Stored responses get most, because they save origin requests. */
+const MEMORY_PARTS = { entries: 5 / 8, flights: 2 / 8, encoders: 1 / 8 };
+
 /** The bytes that each part may hold; together `memoryMiB`. */
-export type MemoryShares = Readonly<Record<keyof typeof LIMITS.memoryFixed | keyof typeof LIMITS.memoryParts, Bytes>>;
+export type MemoryShares = Readonly<Record<keyof typeof LIMITS.memoryFixed | keyof typeof MEMORY_PARTS, Bytes>>;
 
 /** Divides a budget: the fixed shares come first, and the others divide the rest. */
 export function sharesOf(memoryMiB: number): MemoryShares {
   const { purges, copies, leases, rates, shards } = LIMITS.memoryFixed;
   const rest = memoryMiB * MiB - purges - copies - leases - rates - shards;
-  const { entries, flights, encoders } = LIMITS.memoryParts;
+  const { entries, flights, encoders } = MEMORY_PARTS;
   return {
     entries: bytes(rest * entries),
     flights: bytes(rest * flights),

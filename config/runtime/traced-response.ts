@@ -9,7 +9,7 @@ export interface TracedResponse {
   /** Who answered: an edge its client, a shard an edge, or a shield another shard. */
   readonly tier: "edge" | "shard" | "shield";
   readonly method: string;
-  /** Normalized, and shortened to `LIMITS.tracedCharacters` at most. */
+  /** Normalized, and shortened to `TRACED_CHARACTERS` at most. */
   readonly url: string;
   readonly route: string;
   readonly status: number;

@@ -5,14 +5,22 @@
 import * as z from "zod";
 import { LIMITS } from "../limits.ts";
 import { KEY_ID } from "../runtime/spelling/signed-url.ts";
+import { KiB } from "../runtime/units.ts";
 import { parseIpNetwork } from "../runtime/world/ip-network.ts";
 import { whyNotAnswered, whyNotSent, whyNotTaken } from "./action-fields.ts";
 import { cookieName, countryCode, distinctFields, fieldName, fieldNameUnless, rule, secretName } from "./rules.ts";
 
+/** Redirects of paths in one route: all pages of a site that has moved. They are looked up, not tried in turn. */
+export const REDIRECT_PATHS = 20_000;
+/** Characters of a field value that an action sets: what common servers accept in one line, with a margin. */
+export const ACTION_VALUE_CHARACTERS = 1_024;
+/** One custom error page. It is part of the configuration, so images stay outside. */
+export const ERROR_PAGE_CHARACTERS = 16 * KiB;
+
 const fieldValue = z
   .string()
   .regex(/^(?:[\x21-\x7e](?:[\x20-\x7e\t]*[\x21-\x7e])?)?$/, "visible ASCII without a line break or blanks at its ends")
-  .max(LIMITS.actionValueCharacters);
+  .max(ACTION_VALUE_CHARACTERS);
 const list = <Item extends z.ZodType>(item: Item) => z.array(item).min(1).max(LIMITS.actionRules);
 const status = z.int().min(100).max(599);
 /** Fields by name, each with its value. */
@@ -100,7 +108,7 @@ export const actionsSchema = z.strictObject({
       /** How long a visitor may be idle before it has to wait again. */
       minutes: z.int().min(1).max(1_440).default(15),
       /** An HTML page; `{{wait}}` becomes "40 seconds" or "12 minutes". */
-      page: z.string().min(1).max(LIMITS.errorPageCharacters).optional(),
+      page: z.string().min(1).max(ERROR_PAGE_CHARACTERS).optional(),
     })
     .optional(),
   /** Redirects, answered by the edge without asking the origin. */
@@ -137,7 +145,7 @@ export const actionsSchema = z.strictObject({
             .superRefine(leadsAway),
         )
         .min(1)
-        .max(LIMITS.redirectPaths)
+        .max(REDIRECT_PATHS)
         .optional(),
     })
     .optional(),
@@ -192,15 +200,15 @@ export const actionsSchema = z.strictObject({
   jwt: z
     .strictObject({
       /** Who issues the tokens: their `iss`. */
-      issuer: z.string().min(1).max(LIMITS.actionValueCharacters),
+      issuer: z.string().min(1).max(ACTION_VALUE_CHARACTERS),
       /** For whom: their `aud`. */
-      audience: z.string().min(1).max(LIMITS.actionValueCharacters),
+      audience: z.string().min(1).max(ACTION_VALUE_CHARACTERS),
       /** The URL of the issuer's public keys (RFC 7517). */
-      keys: z.url({ protocol: /^https?$/ }).max(LIMITS.actionValueCharacters),
+      keys: z.url({ protocol: /^https?$/ }).max(ACTION_VALUE_CHARACTERS),
       /** The cookie that has the token; by default it is in `Authorization: Bearer`. */
       cookie: cookieName.optional(),
       /** Claims that a token must have, each with the values that are accepted. */
-      claims: z.record(z.string().min(1).max(128), list(z.string().max(LIMITS.actionValueCharacters))).optional(),
+      claims: z.record(z.string().min(1).max(128), list(z.string().max(ACTION_VALUE_CHARACTERS))).optional(),
     })
     .optional(),
   /** Another path for the origin; the first that matches. Keys and purges use the client's path. */
@@ -231,7 +239,7 @@ export const actionsSchema = z.strictObject({
         .regex(/^[a-z]+\/[a-z0-9.+-]+(?:;.*)?$/, 'a media type, such as "text/html; charset=utf-8"')
         .default("text/html; charset=utf-8"),
       /** The page. */
-      body: z.string().min(1).max(LIMITS.errorPageCharacters),
+      body: z.string().min(1).max(ERROR_PAGE_CHARACTERS),
     }),
   )
     .superRefine((pages, context) => {

@@ -8,13 +8,16 @@ import { LIMITS } from "../limits.ts";
 import { whyReserved } from "./reserved-fields.ts";
 import { cookieName, countryCode, distinctFields, fieldNameUnless, name, rule } from "./rules.ts";
 
+/** A pattern of a route's conditions: longer than the texts by which programs name themselves. */
+export const CONDITION_CHARACTERS = 256;
+
 /** Classes of devices, by a client's own fields (edge/request/device.ts). */
 export const DEVICES = ["mobile", "tablet", "desktop", "bot"] as const;
 
 const pattern = z
   .string()
   .min(1)
-  .max(LIMITS.conditionCharacters)
+  .max(CONDITION_CHARACTERS)
   .regex(/^\*?[^*]*\*?$/, 'a text with a "*" at its beginning or end at most, such as "*GPTBot*"');
 const patterns = z.array(pattern).min(1).max(LIMITS.actionRules);
 

@@ -1,7 +1,9 @@
 // Who may use the control API: the scopes of its tokens, and whom Cloudflare Access lets in without one.
 
 import * as z from "zod";
-import { LIMITS } from "../limits.ts";
+
+/** Grants in `controlAccess`: each request of a person is compared with them. */
+export const ACCESS_GRANTS = 256;
 
 /**
  * `purge`: purge, read receipts (only those within its limits, if it has some) and warm URLs; `prefetch`: warm URLs;
@@ -27,5 +29,5 @@ export const controlAccessSchema = z.strictObject({
       }),
     )
     .min(1)
-    .max(LIMITS.accessGrants),
+    .max(ACCESS_GRANTS),
 });

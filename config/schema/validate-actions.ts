@@ -2,11 +2,14 @@
 // request: on a cached `forward: "key"` route an action may add only a constant or a part of the key to the origin's
 // request.
 
-import { LIMITS } from "../limits.ts";
+import { KiB } from "../runtime/units.ts";
 import { originGroup } from "./origin-group.ts";
 import { readsAs } from "./reserved-fields.ts";
 import { placesOf, type Report } from "./rules.ts";
 import type { Config, Route } from "./schema.ts";
+
+/** All custom error pages together: every isolate has them in memory, as part of the configuration. */
+export const ERROR_PAGES_CHARACTERS = 128 * KiB;
 
 /** Reports all faults of one route's actions. */
 export function checkActions(route: Route, config: Config, report: Report): void {
@@ -65,9 +68,6 @@ export function checkErrorPagesTogether({ routes }: Config, report: Report): voi
   const total = routes
     .flatMap(({ actions }) => actions?.errorPages ?? [])
     .reduce((sum, { body }) => sum + body.length, 0);
-  if (total <= LIMITS.errorPagesCharacters) return;
-  report(
-    `have error pages of ${total} characters in total; at most ${LIMITS.errorPagesCharacters} are allowed`,
-    "routes",
-  );
+  if (total <= ERROR_PAGES_CHARACTERS) return;
+  report(`have error pages of ${total} characters in total; at most ${ERROR_PAGES_CHARACTERS} are allowed`, "routes");
 }

@@ -3,7 +3,11 @@
 // file must not fit in one place and fail in another.
 
 import { LIMITS } from "../limits.ts";
+import { MiB } from "../runtime/units.ts";
 import type { Config } from "../schema/schema.ts";
+
+/** Routes and origins as JSON with their defaults: 10,000 redirects with two paths of 120 bytes, and 256 routes. */
+export const SETTINGS_BYTES = 3 * MiB;
 
 /** The length of a text in UTF-8. */
 export function utf8Length(text: string): number {
@@ -18,13 +22,13 @@ export function utf8Length(text: string): number {
 
 /** The sentence for routes and origins of this size, which is beyond the limit. */
 export const tooLarge = (bytes: number): string =>
-  `routes and origins may have ${LIMITS.settingsBytes} bytes as JSON with their defaults, but have ${bytes}: ` +
+  `routes and origins may have ${SETTINGS_BYTES} bytes as JSON with their defaults, but have ${bytes}: ` +
   "replace redirects by patterns, or leave the rarest to the origin";
 
 /** Why valid routes and origins cannot be a version; undefined if they can. */
 export function whyTooLarge({ origins, routes }: Pick<Config, "origins" | "routes">): string | undefined {
   const bytes = utf8Length(JSON.stringify({ origins, routes }));
-  return bytes > LIMITS.settingsBytes ? tooLarge(bytes) : undefined;
+  return bytes > SETTINGS_BYTES ? tooLarge(bytes) : undefined;
 }
 
 /** Whether release 0.3.0 started with these routes. It limited each list, but not their size. */

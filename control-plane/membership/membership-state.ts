@@ -2,8 +2,7 @@
 // configuration, and tokens. A hub derives it from all events that its vector covers. So if one of two hubs covers an
 // event but no longer has its fact, the fact is void, even if the other hub still has it.
 
-import { LIMITS } from "../../config/limits.ts";
-import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis, MiB } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { VersionId } from "../../config/version/version.ts";
 import type {
@@ -20,6 +19,10 @@ import { isLater, newestFirst } from "../purge/log-order.ts";
 import { covers, formatDot, type HubId, type Vector } from "../purge/vector.ts";
 import { replacedHubs } from "./membership.ts";
 import { tokenEventsInEffect } from "./tokens.ts";
+
+/** Versions that hubs keep besides those in use, and their characters together: a hub has all of them in memory. */
+export const VERSIONS_KEPT = 6;
+export const VERSIONS_KEPT_CHARACTERS = 6 * MiB;
 
 export interface MembershipState {
   readonly events: readonly MembershipEvent[];
@@ -81,9 +84,9 @@ function withoutOldVersions(events: readonly MembershipEvent[]): readonly Member
   const used = decisions.flatMap((decision) => decision?.version ?? []);
   const kept = new Set([...used, ...used.map((id) => versions.get(id)?.replaces)]);
   let characters = 0;
-  for (const [id, { settings }] of [...versions].slice(-LIMITS.versionsKept).reverse()) {
+  for (const [id, { settings }] of [...versions].slice(-VERSIONS_KEPT).reverse()) {
     characters += settings.length;
-    if (characters <= LIMITS.versionsKeptCharacters) kept.add(id);
+    if (characters <= VERSIONS_KEPT_CHARACTERS) kept.add(id);
   }
   return events.filter((event) => event.kind !== "version" || kept.has(formatDot(event.dot)));
 }

@@ -1,7 +1,6 @@
 // What people can see of the requests to a region's shards in this isolate: whether somebody listens, and the last
 // responses, which can be looked up by their request ids. No bodies and nothing about clients is kept.
 
-import { LIMITS } from "../../config/limits.ts";
 import type { TailWatch } from "../../config/runtime/metrics/tail.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { RecentResponses, type TracedResponse } from "../../config/runtime/traced-response.ts";
@@ -10,6 +9,8 @@ import { ageAt } from "../http/terms.ts";
 import { causeOf } from "../observe/cause.ts";
 import type { TierRequest, TierResponse } from "../tier/tier.ts";
 
+/** Characters of a URL, and of a member of Cache-Status. */
+export const TRACED_CHARACTERS = 512;
 /** Responses that an isolate remembers: about 700 bytes each, because the memory is needed for stored responses. */
 export const TRACED_HITS = 128;
 const TRACED_OTHERS = 256;
@@ -65,4 +66,4 @@ export class Observed {
 }
 
 const short = (text: string): string =>
-  text.length <= LIMITS.tracedCharacters ? text : ownCopy(text.slice(0, LIMITS.tracedCharacters));
+  text.length <= TRACED_CHARACTERS ? text : ownCopy(text.slice(0, TRACED_CHARACTERS));

@@ -57,7 +57,7 @@ export const REQUEST_BYTES = 32 * KiB;
  * How long after a shard has given a response to another one a change is sent twice. Both have heard of the change by
  * then, or one has not answered in time (`forgetTimeoutMillis`).
  */
-const JUST_READ_MILLIS = 2_000;
+export const JUST_READ_MILLIS = 2_000;
 
 export interface ShardPorts
   extends Omit<FillPorts, "finished" | "learned" | "large" | "wholeUpTo">,

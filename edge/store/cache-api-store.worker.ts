@@ -19,7 +19,7 @@ import { type Seal, sealed, sealedSize, sealOf, unsealed } from "./record-seal.w
 import { StoreHealth } from "./store-health.ts";
 
 /** The largest record, with its head. It is decrypted in one piece. */
-const STORE_RECORD_BYTES = 3 * MiB;
+export const STORE_RECORD_BYTES = 3 * MiB;
 /** Records that an isolate is reading, within the flights' share, and as much for writes. Others are skipped. */
 export const STORE_TRANSIT_BYTES = 8 * MiB;
 /** What a call takes of that besides its record, which limits the calls to about 500. */

@@ -9,7 +9,7 @@
 
 import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { LIMITS } from "../../config/limits.ts";
+import { EDGE_QUIET_MILLIS } from "../../config/runtime/metrics/pace.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Load, Measured, Ratios } from "../../control-plane/tools/cli/cost/ratios.ts";
 import { Chance } from "../sim/chance.ts";
@@ -24,8 +24,8 @@ const ISOLATES = 200;
 /** 3.17 requests a second are 100 million a month for three regions with four shards each. */
 const RATES = [0.317, 3.17, 30];
 const HITS = [0.4, 0.8, 0.95];
-/** Until edges send the counts of requests that came before: `edgeQuietMillis` and a page. */
-const STEADY_AFTER = LIMITS.edgeQuietMillis + 2_000;
+/** Until edges send the counts of requests that came before: `EDGE_QUIET_MILLIS` and a page. */
+const STEADY_AFTER = EDGE_QUIET_MILLIS + 2_000;
 
 /** What a thousand client requests cause under a load, over at least ten seconds and about 5,000 requests. */
 export async function measure(start: StartIsolate, { regions, perShard, hits }: Load): Promise<Ratios> {

@@ -5,6 +5,11 @@ import { LIMITS } from "../../config/limits.ts";
 import { TOKEN_LIMITS } from "../../config/runtime/json-web-token.worker.ts";
 import { TEXT_FILE_BYTES } from "../../config/runtime/read-text.node.ts";
 import { KiB, MiB } from "../../config/runtime/units.ts";
+import { ACTION_VALUE_CHARACTERS, ERROR_PAGE_CHARACTERS, REDIRECT_PATHS } from "../../config/schema/action-schema.ts";
+import { CONDITION_CHARACTERS } from "../../config/schema/conditions.ts";
+import { ACCESS_GRANTS } from "../../config/schema/control-access.ts";
+import { ERROR_PAGES_CHARACTERS } from "../../config/schema/validate-actions.ts";
+import { SETTINGS_BYTES } from "../../config/version/size.ts";
 import { MOST_API_TOKENS } from "../../control-plane/api/access/access.ts";
 import {
   CREATED_TOKEN_LIMITS,
@@ -32,6 +37,7 @@ import { AUDIT_ENTRIES } from "../../control-plane/hub/log/log.worker.ts";
 import { OWED_BURST, OWED_PER_SECOND } from "../../control-plane/hub/owed-changes.ts";
 import { ROLLOUT_LIMITS } from "../../control-plane/hub/rollout/limits.ts";
 import { LIST_LIMITS } from "../../control-plane/lists/limits.ts";
+import { VERSIONS_KEPT, VERSIONS_KEPT_CHARACTERS } from "../../control-plane/membership/membership-state.ts";
 import { TAIL_LINES_PER_SECOND } from "../../control-plane/meter/tail-buffer.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { SCOPE_DEPTH } from "../../control-plane/purge/purge-target.ts";
@@ -270,24 +276,24 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
   ],
   Configuration: [
     ["Rules in one list of an action or a condition", count(LIMITS.actionRules), "The configuration is invalid."],
-    ["Pattern of a condition", characters(LIMITS.conditionCharacters), "The configuration is invalid."],
-    ["Field value that an action sets", characters(LIMITS.actionValueCharacters), "The configuration is invalid."],
+    ["Pattern of a condition", characters(CONDITION_CHARACTERS), "The configuration is invalid."],
+    ["Field value that an action sets", characters(ACTION_VALUE_CHARACTERS), "The configuration is invalid."],
     [
       "Error pages",
-      `${characters(LIMITS.errorPageCharacters)} each, ${count(LIMITS.errorPagesCharacters)} together`,
+      `${characters(ERROR_PAGE_CHARACTERS)} each, ${count(ERROR_PAGES_CHARACTERS)} together`,
       "The configuration is invalid.",
     ],
     ["`backups` of an origin", count(LIMITS.originBackups), "The configuration is invalid."],
-    ["Grants in `controlAccess`", count(LIMITS.accessGrants), "The configuration is invalid."],
-    ["Redirects of paths in one route", count(LIMITS.redirectPaths), "The configuration is invalid."],
+    ["Grants in `controlAccess`", count(ACCESS_GRANTS), "The configuration is invalid."],
+    ["Redirects of paths in one route", count(REDIRECT_PATHS), "The configuration is invalid."],
     [
       "Routes and origins, as JSON with their defaults",
-      `${count(LIMITS.settingsBytes)} bytes`,
+      `${count(SETTINGS_BYTES)} bytes`,
       "The configuration is refused: at a start, a deployment and `meridian config apply`.",
     ],
     [
       "Versions that hubs keep, besides those in use",
-      `${count(LIMITS.versionsKept)}, with ${characters(LIMITS.versionsKeptCharacters)} together`,
+      `${count(VERSIONS_KEPT)}, with ${characters(VERSIONS_KEPT_CHARACTERS)} together`,
       "The oldest is dropped.",
     ],
     [

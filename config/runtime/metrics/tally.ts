@@ -23,6 +23,15 @@ import {
 import type { TailWatch } from "./tail.ts";
 import { mergeTops, type Tops, takeTops } from "./tops.ts";
 
+/** Responses of edges that wait in a tally, of each kind (5xx, 4xx, others). Together they add 20 KB to a push. */
+export const TALLIED_RESPONSES = 16;
+/** Characters of a label's value: names in the configuration are shorter. */
+export const METRIC_LABEL_CHARACTERS = 64;
+/** Series in one isolate's push: nine regions' routes and outcomes that occur in practice. */
+export const TALLY_SERIES = 1_024;
+/** Edges whose last push a shard's isolate remembers; the least recent is forgotten first. */
+const TALLY_SOURCES = 4_096;
+
 /** One metric with one set of label values: the name, then the values in the catalogue's order, separated by `|`. */
 export type SeriesKey = string;
 
@@ -109,7 +118,7 @@ function labelValue(label: Label, value: string): string {
     const allowed: readonly string[] = LABEL_VALUES[label as keyof typeof LABEL_VALUES];
     return allowed.includes(value) ? value : "other";
   }
-  const short = value.slice(0, LIMITS.metricLabelCharacters);
+  const short = value.slice(0, METRIC_LABEL_CHARACTERS);
   return /[^\w .:/*-]/.test(short) ? short.replace(/[^\w .:/*-]/g, "_") : short;
 }
 
@@ -137,7 +146,7 @@ export class Tally {
   /** What was requested most since the last push. */
   readonly tops: Tops = {};
   /** Responses of edges that wait for a push. They cause none of their own. */
-  readonly responses = RecentResponses.byStatus(LIMITS.talliedResponses);
+  readonly responses = RecentResponses.byStatus(TALLIED_RESPONSES);
   readonly #counters = new Map<SeriesKey, number>();
   readonly #distributions = new Map<SeriesKey, { readonly buckets: number[]; sum: number }>();
   readonly #gauges = new Map<SeriesKey, number>();
@@ -191,7 +200,7 @@ export class Tally {
    * third as many responses and names of each list of `tops`. Undefined if there is nothing, or if an unacknowledged
    * push went to another recipient, which alone can recognize it. Confirm it with `acknowledge`.
    */
-  takeDeltas(to: Recipient = "meter", most: number = LIMITS.tallySeries + 1): MeterPush | undefined {
+  takeDeltas(to: Recipient = "meter", most: number = TALLY_SERIES + 1): MeterPush | undefined {
     if (this.#unacknowledged !== undefined)
       return this.#unacknowledged.to === to ? this.#unacknowledged.push : undefined;
     if (!this.dirty) return undefined;
@@ -236,7 +245,7 @@ export class Tally {
    */
   add({ source, sequence, deltas, tops = {}, responses = [] }: MeterPush): void {
     if (sequence <= (this.#added.get(source) ?? 0)) return;
-    setLatest(this.#added, source, sequence, LIMITS.tallySources);
+    setLatest(this.#added, source, sequence, TALLY_SOURCES);
     mergeTops(this.tops, tops, LIMITS.topNames);
     for (const response of responses) this.responses.add(response);
     for (const [key, by] of Object.entries(deltas.counters)) {
@@ -255,7 +264,7 @@ export class Tally {
 
   // Whether there is room for one more series. If not, the update is dropped, and one extra series counts the drops.
   #admits(): boolean {
-    if (this.#counters.size + this.#distributions.size + this.#gauges.size < LIMITS.tallySeries) return true;
+    if (this.#counters.size + this.#distributions.size + this.#gauges.size < TALLY_SERIES) return true;
     const key = seriesKey("meridian_metric_updates_dropped_total", {});
     this.#counters.set(key, (this.#counters.get(key) ?? 0) + 1);
     return false;

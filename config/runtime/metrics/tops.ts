@@ -4,7 +4,10 @@
 // `requests + before`. Lists are plain data, because they travel with counts from edges through shards to meters
 // (tally.ts), and each of them adds them up in the same way.
 
-import { LIMITS } from "../../limits.ts";
+/** Characters of a name; longer ones count as one if they begin alike. */
+export const TOP_NAME_CHARACTERS = 192;
+/** Causes that are counted for one name; a new one replaces the rarest. */
+export const TOP_CAUSES = 8;
 
 /** What was counted under one name. */
 export interface TopCounts {
@@ -35,7 +38,7 @@ const weightOf = ({ requests, before }: TopCounts): number => requests + before;
 export function addTop(tops: GrowingTops, list: TopList, name: string, counts: TopCounts, most: number): void {
   const names = tops[list] ?? {};
   tops[list] = names;
-  const key = name.slice(0, LIMITS.topNameCharacters).replace(/[^ -~]/g, "_");
+  const key = name.slice(0, TOP_NAME_CHARACTERS).replace(/[^ -~]/g, "_");
   const known = Object.hasOwn(names, key) ? names[key] : undefined;
   let before = known?.before ?? 0;
   if (known === undefined && Object.keys(names).length >= most) {
@@ -63,7 +66,7 @@ function sumOf(causes: TopCounts["causes"], more: TopCounts["causes"]): TopCount
   const sum: Record<string, number> = { ...causes };
   for (const [cause, count] of Object.entries(more)) {
     let before = sum[cause];
-    if (before === undefined && Object.keys(sum).length >= LIMITS.topCauses) {
+    if (before === undefined && Object.keys(sum).length >= TOP_CAUSES) {
       const [rarest, rarestCount] = Object.entries(sum).reduce((least, one) => (one[1] < least[1] ? one : least));
       before = rarestCount;
       delete sum[rarest];

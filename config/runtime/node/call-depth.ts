@@ -11,6 +11,8 @@ import { isTooDeep } from "../object-fault.ts";
 import type { After } from "../timers.ts";
 import { millis } from "../units.ts";
 
+/** Invocations in one chain of calls; the platform refuses the next call (Cloudflare, "Errors and exceptions"). */
+export const PLATFORM_CALL_DEPTH = 16;
 /** The depth of an alarm, and of an edge: each begins a chain. */
 export const FIRST_DEPTH = 1;
 
@@ -57,7 +59,7 @@ export class CallDepth {
       return await this.#whenShallow(call);
     } catch (cause) {
       if (!isTooDeep(cause)) throw cause;
-      this.#depth = LIMITS.platformCallDepth;
+      this.#depth = PLATFORM_CALL_DEPTH;
       if (body === "stream") throw cause;
       return this.#hold(call, FIRST_DEPTH);
     }

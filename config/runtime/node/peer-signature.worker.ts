@@ -7,7 +7,16 @@
 import { LIMITS } from "../../limits.ts";
 import { base64url } from "../digest.worker.ts";
 import { ownCopy } from "../own-copy.ts";
+import { MiB } from "../units.ts";
 import type { RegionId } from "../world/regions.ts";
+
+/**
+ * Nonces that are remembered for twice a signature's maximum age, with 140 bytes each. Beyond it requests are refused,
+ * since a replay must never be accepted.
+ */
+export const PEER_NONCES = 65_536;
+/** A message with a signed digest is read whole for the check: the largest purge set fits, an endless body does not. */
+export const INTERNAL_BODY_BYTES = 16 * MiB;
 
 const FIELD = "meridian-internal-signature";
 /** The version of the signed text; any other is refused, because local processes are started together. */
@@ -113,7 +122,7 @@ export class Nonces {
       if (now - at <= LIMITS.peerSignatureWindowMillis * 2) break;
       this.#seen.delete(old);
     }
-    if (this.#seen.has(nonce) || this.#seen.size >= LIMITS.peerNonces) return false;
+    if (this.#seen.has(nonce) || this.#seen.size >= PEER_NONCES) return false;
     // Otherwise each nonce would keep its message's whole signature in memory.
     this.#seen.set(ownCopy(nonce), now);
     return true;
@@ -169,7 +178,7 @@ export async function verifyPeer(
     return { kind: "peer", request: new Request(request, { headers }) };
   // Our own messages always have a length.
   const length = request.headers.get("content-length") ?? (request.body === null ? 0 : Number.POSITIVE_INFINITY);
-  if (!(Number(length) <= LIMITS.internalBodyBytes)) return refused("too-large");
+  if (!(Number(length) <= INTERNAL_BODY_BYTES)) return refused("too-large");
   const body = await request.arrayBuffer();
   const isEmpty = body.byteLength === 0;
   if ((isEmpty ? EMPTY_DIGEST : await digestOf(body)) !== digest) return refused("forged");

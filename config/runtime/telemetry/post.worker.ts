@@ -10,6 +10,9 @@ import type { After } from "../timers.ts";
 import { retryAfterOf } from "./backoff.ts";
 import type { PartialSuccess } from "./otlp.ts";
 
+/** Redirects of a receiver that one delivery follows. */
+const EXPORT_REDIRECTS = 3;
+
 /**
  * The text compressed with gzip; whole, because not every receiver accepts a body of unknown length. The fastest level
  * takes a fifth of the default one's time. Lines of a log are so similar that the result is only 5 % larger.
@@ -50,7 +53,7 @@ export async function post(
     const response = await fetch(url, { method: "POST", body, headers, signal, redirect: "manual" });
     // Other redirects would turn the request into a GET without the batch.
     const location = [307, 308].includes(response.status) ? response.headers.get("location") : null;
-    if (location === null || redirects === LIMITS.exportRedirects) return response;
+    if (location === null || redirects === EXPORT_REDIRECTS) return response;
     await response.body?.cancel();
     return send(new URL(location, url).href, redirects + 1, signal);
   };

@@ -23,13 +23,15 @@ import { EXAMPLES } from "../examples.ts";
 import { faultsOf, invalidBody, readJson } from "../json-body.ts";
 import { type BodyError, problem, type RefusedCall, refusedFor } from "../problems.ts";
 
+/** The entity tag of an old version that a purge names. */
+const ETAG_CHARACTERS = 256;
 /** Characters of a purge's `reason`, and of an `idempotencyKey`: every hub's log stores both. */
 export const REASON_CHARACTERS = 500;
 export const IDEMPOTENCY_KEY_CHARACTERS = 128;
 
 const etag = z
   .string()
-  .max(LIMITS.etagCharacters)
+  .max(ETAG_CHARACTERS)
   .regex(/^(?:W\/)?"[!#-~]*"$/, 'must be an entity tag with its quotes, "v1" or W/"v1"');
 
 /** Reads an instant in ISO 8601 (UTC) or as an HTTP date (RFC 9110 section 5.6.7); NaN if it is neither. */

@@ -1,12 +1,11 @@
 // The routes under /v1/config. The API validates a version, decides which routes keep what they have stored, and
 // selects the region that tries it first. The hubs do the rest, so a client may disconnect.
 
-import { LIMITS } from "../../../config/limits.ts";
 import { sha256 } from "../../../config/runtime/digest.worker.ts";
 import type { MeterTotals } from "../../../config/runtime/metrics/tally.ts";
 import type { Tops } from "../../../config/runtime/metrics/tops.ts";
 import { migrateSettings } from "../../../config/runtime/stored/applied-settings.ts";
-import { MiB, seconds } from "../../../config/runtime/units.ts";
+import { KiB, MiB, seconds } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { lostCharacters } from "../../../config/schema/lost-characters.ts";
@@ -48,8 +47,10 @@ import {
   versionSchema,
 } from "./schemas.ts";
 
+/** Characters of the largest version that hubs up to release 0.3.0 accept. */
+export const EARLIER_VERSION_CHARACTERS = 128 * KiB;
 /** A request body with routes and origins: the largest version, indented or escaped, and a preview's URLs. */
-const API_SETTINGS_BODY_BYTES = 8 * MiB;
+export const API_SETTINGS_BODY_BYTES = 8 * MiB;
 
 /** Mounts the routes. */
 export function mountRollout(on: Mount): void {
@@ -252,7 +253,7 @@ async function quietRegion(ports: ControlPorts): Promise<RegionId | undefined> {
  * one, and so would not get the purges after it.
  */
 async function refusalOfEarlierHubs(ports: ControlPorts, settings: string): Promise<ApiProblem | undefined> {
-  if (settings.length <= LIMITS.earlierVersionCharacters) return undefined;
+  if (settings.length <= EARLIER_VERSION_CHARACTERS) return undefined;
   const { bodies } = answersIn(await askAll<RolloutState>(ports, ports.hub, { path: "/rollout" }));
   const earlier = bodies.filter(({ versionBytes }) => versionBytes === undefined).map(({ region }) => region);
   if (earlier.length === 0) return undefined;

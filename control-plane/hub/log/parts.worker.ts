@@ -3,7 +3,8 @@
 // a deployment can go back. A text that fits stays in its row, and earlier releases ignore the table and read the
 // stand-in (docs/upgrading.md). Call all methods that write within the transaction of that row.
 
-import { LIMITS } from "../../../config/limits.ts";
+/** The text or value in one row. The platform allows 2 MB, with the row's other columns. */
+export const ROW_BYTES = 1_900_000;
 
 /** Whose text it is: an event's hub and counter, or a name without a dot and a number. */
 export type PartsOwner = readonly [name: string, number: number];
@@ -27,9 +28,9 @@ export class TextParts {
    */
   rowFor(owner: PartsOwner, text: string, standIn: object): string {
     // A code unit takes three bytes at most.
-    if (3 * text.length <= LIMITS.rowBytes) return text;
+    if (3 * text.length <= ROW_BYTES) return text;
     const encoded = new TextEncoder().encode(text);
-    if (encoded.length <= LIMITS.rowBytes) return text;
+    if (encoded.length <= ROW_BYTES) return text;
     this.#write(owner, encoded);
     return `${STAND_IN}${JSON.stringify(standIn).slice(1)}`;
   }
@@ -73,8 +74,8 @@ export class TextParts {
   #write(owner: PartsOwner, encoded: Uint8Array): void {
     // An earlier release may have deleted the row and left its parts.
     this.#sql.exec("DELETE FROM parts WHERE name = ? AND number = ?", ...owner);
-    for (let part = 0; part * LIMITS.rowBytes < encoded.length; part++) {
-      const body = encoded.slice(part * LIMITS.rowBytes, (part + 1) * LIMITS.rowBytes);
+    for (let part = 0; part * ROW_BYTES < encoded.length; part++) {
+      const body = encoded.slice(part * ROW_BYTES, (part + 1) * ROW_BYTES);
       this.#sql.exec("INSERT INTO parts (name, number, part, body) VALUES (?, ?, ?, ?)", ...owner, part, body);
     }
   }

@@ -1,8 +1,7 @@
 // The log of the deployed script: the content of a line, parsing it, and the rate limit for a fault in every request.
 
 import { afterEach, expect, test, vi } from "vitest";
-import { LIMITS } from "../../../config/limits.ts";
-import { log } from "../../../config/runtime/log.worker.ts";
+import { LOG_BURST, LOG_LINES_PER_SECOND, log } from "../../../config/runtime/log.worker.ts";
 import { logLine, readLogLine } from "../../../config/runtime/log-line.ts";
 
 afterEach(() => {
@@ -31,11 +30,11 @@ test("a message that repeats is written at a bounded rate, with the number of om
   vi.useFakeTimers();
   const lines: string[] = [];
   vi.spyOn(console, "warn").mockImplementation((line: string) => lines.push(line));
-  for (let count = 0; count < LIMITS.logBurst + 5; count++) log("warn", "a frequent fault");
-  expect(lines).toHaveLength(LIMITS.logBurst);
+  for (let count = 0; count < LOG_BURST + 5; count++) log("warn", "a frequent fault");
+  expect(lines).toHaveLength(LOG_BURST);
   log("warn", "another fault");
   expect(readLogLine(lines.at(-1) ?? "")).toEqual({ message: "another fault" });
-  vi.advanceTimersByTime(1000 / LIMITS.logLinesPerSecond);
+  vi.advanceTimersByTime(1000 / LOG_LINES_PER_SECOND);
   log("warn", "a frequent fault");
   log("warn", "a frequent fault");
   expect(readLogLine(lines.at(-1) ?? "")).toEqual({ message: "a frequent fault", omitted: 5 });

@@ -1,8 +1,7 @@
 // A memoized function answers like the plain one, and what it remembers is limited.
 
 import { expect, test } from "vitest";
-import { LIMITS } from "../../../config/limits.ts";
-import { memoized } from "../../../config/runtime/memoized.ts";
+import { MEMOIZED_CHARACTERS, MEMOIZED_TEXTS, memoized } from "../../../config/runtime/memoized.ts";
 
 function counted(): { readonly lengthOf: (text: string) => number; readonly calls: string[] } {
   const calls: string[] = [];
@@ -20,8 +19,8 @@ test("each text is derived once", () => {
 });
 
 test.each([
-  [LIMITS.memoizedCharacters, 1],
-  [LIMITS.memoizedCharacters + 1, 2],
+  [MEMOIZED_CHARACTERS, 1],
+  [MEMOIZED_CHARACTERS + 1, 2],
 ])("two calls with a text of %d characters derive it %d times", (length, times) => {
   const { lengthOf, calls } = counted();
   expect(["x".repeat(length), "x".repeat(length)].map(lengthOf)).toEqual([length, length]);
@@ -29,8 +28,8 @@ test.each([
 });
 
 test.each([
-  [LIMITS.memoizedTexts, 0],
-  [LIMITS.memoizedTexts + 1, 1],
+  [MEMOIZED_TEXTS, 0],
+  [MEMOIZED_TEXTS + 1, 1],
 ])("after %d texts, the first is derived %d times more", (texts, times) => {
   const { lengthOf, calls } = counted();
   for (let text = 0; text < texts; text++) lengthOf(`${text}`);

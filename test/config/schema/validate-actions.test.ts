@@ -2,8 +2,9 @@
 // cases. The most important rule: no value from one client reaches the origin if other clients share the response.
 
 import { describe, expect, test } from "vitest";
-import { LIMITS } from "../../../config/limits.ts";
+import { ERROR_PAGE_CHARACTERS } from "../../../config/schema/action-schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
+import { ERROR_PAGES_CHARACTERS } from "../../../config/schema/validate-actions.ts";
 
 const withRoute = (route: object, more: object = {}) => ({
   origins: { shop: { url: "https://shop.example", secretHeader: { name: "X-Secret", secret: "SHOP_KEY" } } },
@@ -106,7 +107,7 @@ describe("a value outside the key does not reach a shared fill", () => {
 describe("invalid", () => {
   const cors = (more: object) => ({ cors: { origins: "any", ...more } });
   const redirects = (from: string, to: string) => ({ redirect: { paths: [{ from, to }] } });
-  const long = "x".repeat(LIMITS.errorPageCharacters);
+  const long = "x".repeat(ERROR_PAGE_CHARACTERS);
   test.each([
     [{ acess: {} }, /actions\.acess: is unknown; did you mean access\?/],
     [{ access: { deny: {} } }, /access\.deny: must have countries or addresses/],
@@ -221,9 +222,9 @@ describe("invalid", () => {
   });
 
   test("error pages of all routes together have a limit", () => {
-    const body = "x".repeat(LIMITS.errorPageCharacters);
+    const body = "x".repeat(ERROR_PAGE_CHARACTERS);
     const pages = (count: number) => Array.from({ length: count }, (_, index) => ({ statuses: [400 + index], body }));
-    const most = LIMITS.errorPagesCharacters / LIMITS.errorPageCharacters;
+    const most = ERROR_PAGES_CHARACTERS / ERROR_PAGE_CHARACTERS;
     expect(errorsOf(withActions({ errorPages: pages(most) }))).toEqual([]);
     expect(errorsOf(withActions({ errorPages: pages(most + 1) }))).toEqual([
       expect.stringMatching(/^routes: have error pages of .* at most 131072/),

@@ -3,9 +3,10 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { LIMITS } from "../../../config/limits.ts";
 import { epochMillis, seconds } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { SETTINGS_BYTES } from "../../../config/version/size.ts";
+import { EARLIER_VERSION_CHARACTERS } from "../../../control-plane/api/rollout/rollout.worker.ts";
 import { decidedVersions } from "../../../control-plane/hub/rollout/own-version.ts";
 import { members, replacedHubs } from "../../../control-plane/membership/membership.ts";
 import {
@@ -18,6 +19,7 @@ import {
   mergedState,
   NO_MEMBERSHIP_STATE,
   stateAfterDropping,
+  VERSIONS_KEPT,
   versionsOf,
   withDecision,
   withEvent,
@@ -201,8 +203,8 @@ describe("drained regions", () => {
 });
 
 test.each([
-  [LIMITS.earlierVersionCharacters, LIMITS.versionsKept],
-  [LIMITS.settingsBytes, 2],
+  [EARLIER_VERSION_CHARACTERS, VERSIONS_KEPT],
+  [SETTINGS_BYTES, 2],
 ])("of unused versions with %i characters, a hub keeps %i", (characters, kept) => {
   const content = { settings: " ".repeat(characters), kept: {}, replaces: "0", by: "test" };
   let state = NO_MEMBERSHIP_STATE;

@@ -11,8 +11,15 @@ import {
   metricOf,
   TIME_BUCKETS,
 } from "../../../config/runtime/metrics/metric-catalogue.ts";
-import { type Measurements, type MeterPush, Tally } from "../../../config/runtime/metrics/tally.ts";
+import {
+  METRIC_LABEL_CHARACTERS,
+  type Measurements,
+  type MeterPush,
+  Tally,
+} from "../../../config/runtime/metrics/tally.ts";
+import { TOP_CAUSES, TOP_NAME_CHARACTERS } from "../../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
+import { ROW_BYTES } from "../../../control-plane/hub/log/parts.worker.ts";
 import { GAUGE_MILLIS, MeterLedger, type StoredLedger } from "../../../control-plane/meter/ledger.ts";
 import { METER_LIMITS } from "../../../control-plane/meter/limits.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
@@ -154,7 +161,7 @@ test.each(Object.keys(METRICS) as MetricName[])("a meter that is full of %s fits
   const number = 123_456_789.123_456_78;
   const longest = (label: Label, index: number): string =>
     (LABEL_VALUES as Partial<Record<Label, readonly string[]>>)[label]?.toSorted((a, b) => b.length - a.length)[0] ??
-    (label === "shard" ? `${index % 256}` : `${index}`.padEnd(LIMITS.metricLabelCharacters, "x"));
+    (label === "shard" ? `${index % 256}` : `${index}`.padEnd(METRIC_LABEL_CHARACTERS, "x"));
   const many = <Value>(count: number, key: (index: number) => string, value: Value): Record<string, Value> =>
     Object.fromEntries(Array.from({ length: count }, (_, index) => [key(index), value]));
   const series = <Value>(value: Value) =>
@@ -165,14 +172,14 @@ test.each(Object.keys(METRICS) as MetricName[])("a meter that is full of %s fits
     gauge: () => ({ gauges: series(number) }),
     histogram: () => ({ distributions: series({ buckets, sum: number }) }),
   }[kind]();
-  const causes = many(LIMITS.topCauses, (index) => `${index}`.padEnd(32, "c"), number);
-  const quotes = (index: number): string => `${index}`.padEnd(LIMITS.topNameCharacters, '"');
+  const causes = many(TOP_CAUSES, (index) => `${index}`.padEnd(32, "c"), number);
+  const quotes = (index: number): string => `${index}`.padEnd(TOP_NAME_CHARACTERS, '"');
   const names = many(LIMITS.topNames, quotes, { requests: number, before: number, causes });
   const tops = { urls: names, missed: names, tags: names, routes: names, outdated: names };
 
   const ledger = new MeterLedger(structuredClone(BUSY), T0, "isolate");
   ledger.add({ ...push("a".repeat(64), 1, deltas), tops }, T0);
-  expect(JSON.stringify(ledger.stored()).length).toBeLessThan(LIMITS.rowBytes);
+  expect(JSON.stringify(ledger.stored()).length).toBeLessThan(ROW_BYTES);
 });
 
 test("series beyond a meter's limit are dropped, and counted", () => {

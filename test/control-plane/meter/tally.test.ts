@@ -2,10 +2,17 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { LIMITS } from "../../../config/limits.ts";
 import { pushTally } from "../../../config/runtime/metrics/meter-push.worker.ts";
 import { METRICS, type MetricName, TIME_BUCKETS } from "../../../config/runtime/metrics/metric-catalogue.ts";
-import { bucketOf, type MeterPush, parseSeriesKey, seriesKey, Tally } from "../../../config/runtime/metrics/tally.ts";
+import {
+  bucketOf,
+  METRIC_LABEL_CHARACTERS,
+  type MeterPush,
+  parseSeriesKey,
+  seriesKey,
+  TALLY_SERIES,
+  Tally,
+} from "../../../config/runtime/metrics/tally.ts";
 
 const hit = { tier: "shard", outcome: "hit", status: "2xx", route: "all" } as const;
 
@@ -130,14 +137,14 @@ test("an invalid amount changes nothing", () => {
 
 test("series are bounded, what is dropped is counted, and known series go on", () => {
   const tally = new Tally("isolate1", "weur");
-  for (let index = 0; index < LIMITS.tallySeries + 10; index++) {
+  for (let index = 0; index < TALLY_SERIES + 10; index++) {
     tally.count("meridian_client_bytes_total", { route: `r${index}` });
   }
   tally.count("meridian_client_bytes_total", { route: "r0" });
   tally.set("meridian_shard_entries", { shard: "0" }, 1);
   tally.observe("meridian_time_to_first_byte_seconds", { tier: "edge" }, 1);
   const { counters, gauges, distributions } = (tally.takeDeltas() as MeterPush).deltas;
-  expect(Object.keys(counters)).toHaveLength(LIMITS.tallySeries + 1);
+  expect(Object.keys(counters)).toHaveLength(TALLY_SERIES + 1);
   expect(counters.meridian_metric_updates_dropped_total).toBe(12);
   expect(counters["meridian_client_bytes_total|r0"]).toBe(2);
   expect([gauges, distributions]).toEqual([{}, {}]);
@@ -147,7 +154,7 @@ test("a closed label takes only its own values, an open one nothing that would b
   const odd = { tier: "moon", outcome: "hit", status: "2xx", route: 'a|b"\n' };
   expect(seriesKey("meridian_requests_total", odd)).toBe("meridian_requests_total|other|hit|2xx|a_b__");
   expect(seriesKey("meridian_client_bytes_total", { route: "x".repeat(100) })).toHaveLength(
-    "meridian_client_bytes_total|".length + LIMITS.metricLabelCharacters,
+    "meridian_client_bytes_total|".length + METRIC_LABEL_CHARACTERS,
   );
 });
 

@@ -2,8 +2,7 @@
 // request id, which reaches the meter with the counts.
 
 import { describe, expect, test } from "vitest";
-import { LIMITS } from "../../../config/limits.ts";
-import { type MeterPush, Tally } from "../../../config/runtime/metrics/tally.ts";
+import { type MeterPush, TALLIED_RESPONSES, Tally } from "../../../config/runtime/metrics/tally.ts";
 import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
 import { REPORTED_URL_CHARACTERS, type RecordedResponse, RequestRecord } from "../../../edge/observe/record.ts";
@@ -117,6 +116,6 @@ describe("on the way to the meter", () => {
     const statuses = [200, ...flood, 502, ...flood];
     const sentAlong = tallyWith(statuses).takeDeltas(0, SERIES_SENT_ALONG);
     expect(sentAlong?.responses?.map(({ status }) => status)).toEqual([502, 429, 429, 429]);
-    expect(tallyWith(statuses).takeDeltas()?.responses).toHaveLength(LIMITS.talliedResponses + 2);
+    expect(tallyWith(statuses).takeDeltas()?.responses).toHaveLength(TALLIED_RESPONSES + 2);
   });
 });

@@ -1,10 +1,9 @@
 // Responses by request id: which are remembered, and what is said about them.
 
 import { expect, test } from "vitest";
-import { LIMITS } from "../../../config/limits.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { Observed, TRACED_HITS } from "../../../edge/shard/observed.ts";
+import { Observed, TRACED_CHARACTERS, TRACED_HITS } from "../../../edge/shard/observed.ts";
 import type { TierRequest, TierResponse } from "../../../edge/tier/tier.ts";
 import type { Answered, RequestContext } from "../../../edge/tier/wire.ts";
 
@@ -82,7 +81,7 @@ test("many hits displace the oldest hits, and no other responses", () => {
 test("a long URL is shortened", () => {
   const observed = new Observed();
   release(observed, "long", "miss", { url: `http://site.test/${"a".repeat(8_000)}` });
-  expect(observed.find("long")[0]?.url).toHaveLength(LIMITS.tracedCharacters);
+  expect(observed.find("long")[0]?.url).toHaveLength(TRACED_CHARACTERS);
 });
 
 test("edges learn of listeners from responses, until the listeners have left", () => {

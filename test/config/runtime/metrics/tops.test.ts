@@ -1,13 +1,14 @@
 // Lists of the most frequent names: bounded, and a frequent name is always in them.
 
 import { describe, expect, test } from "vitest";
-import { LIMITS } from "../../../../config/limits.ts";
 import { Tally } from "../../../../config/runtime/metrics/tally.ts";
 import {
   addTop,
   halveTops,
   mergeTops,
   mostFrequent,
+  TOP_CAUSES,
+  TOP_NAME_CHARACTERS,
   type Tops,
   takeTops,
 } from "../../../../config/runtime/metrics/tops.ts";
@@ -53,18 +54,18 @@ test("a name that becomes frequent later gets into a full list", () => {
 test("a cause that becomes frequent later is the main one of a name that has missed for many causes before", () => {
   const tops: Tops = {};
   const miss = (cause: string) => addTop(tops, "routes", "pages", once(cause), 8);
-  for (let cause = 0; cause < 3 * LIMITS.topCauses; cause += 1) miss(`cause-${cause}`);
+  for (let cause = 0; cause < 3 * TOP_CAUSES; cause += 1) miss(`cause-${cause}`);
   for (let request = 0; request < 10; request += 1) for (const cause of ["cookie", `rare-${request}`]) miss(cause);
   const causes = Object.entries(tops.routes?.pages?.causes ?? {});
-  expect(causes).toHaveLength(LIMITS.topCauses);
+  expect(causes).toHaveLength(TOP_CAUSES);
   expect(causes.sort(([, a], [, b]) => b - a)[0]?.[0]).toBe("cookie");
-  expect(causes.reduce((sum, [, count]) => sum + count, 0)).toBe(3 * LIMITS.topCauses + 20);
+  expect(causes.reduce((sum, [, count]) => sum + count, 0)).toBe(3 * TOP_CAUSES + 20);
 });
 
 test("a name is short and in ASCII, so that it fits into a header field", () => {
   const tops: Tops = {};
   addTop(tops, "tags", `${"日本"}${"a".repeat(5_000)}`, once(), 8);
-  expect(Object.keys(tops.tags ?? {})).toEqual([`__${"a".repeat(LIMITS.topNameCharacters - 2)}`]);
+  expect(Object.keys(tops.tags ?? {})).toEqual([`__${"a".repeat(TOP_NAME_CHARACTERS - 2)}`]);
 });
 
 test("halving keeps ratios, and drops names that were requested once", () => {

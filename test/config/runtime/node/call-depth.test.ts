@@ -4,7 +4,13 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { CallDepth, depthOf, FIRST_DEPTH, withDepth } from "../../../../config/runtime/node/call-depth.ts";
+import {
+  CallDepth,
+  depthOf,
+  FIRST_DEPTH,
+  PLATFORM_CALL_DEPTH,
+  withDepth,
+} from "../../../../config/runtime/node/call-depth.ts";
 import { Chance } from "../../../sim/chance.ts";
 import { VirtualTime } from "../../../sim/scheduler.ts";
 
@@ -50,7 +56,7 @@ async function relay(hops: number, { countsBy = "newest request", alarmMillis = 
     const call = async (reported: number): Promise<void> => {
       const depth = 1 + (countsBy === "cause" ? (cause.getStore() as number) : objectAt(from).newest);
       seen.deepest = Math.max(seen.deepest, depth);
-      if (depth > LIMITS.platformCallDepth) {
+      if (depth > PLATFORM_CALL_DEPTH) {
         seen.refused++;
         throw new Error(TOO_DEEP);
       }

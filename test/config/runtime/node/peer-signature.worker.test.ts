@@ -3,7 +3,14 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
-import { Nonces, type PeerSelf, signPeer, verifyPeer } from "../../../../config/runtime/node/peer-signature.worker.ts";
+import {
+  INTERNAL_BODY_BYTES,
+  Nonces,
+  PEER_NONCES,
+  type PeerSelf,
+  signPeer,
+  verifyPeer,
+} from "../../../../config/runtime/node/peer-signature.worker.ts";
 import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 
 const KEY = "k".repeat(43);
@@ -111,8 +118,8 @@ describe("a message", () => {
   });
 
   test("with a signed body needs a length, and is refused beyond the limit", async () => {
-    expect(await verdict(await message({ fields: { "content-length": `${LIMITS.internalBodyBytes}` } }))).toBe("peer");
-    expect(await verdict(await message({ fields: { "content-length": `${LIMITS.internalBodyBytes + 1}` } }))).toBe(
+    expect(await verdict(await message({ fields: { "content-length": `${INTERNAL_BODY_BYTES}` } }))).toBe("peer");
+    expect(await verdict(await message({ fields: { "content-length": `${INTERNAL_BODY_BYTES + 1}` } }))).toBe(
       "too-large",
     );
     expect(await verdict(await message({ drop: "content-length" }))).toBe("too-large");
@@ -167,7 +174,7 @@ describe("nonces", () => {
 
   test("beyond the limit are refused, and none is forgotten", () => {
     const nonces = new Nonces();
-    for (let count = 0; count < LIMITS.peerNonces; count += 1) nonces.admit(`${count}`, 0);
+    for (let count = 0; count < PEER_NONCES; count += 1) nonces.admit(`${count}`, 0);
     expect([nonces.admit("new", 0), nonces.admit("0", 0)]).toEqual([false, false]);
   });
 });

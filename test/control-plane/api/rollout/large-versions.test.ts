@@ -1,7 +1,7 @@
 // Versions of real sites' size, and those that the control API must refuse although a hub could store them.
 
 import { expect, test } from "vitest";
-import { LIMITS } from "../../../../config/limits.ts";
+import { SETTINGS_BYTES } from "../../../../config/version/size.ts";
 import { Deployment } from "../deployment.ts";
 
 const origins = { shop: { url: "https://shop.example" } };
@@ -34,7 +34,7 @@ test("10,000 redirects with long paths can be applied and rolled back to", { tim
 
 test("a version beyond the limit is refused with the limit", async () => {
   const refused = await apply(await Deployment.start(), moved(12_500));
-  expect(refused).toMatchObject({ status: 422, text: expect.stringContaining(`${LIMITS.settingsBytes} bytes`) });
+  expect(refused).toMatchObject({ status: 422, text: expect.stringContaining(`${SETTINGS_BYTES} bytes`) });
 });
 
 test("a large version is refused while a hub has an earlier release", async () => {
