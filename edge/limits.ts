@@ -15,8 +15,6 @@ export const EDGE_LIMITS = {
   versionsKnown: 4,
   /** The pause between two questions for a version that an answer has announced. */
   versionAskedMillis: 1_000,
-  /** How often a request may be admitted: under the compiled version, a trial and its rollback, and as a handshake. */
-  versionAttempts: 4,
 
   // --- WebSocket handshakes for URLs that may be stored pages
   /** Handshakes that an isolate tries for one cache key until a connection opens. Each may cost the origin a page. */

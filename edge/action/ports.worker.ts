@@ -1,21 +1,23 @@
 // The actions' ports in workerd: the isolate's rate buckets, a waiting room's turns, and HMAC with a secret of the
 // environment. The platform's `verify` compares in constant time.
 
-import { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
+import type { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { boundAs, type Environment, secretNamed } from "../../config/runtime/node/environment.worker.ts";
 import { makeMac, verifyMac } from "../../config/runtime/node/peer-signature.worker.ts";
+import type { Config } from "../../config/schema/schema.ts";
 import type { BeforePorts } from "./before.ts";
-import { RateTable } from "./rate-limit.ts";
+import type { RateTable } from "./rate-limit.ts";
 import { takeTurn } from "./turns.worker.ts";
 
-/** One table for all requests of the isolate. */
-const rates = new RateTable();
-/** The issuers' keys, for all requests of the isolate. */
-const tokens = new TokenChecker();
+/** What all requests of an isolate use: its rate buckets, and the issuers' keys. */
+interface ActionMemory {
+  readonly rates: RateTable;
+  readonly tokens: TokenChecker;
+}
 
-/** The ports for one request. */
-export const actionPorts = (env: Environment): BeforePorts => ({
+/** The ports for one request. `config`: the edge's present configuration. */
+export const actionPorts = (env: Environment, { rates, tokens }: ActionMemory, config: () => Config): BeforePorts => ({
   rates,
   async mayPass(binding, key) {
     const limiter = boundAs(env, binding) as RateLimit | undefined;
@@ -33,7 +35,7 @@ export const actionPorts = (env: Environment): BeforePorts => ({
   room: (route, { visitorsPerMinute }) => ({
     sign: (text) => makeMac(env.CLUSTER_KEY, text),
     isSigned: (text, signature) => verifyMac(env.CLUSTER_KEY, text, signature),
-    turn: () => takeTurn(env, route, visitorsPerMinute),
+    turn: () => takeTurn(env, config(), route, visitorsPerMinute),
   }),
   async verify(secretName, text, signature) {
     const secret = secretNamed(env, secretName);

@@ -6,11 +6,10 @@ import type { Environment } from "../../config/runtime/node/environment.worker.t
 import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { Route } from "../../config/schema/schema.ts";
+import type { Config, Route } from "../../config/schema/schema.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { ringOf } from "../ring/ring.ts";
 import { shieldRegions } from "../route/shields.ts";
-import { edgeConfig } from "../version/edge-version.worker.ts";
 import { giveTurn, type TurnAsked, type TurnGiven } from "./turns.ts";
 
 /**
@@ -40,8 +39,12 @@ export class TurnsShell {
 }
 
 /** The turn of a new visitor of a route. Undefined if its shard does not answer in time. */
-export async function takeTurn(env: Environment, route: Route, perMinute: number): Promise<TurnGiven | undefined> {
-  const config = edgeConfig(env);
+export async function takeTurn(
+  env: Environment,
+  config: Config,
+  route: Route,
+  perMinute: number,
+): Promise<TurnGiven | undefined> {
   const origin = config.origins[route.origin];
   const [region] = origin === undefined ? [] : shieldRegions(origin, config, route.residency);
   if (region === undefined) return undefined;

@@ -3,7 +3,8 @@
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { Loan } from "../body/body-loans.ts";
+import { type Content, contentOf, type Referral, type Reply } from "../tier/reply.ts";
 import type { RequestContext } from "../tier/wire.ts";
 import { hasRoomFor, whileConfirming } from "./copied-body.ts";
 import type { Copy, CopyRequest } from "./copy.ts";
@@ -11,14 +12,14 @@ import type { CopyPorts, EdgeCache, FoundCopy } from "./edge-cache.ts";
 
 export interface LookupPorts extends CopyPorts {
   /** A copy must not answer unless its shard confirms it. */
-  readonly mustConfirm?: true;
+  readonly mustConfirm: boolean;
 }
 
 /** The part of copies in one request to a shard. */
 interface CopyExchange {
   readonly context: Pick<RequestContext, "lease" | "has">;
   /** See `EdgeCache.take`. */
-  readonly take: (answer: UpstreamAnswer) => Promise<UpstreamAnswer | undefined>;
+  readonly take: (reply: Reply) => Promise<Content | Referral | undefined>;
 }
 
 export class CopyLookup {
@@ -36,20 +37,19 @@ export class CopyLookup {
   }
 
   /** The response from a copy in memory. */
-  inMemory(): UpstreamAnswer | undefined {
+  inMemory(): Content | undefined {
     return this.#answerFrom(this.#cache.inMemory(this.#request, this.#ports));
   }
 
   /** The response from a copy in the store, which is not asked if memory had one. */
-  async inStore(): Promise<UpstreamAnswer | undefined> {
+  async inStore(): Promise<Content | undefined> {
     if (this.#held !== undefined) return undefined;
     return this.#answerFrom(await this.#cache.inStore(this.#request, this.#ports));
   }
 
-  /** Counts the held copy's memory while shards are asked. */
-  holding<Reply>(asked: Promise<Reply>): Promise<Reply> {
-    const loan = this.#held && whileConfirming(this.#held.body, { now: this.#now, waitUntil: this.#ports.waitUntil });
-    return loan === undefined ? asked : asked.finally(loan.end);
+  /** Counts the held copy's memory while shards are asked, until the loan is ended. */
+  hold(): Loan<unknown> | undefined {
+    return this.#held && whileConfirming(this.#held.body, { now: this.#now, waitUntil: this.#ports.waitUntil });
   }
 
   /**
@@ -62,13 +62,14 @@ export class CopyLookup {
     const held = (isRepeated ? this.#cache.inMemory(request, this.#ports)?.copy : undefined) ?? own;
     return {
       context: { lease: this.#cache.leaseOf(region).request(), has: held?.id },
-      take: (answer) => this.#cache.take(answer, request, held, this.#ports),
+      take: (reply) => this.#cache.take(reply, request, held, this.#ports),
     };
   }
 
-  #answerFrom(found: FoundCopy | undefined): UpstreamAnswer | undefined {
+  #answerFrom(found: FoundCopy | undefined): Content | undefined {
     const usable = found && hasRoomFor(found.copy.body, this.#now) ? found : undefined;
     this.#held = usable?.copy;
-    return usable && !this.#ports.mustConfirm ? this.#cache.answer(usable, this.#request, this.#ports) : undefined;
+    const answer = usable && !this.#ports.mustConfirm && this.#cache.answer(usable, this.#request, this.#ports);
+    return answer ? contentOf(answer) : undefined;
   }
 }

@@ -19,8 +19,9 @@ import { isUnvetted } from "../sharing/recipient.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
 import { EntryStore } from "../store/entries.ts";
 import { answerFrom } from "../store/release.ts";
+import { type Content, contentOf, type Referral, type Reply } from "../tier/reply.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
-import type { CopyGrant, ResponseFacts } from "../tier/wire.ts";
+import type { CopyGrant, ResponseFacts, SegmentSet } from "../tier/wire.ts";
 import { copiedBody, sentBody } from "./copied-body.ts";
 import { type Copy, type CopyRequest, copyOf, variantOf } from "./copy.ts";
 import { EdgeLease } from "./edge-lease.ts";
@@ -113,37 +114,46 @@ export class EdgeCache {
   }
 
   /**
-   * Takes over what a shard's response brings, and returns the response for the client. `held`: the copy that the shard
+   * Takes over what a shard's reply brings, and puts the copy in place of a confirmation. `held`: the copy that the shard
    * was asked to confirm. Undefined if the body failed.
    */
   async take(
-    answer: UpstreamAnswer,
+    reply: Reply,
     request: CopyRequest,
     held: Copy | undefined,
     ports: CopyPorts,
-  ): Promise<UpstreamAnswer | undefined> {
+  ): Promise<Content | Referral | undefined> {
+    const { answer } = reply;
     const { facts, requestAt, status, fields } = answer;
     // Leases and copies under a version that this edge should no longer use are void.
-    const { lease, copyable } = facts === undefined || facts.version !== undefined ? {} : facts;
-    const grant = facts !== undefined && isUnvetted(request.serving.admitted.route, facts) ? undefined : copyable;
-    if (lease !== undefined) this.leaseOf(request.region).take(lease, requestAt);
-    if (facts?.confirmed && held !== undefined) {
-      if (grant !== undefined) this.#confirm(held, grant, request, requestAt, ports);
-      return { ...answer, ...this.#contentOf(held, request, ports) };
+    const isValid = facts !== undefined && facts.version === undefined;
+    if (isValid && facts.lease !== undefined) this.leaseOf(request.region).take(facts.lease, requestAt);
+    const grant = isValid && !isUnvetted(request.serving.admitted.route, facts) ? reply.copy : undefined;
+    if (reply.kind === "confirmation") {
+      if (held !== undefined && grant !== undefined) this.#confirm(held, grant, request, requestAt, ports);
+      return held && contentOf({ ...answer, ...this.#contentOf(held, request, ports) });
     }
-    const isShared = facts?.seen !== undefined && facts.personal === undefined;
+    const isShared = facts?.seen !== undefined && !reply.isOwn;
     if (grant === undefined && held === undefined) this.#avoidStore(request.url, EDGE_LIMITS.unstoredMillis);
     else if (held !== undefined && isShared) this.#drop(held, request, grant === undefined ? ports : undefined);
-    if (grant === undefined) return answer;
-    const segments = facts?.head?.segments;
-    const keep = (body: Uint8Array): Copy => {
+    if (grant === undefined) return reply;
+    const keep = (body: Uint8Array, segments?: SegmentSet): Copy => {
       const copy = copyOf(request.url, { status, fields, body, segments }, grant, this.#now());
       if (this.#remember(copy, request, requestAt)) this.#share(copy, request, ports);
       return copy;
     };
-    if (segments !== undefined) return { ...answer, segmentsName: segmentsName(request, keep(new Uint8Array())) };
-    const body = await copiedBody(answer.body, { now: this.#now, waitUntil: ports.waitUntil }, keep);
-    return body && { ...answer, body };
+    switch (reply.kind) {
+      case "referral":
+        return reply;
+      case "head": {
+        const copy = keep(new Uint8Array(), reply.answer.facts.head.segments);
+        return { ...reply, answer: { ...reply.answer, segmentsName: segmentsName(request, copy) } };
+      }
+      case "response": {
+        const body = await copiedBody(answer.body, { now: this.#now, waitUntil: ports.waitUntil }, keep);
+        return body && { ...reply, answer: { ...answer, body } };
+      }
+    }
   }
 
   /** After an unsafe request, stops using copies of a URL, so that its sender sees the change under any lease. */

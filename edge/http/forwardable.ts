@@ -74,3 +74,13 @@ export function countForward(method: string, fields: Fields): Fields | "final-re
   next.set("max-forwards", `${Math.min(Number(value) - 1, MOST_FORWARDS)}`);
   return next;
 }
+
+/**
+ * Removes hop-by-hop fields. The platform would treat a remaining Upgrade as a real one, and framing fields of another
+ * message would make the next node wait for content or for trailers, which are dropped (RFC 9110 section 6.5.1). A length
+ * without content must not be forwarded either: the next node would wait for it, or take even 0 for an upload.
+ */
+export const forNextNode = (fields: Fields, upload: unknown): Fields =>
+  fields.only(
+    (name) => name === "connection" || !(HOP_BY_HOP.has(name) || (upload === undefined && name === "content-length")),
+  );

@@ -8,11 +8,11 @@ import type { Environment } from "../../config/runtime/node/environment.worker.t
 import type { Node } from "../../config/runtime/node/ports.worker.ts";
 import { type DataCentre, dataCentre } from "../../config/runtime/world/data-centres.ts";
 import { roundTrip } from "../../config/runtime/world/distance.ts";
-import { bytesOfCopies } from "../regions/regions.worker.ts";
+import { edgeOf } from "../serve/isolate.worker.ts";
 import { distant, type Wait } from "./distant.worker.ts";
 import { RunningEdges } from "./running-edges.ts";
 
-const running = new RunningEdges(bytesOfCopies);
+const running = new RunningEdges((env: Environment) => edgeOf(env).bytesOfCopies);
 
 /** The environment of the edge that serves a request. */
 export function edgeFor(request: Request, env: Environment): Environment {

@@ -26,16 +26,18 @@ export const RECORD_MILLIS = 50;
 /** Requests that wait at most, each with about a kilobyte. */
 export const RECORDED_TOGETHER = 1_000;
 
-export interface AnsweredRequest extends RecordedRequest, Omit<Background, "region"> {}
-
 const timer = new BatchTimer(RECORD_MILLIS);
 const sampler = new Sampler();
 const withheldFields = new WithheldFields();
 let waiting: RequestRecord[] = [];
 
 /** Records a request in the background, a moment later. */
-export function record(request: AnsweredRequest, response: RecordedResponse): void {
-  const { env, waitUntil } = request;
+export function record(
+  request: RecordedRequest,
+  response: RecordedResponse,
+  background: Omit<Background, "region">,
+): void {
+  const { env, waitUntil } = background;
   waiting.push(new RequestRecord(request, response));
   const all = () => recordAll({ env, waitUntil });
   timer.start(response.answeredAt, waitUntil, all);

@@ -68,6 +68,9 @@ export interface AdmittedRequest {
   readonly arrivedAt: EpochMillis;
 }
 
+/** An admitted request with what is known of its content. */
+export type SettledRequest = Omit<AdmittedRequest, "requestId" | "arrivedAt">;
+
 export interface RefusedRequest {
   readonly kind: "refused";
   readonly status: number;

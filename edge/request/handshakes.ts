@@ -7,6 +7,7 @@
 
 import { shortHash } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
+import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
 import type { Fields } from "../http/fields.ts";
@@ -57,6 +58,14 @@ const leaveNone = (trials: readonly HandshakeTrial[], { client, form }: Handshak
 /** What one isolate knows about the handshakes for its most recently used keys. */
 export class Handshakes {
   readonly #keys = new Map<string, KeyState>();
+  #waiting: Bucket | undefined;
+
+  /** Whether one more handshake may wait for its turn. */
+  mayWait(now: EpochMillis): boolean {
+    const { kind, bucket } = takeFrom(this.#waiting, EDGE_LIMITS.waitingHandshakes, now);
+    this.#waiting = bucket;
+    return kind !== "refused";
+  }
 
   /** What to do with a handshake at this moment. */
   turn(handshake: Handshake, now: EpochMillis): HandshakeTurn {

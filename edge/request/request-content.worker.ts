@@ -6,24 +6,21 @@
 import { hex } from "../../config/runtime/digest.worker.ts";
 import { now } from "../../config/runtime/node/timers.worker.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
+import { BodyLoans, type Reservation } from "../body/body-loans.ts";
 import { flightMemory } from "../body/flight-memory.ts";
-import { HeldContents, type Reservation } from "../body/held-contents.ts";
 import type { Fields } from "../http/fields.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import {
   type Admitted,
-  type AdmittedRequest,
   CONTENT_OF_GET,
   passageWithoutCache,
   type RefusedRequest,
+  type SettledRequest,
 } from "./admit.ts";
 import { fieldsWithContent, keyedBytes, onlyReads } from "./content.ts";
 import { contentOf, GET_PATIENCE, type ReadContent, UPLOAD_PATIENCE, wholeContentOf } from "./content.worker.ts";
 
-/** A request with what is known of its content. */
-export type SettledRequest = Omit<AdmittedRequest, "requestId" | "arrivedAt">;
-
-const memory = new HeldContents(EDGE_LIMITS.keyedContentsBytes, millis(EDGE_LIMITS.keyedContentHeldMillis), (size) =>
+const memory = new BodyLoans(EDGE_LIMITS.keyedContentsBytes, millis(EDGE_LIMITS.keyedContentHeldMillis), (size) =>
   flightMemory.hold(size),
 );
 
@@ -47,10 +44,9 @@ export class RequestContent {
       this.#read ??= await this.#begin();
       return byContent(asked, this.#read);
     }
-    // Content of a GET has no meaning (RFC 9110 section 9.3.1): a cached response cannot depend on it, and `fetch`
-    // cannot forward it.
+    // Content of a GET has no meaning (RFC 9110 section 9.3.1), and `fetch` cannot forward it.
     const isBodiless = method === "GET" || method === "HEAD";
-    if (isBodiless && (admitted.passage === "cached" || admitted.passage === "connection")) return asked;
+    if (isBodiless && admitted.passage === "connection") return asked;
     const upload = await this.#upload(isBodiless ? GET_PATIENCE : UPLOAD_PATIENCE);
     if (upload === null) return asked;
     return isBodiless ? CONTENT_OF_GET : { ...asked, upload };

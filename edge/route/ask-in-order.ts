@@ -61,19 +61,53 @@ export interface RegionQuestion<Answer> {
 export const mustArriveOnce = ({ method, upload }: { readonly method: string; readonly upload?: unknown }): boolean =>
   upload !== undefined || !isIdempotent(method);
 
-/** Asks the regions in order. */
-export async function askInOrder<Answer>(
-  { regions, once, isAlive, ask }: RegionQuestion<Answer>,
-  { health, now }: { readonly health: RegionHealth; readonly now: () => EpochMillis },
-): Promise<InOrder<Answer>> {
-  let brokenOff = 0;
-  let storage = false;
-  for (const region of regions) {
-    const sentAt = now();
-    const trusted = health.asked(region, sentAt);
-    const patience = region === regions.at(-1) ? millis(LIMITS.aliveProbeAfterMillis) : trusted;
-    const reply: RegionReply<Answer> =
-      once && !(await isAlive(region, patience)) ? { kind: "lost", unsent: true } : await ask(region, patience);
+/** One region's turn. `patience`: see `RegionQuestion`. */
+export interface Attempt {
+  readonly region: RegionId;
+  readonly patience: Millis;
+  readonly sentAt: EpochMillis;
+}
+
+/** A region has not answered the probe before a request that must not arrive twice. */
+export const UNSENT = { kind: "lost", unsent: true } as const;
+
+interface Observer {
+  readonly health: RegionHealth;
+  readonly now: () => EpochMillis;
+}
+
+/** The way of one request through the regions. Its owner sends the messages. */
+export class RegionOrder {
+  /** Each region must answer a probe before it gets the request. */
+  readonly once: boolean;
+  readonly #left: RegionId[];
+  readonly #observer: Observer;
+  #brokenOff = 0;
+  #storage = false;
+
+  constructor({ regions, once }: Pick<RegionQuestion<unknown>, "regions" | "once">, observer: Observer) {
+    this.once = once;
+    this.#left = [...regions];
+    this.#observer = observer;
+  }
+
+  /** Why there is no answer, once no region is left. */
+  get failure(): InOrder<never> & { readonly kind: "broke-off" | "lost" } {
+    return this.#brokenOff > 0 ? { kind: "broke-off" } : { kind: "lost", storage: this.#storage };
+  }
+
+  /** Begins the next region's turn; undefined if none is left. */
+  next(): Attempt | undefined {
+    const region = this.#left.shift();
+    if (region === undefined) return undefined;
+    const sentAt = this.#observer.now();
+    const trusted = this.#observer.health.asked(region, sentAt);
+    return { region, sentAt, patience: this.#left.length === 0 ? millis(LIMITS.aliveProbeAfterMillis) : trusted };
+  }
+
+  /** Ends a region's turn. Undefined if the next region should be asked. */
+  end<Answer>({ region, sentAt }: Attempt, reply: RegionReply<Answer>): InOrder<Answer> | undefined {
+    const { health, now } = this.#observer;
     if (reply.kind === "lost") health.failed(region, now());
     else if (reply.kind !== "late") {
       const onTheWay = reply.kind === "answer" ? reply.onTheWay : undefined;
@@ -87,15 +121,27 @@ export async function askInOrder<Answer>(
       case "other-release":
         return reply;
       case "lost":
-        if (once && !reply.unsent) return { kind: "lost-on-the-way" };
-        storage ||= reply.storage === true;
-        break;
+        this.#storage ||= reply.storage === true;
+        return this.once && !reply.unsent ? { kind: "lost-on-the-way" } : undefined;
       case "refused":
-        if (once) return { kind: "lost-on-the-way" };
-        brokenOff += reply.sent ?? 1;
-        if (brokenOff >= EDGE_LIMITS.brokenOff) return { kind: "broke-off" };
-        break;
+        if (this.once) return { kind: "lost-on-the-way" };
+        this.#brokenOff += reply.sent ?? 1;
+        return this.#brokenOff >= EDGE_LIMITS.brokenOff ? { kind: "broke-off" } : undefined;
     }
   }
-  return brokenOff > 0 ? { kind: "broke-off" } : { kind: "lost", storage };
+}
+
+/** Asks the regions in order. */
+export async function askInOrder<Answer>(
+  question: RegionQuestion<Answer>,
+  observer: Observer,
+): Promise<InOrder<Answer>> {
+  const { once, isAlive, ask } = question;
+  const order = new RegionOrder(question, observer);
+  for (let attempt = order.next(); attempt !== undefined; attempt = order.next()) {
+    const { region, patience } = attempt;
+    const ended = order.end(attempt, once && !(await isAlive(region, patience)) ? UNSENT : await ask(region, patience));
+    if (ended !== undefined) return ended;
+  }
+  return order.failure;
 }

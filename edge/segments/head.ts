@@ -13,16 +13,11 @@ import type { ByteRange } from "../http/range.ts";
 import { withoutOwnFields } from "../http/validate.ts";
 import { selectContent } from "../store/release.ts";
 import { SEGMENT_FAILURES } from "../tier/failures.ts";
-import type { TierRequest, Upstream, UpstreamAnswer, UpstreamResult } from "../tier/tier.ts";
-import type { HeadFacts, RequestContext, ResponseFacts, SegmentAsked } from "../tier/wire.ts";
+import { contentOf, type HeadAnswer } from "../tier/reply.ts";
+import type { TierRequest, Upstream, UpstreamResult } from "../tier/tier.ts";
+import type { RequestContext, SegmentAsked } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, SegmentError } from "./assemble.ts";
 import { isSegment, SEGMENT_CHANGED } from "./segments.ts";
-
-/** A tier's answer that consists of a head. */
-export type HeadAnswer = UpstreamAnswer & { readonly facts: ResponseFacts & { readonly head: HeadFacts } };
-
-export const isHeadAnswer = (result: UpstreamResult): result is HeadAnswer =>
-  result.kind === "answer" && result.facts?.head !== undefined;
 
 /** Whether the sender of a request can use a head without its body. Senders of earlier releases cannot. */
 export const takesHead = ({ takesHead, askedAs, tier }: RequestContext): boolean =>
@@ -80,8 +75,10 @@ export function segmentIn(result: UpstreamResult, asked: SegmentAsked): OpenedSe
 export const withBodies =
   (upstream: Upstream): Upstream =>
   async (request) => {
-    const answer = await upstream({ ...request, context: { ...request.context, takesHead: "shield" } });
-    if (!isHeadAnswer(answer)) return answer;
+    const result = await upstream({ ...request, context: { ...request.context, takesHead: "shield" } });
+    const reply = result.kind === "answer" ? contentOf(result) : undefined;
+    if (reply?.kind !== "head") return result;
+    const { answer } = reply;
     discard(answer.body);
     const { segments } = answer.facts.head;
     const open = async (index: number, need: Need): Promise<OpenedSegment> => {

@@ -15,10 +15,11 @@ import type { ByteRange } from "../http/range.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { releaseFailure } from "../store/release.ts";
 import { FAILURES, SEGMENT_FAILURES } from "../tier/failures.ts";
+import type { HeadAnswer } from "../tier/reply.ts";
 import type { TierRequest, UpstreamAnswer, UpstreamFailure, UpstreamResult } from "../tier/tier.ts";
 import type { ResponseFacts } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, SegmentError } from "./assemble.ts";
-import { type HeadAnswer, segmentIn, segmentRequest, withContent } from "./head.ts";
+import { segmentIn, segmentRequest, withContent } from "./head.ts";
 import type { NearSegments } from "./near-segments.ts";
 import { SEGMENT_CHANGED } from "./segments.ts";
 import { bytesWanted, type ServedBytes, segmentsWith, shareOf } from "./stored-share.ts";
@@ -61,11 +62,13 @@ export class LargeResponse {
   readonly #ports: EdgeSegmentPorts;
   readonly #request: TierRequest;
   readonly #head: HeadAnswer;
+  readonly #isLast: boolean;
   /** Segments that this response had fetched before it read them. They are stored by then. */
   readonly #fetchedEarly = new Set<number>();
 
-  /** `head`: a shard's answer to `request`. */
-  constructor(ports: EdgeSegmentPorts, request: TierRequest, head: HeadAnswer) {
+  /** `head`: a shard's answer to `request`. `isLast`: the request fails if the object was replaced. */
+  constructor(ports: EdgeSegmentPorts, request: TierRequest, head: HeadAnswer, isLast: boolean) {
+    this.#isLast = isLast;
     this.#ports = ports;
     this.#request = request;
     this.#head = head;
@@ -242,8 +245,7 @@ export class LargeResponse {
 
   /** What the client gets instead of a response that could not begin. */
   #instead(reason: Exclude<Start, BegunResponse>): UpstreamAnswer | "changed" {
-    const attempts = 1 + (this.#request.context.changed ?? 0);
-    if (reason.kind === "changed" && attempts < SHARD_LIMITS.fillAttempts) return "changed";
+    if (reason.kind === "changed" && !this.#isLast) return "changed";
     const failure = reason.kind === "changed" ? FAILURES.alwaysPurged : reason;
     const { vector = EMPTY_VECTOR, drained = [], timings } = this.#head.facts;
     const outcome = { kind: "failed", detail: failure.code } as const;

@@ -31,8 +31,8 @@ import { withKnownHost } from "../../origin/own-host.worker.ts";
 import { resolveOrigin } from "../../origin/resolve-origin.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { CHECK_FIELDS } from "../upstream/ask-origin.worker.ts";
-import { edgeConfig, renewVersion } from "../version/edge-version.worker.ts";
 import { probeClock } from "./clock-probe.worker.ts";
+import { WorkerPorts } from "./ports.worker.ts";
 
 /** A URL with the settings of its origin. */
 type ProbeTarget = ProbedUrl & { readonly settings: Origin };
@@ -79,8 +79,9 @@ async function probeFetches(
   call: ProbeCall,
   asked: readonly ProbedUrl[],
 ): Promise<Pick<ProbeFacts, "urls" | "fetchMillis">> {
-  await renewVersion(env);
-  const { origins } = edgeConfig(env);
+  const ports = new WorkerPorts(env);
+  await ports.edge.version.renew(ports);
+  const { origins } = ports.config();
   const targets = asked.map((url) =>
     Object.hasOwn(origins, url.origin) ? { ...url, settings: origins[url.origin] as Origin } : undefined,
   );

@@ -5,18 +5,17 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { ownRegion } from "../../config/runtime/node/nodes.worker.ts";
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import { listOf } from "../../config/runtime/structured.ts";
 import { bytes, millis } from "../../config/runtime/units.ts";
 import type { Chunks, Warmed, WarmQuery } from "../../config/runtime/warming.ts";
 import type { Body } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
-import { askRegions } from "../regions/regions.worker.ts";
 import { type Admitted, admit } from "../request/admit.ts";
 import { withoutRemoved } from "../request/field-rules.ts";
 import { newRequestId } from "../request/request-id.worker.ts";
-import { edgeConfig } from "../version/edge-version.worker.ts";
+import { EdgeRequest } from "./edge-request.ts";
+import { WorkerPorts } from "./ports.worker.ts";
 import {
   type BrowserVariants,
   browserVariants,
@@ -62,7 +61,8 @@ async function warmVariant(
   countryOf: (address: string) => string | undefined,
 ): Promise<AnsweredVariant | Exclude<Warmed, { kind: "answered" }>> {
   const arrivedAt = now();
-  const asked = admitted(env, query, countryOf);
+  const ports = new WorkerPorts(env);
+  const asked = admitted(ports, query, countryOf);
   if (asked.kind !== "admitted") return asked;
   const { residency } = asked.route;
   if (query.region !== undefined && residency !== undefined && !residency.includes(query.region)) {
@@ -70,8 +70,9 @@ async function warmVariant(
   }
   if (asked.passage !== "cached" && query.keep === undefined) return { kind: "passed-over", reason: "not-cached" };
   const removed = asked.route.actions?.request?.remove ?? [];
-  const served = await askRegions(
-    env,
+  const served = await EdgeRequest.ask(
+    ports.edge,
+    ports,
     {
       admitted: asked,
       method: "GET",
@@ -83,7 +84,7 @@ async function warmVariant(
       requestId: newRequestId(),
       arrivedAt,
     },
-    { only: query.region },
+    query.region,
   );
   if (served.kind === "refused") return { kind: "failed", detail: served.detail };
   const { answer, region } = served;
@@ -117,7 +118,7 @@ function originHostsOf({ config, route }: Admitted): string[] {
 }
 
 function admitted(
-  env: Environment,
+  ports: WorkerPorts,
   query: VariantQuery,
   countryOf: (address: string) => string | undefined,
 ): Admitted | Extract<Warmed, { readonly kind: "invalid" }> {
@@ -132,9 +133,9 @@ function admitted(
     assertedAddress: undefined,
     // Only holders of a token can warm URLs, so a place may be given in production too.
     local: true,
-    region: ownRegion(env),
+    region: ports.ownRegion,
     countryOf,
-    config: edgeConfig(env),
+    config: ports.config(),
   });
   if (admission.kind === "refused") {
     const { code, detail } = admission;

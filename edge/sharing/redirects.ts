@@ -5,7 +5,6 @@
 import { Fields } from "../http/fields.ts";
 import type { Admitted } from "../request/admit.ts";
 import { droppedParameters } from "../request/cache-key.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
 
 interface MaybeRedirect {
   readonly status: number;
@@ -22,13 +21,10 @@ export function leavesSite(response: MaybeRedirect, url: string): boolean {
   return !URL.canParse(location, url) || new URL(location, url).hostname !== new URL(url).hostname;
 }
 
-/** The fields of a tier's response for the visitor who requested `url`. The target's own parameters take precedence. */
-export function withOwnParameters(
-  response: MaybeRedirect & Pick<UpstreamAnswer, "facts">,
-  { url, route }: Pick<Admitted, "url" | "route">,
-): Fields {
+/** The fields of a shared response for the visitor who requested `url`. The target's own parameters take precedence. */
+export function withOwnParameters(response: MaybeRedirect, { url, route }: Pick<Admitted, "url" | "route">): Fields {
   const location = locationOf(response);
-  if (location === undefined || response.facts?.personal) return response.fields;
+  if (location === undefined) return response.fields;
   const parameters = droppedParameters(url, route);
   if (parameters.length === 0 || leavesSite(response, url)) return response.fields;
   const [, path, query, fragment] = /^([^?#]*)\??([^#]*)(.*)$/s.exec(location) ?? [];

@@ -12,8 +12,8 @@ import type { ShardPlace } from "../ring/known-rings.ts";
 import { readNodeAnswer, toNodeInit } from "../tier/message.worker.ts";
 import { type ShardReply, type TierRequest, timeOnTheWay } from "../tier/tier.ts";
 import { type BehindResponse, OTHER_RELEASE_STATUS } from "../tier/wire.ts";
+import { knownNodes } from "./known-nodes.worker.ts";
 import { type NodeRequest, reach } from "./reach.worker.ts";
-import { SheddingByNode } from "./shedding.ts";
 
 /** How a request is sent. */
 export interface ShardCall extends Pick<NodeRequest, "patience" | "signal" | "after"> {
@@ -22,9 +22,6 @@ export interface ShardCall extends Pick<NodeRequest, "patience" | "signal" | "af
   /** Several clients wait for this one request, so refusing it would spare the shard next to nothing. */
   readonly isForAll?: boolean | undefined;
 }
-
-/** What this isolate's requests show of each shard's load. */
-const shedding = new SheddingByNode();
 
 /** The shard's answer within the request's budget, or why there is none. Never rejects. */
 export async function askShard(
@@ -36,7 +33,7 @@ export async function askShard(
   const { region, shard } = place;
   const { budgetMillis, segment, demand } = request.context;
   const requestAt = now();
-  const load = shedding.of(`${region}:${shard}`);
+  const load = knownNodes.shedding.of(`${region}:${shard}`);
   // Each download waits for its segment before it requests another, and refusing one would waste all before it.
   const isContinued = segment !== undefined && demand?.waits !== false;
   if (!isContinued && !isForAll && !load.admits(requestAt)) return overloaded(request, tally);

@@ -1,6 +1,5 @@
-// The data centre of a region's clients in the simulation: isolates that come and go, and their store. An isolate admits
-// a client's request like production, queries regions through the production module, and sends the body to a client that
-// may disconnect. It follows a referral to the origin, and counts the outcomes.
+// The data centre of a region's clients in the simulation: isolates that come and go, and their store. Each request runs
+// the production state machine (edge/serve/edge-request.ts). This file has its ports and its client, who may disconnect.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import type { Millis } from "../../config/runtime/units.ts";
@@ -8,17 +7,24 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { longLeaseOf } from "../../config/schema/edge-lease.ts";
 import type { Config, Origin as OriginConfig } from "../../config/schema/schema.ts";
 import { Cancellation } from "../../edge/body/in-flight.ts";
-import { type ChangeReport, changeOf } from "../../edge/changes/invalidation.ts";
+import type { ChangeReport } from "../../edge/changes/invalidation.ts";
 import type { ReportOutcome } from "../../edge/changes/report-change.ts";
+import { Crowds } from "../../edge/coalescing/crowds.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
-import { RegionAsker, type RegionPorts, type ReportPorts } from "../../edge/regions/ask-regions.ts";
-import { type Admitted, type AdmittedRequest, type Arrival, admit } from "../../edge/request/admit.ts";
+import type { Admitted } from "../../edge/request/admit.ts";
 import type { ShardPlace } from "../../edge/ring/known-rings.ts";
 import { shieldRegions } from "../../edge/route/shields.ts";
-import { reportOf } from "../../edge/sharing/referral.ts";
-import type { RegionReply, TierRequest, UpstreamAnswer } from "../../edge/tier/tier.ts";
-import type { EdgeLeaseRequest, EdgeLeaseResponse, VersionAsked } from "../../edge/tier/wire.ts";
+import { EdgeIsolate } from "../../edge/serve/edge-isolate.ts";
+import type { EdgePorts } from "../../edge/serve/edge-ports.ts";
+import type {
+  RegionReply,
+  TierRequest,
+  UpstreamAnswer,
+  UpstreamRequest,
+  UpstreamResult,
+} from "../../edge/tier/tier.ts";
+import { edgePorts, serveAt } from "../fixtures/edge-ports.ts";
 import type { Chance } from "./chance.ts";
 import type { ChangeChecks } from "./checks/changes.ts";
 import type { CopyChecks } from "./checks/copies.ts";
@@ -27,13 +33,13 @@ import type { SharingChecks, Visit } from "./checks/sharing.ts";
 import type { Accepted } from "./codings.ts";
 import { fieldsOf, placeOf, type Selector } from "./customers.ts";
 import { UnreliableStore } from "./data-centre.ts";
-import { Life } from "./links.ts";
-import { FORMS, type Origin, urlOf } from "./origin.ts";
+import { Life, type Target } from "./links.ts";
+import { FORMS, type Origin, objectAt, urlOf } from "./origin.ts";
 import type { EdgesPlan, Step } from "./plan.ts";
-import { asWhole, letGo, received } from "./sent.ts";
+import { asSent, asWhole, letGo, ORIGIN_DOWN, received } from "./sent.ts";
 import type { ShardNode } from "./shard-node.ts";
 import type { NodeClock, Site } from "./site.ts";
-import { EdgeVersion } from "./versions.ts";
+import { readVersion } from "./versions.ts";
 import { type HttpRequest, requestOf, type VisitorKind } from "./visitors.ts";
 
 /** A client's request. */
@@ -68,8 +74,6 @@ export interface EdgeSurroundings {
   readonly keepsWrites?: boolean | undefined;
   readonly selector?: Selector | undefined;
   config(): Config;
-  /** Whether versions of the configuration are applied in this run. */
-  readonly hasVersions?: boolean;
   readonly releases: ReleaseChecks;
   readonly changes: ChangeChecks;
   readonly sharing: SharingChecks;
@@ -78,14 +82,25 @@ export interface EdgeSurroundings {
   shard(region: RegionId, index: number): ShardNode;
 }
 
-/** What one isolate remembers. One that is replaced still finishes its requests. */
-interface EdgeIsolate {
+/** One that is replaced still finishes its requests. A deployment replaces all. */
+interface Isolate {
   readonly name: string;
-  readonly asker: RegionAsker;
-  readonly version: EdgeVersion;
+  readonly edge: EdgeIsolate;
+  readonly compiled: Config;
+  /** False while the edge keeps its version only because no shard could tell it one. */
+  isTold: boolean;
 }
 
-const NOWHERE = { address: undefined, country: undefined };
+class NoCrowds extends Crowds {
+  override memberOf(): undefined {
+    return undefined;
+  }
+}
+
+/** Its requests meet at their shard, like those of different isolates. */
+class UncoalescedEdge extends EdgeIsolate {
+  override readonly crowds = new NoCrowds(this.now);
+}
 
 export class EdgeNode {
   readonly site: Site;
@@ -96,14 +111,10 @@ export class EdgeNode {
   readonly #life: Life;
   /** One for all requests, so the timers of each hold back the others' readings, too. */
   readonly #clock: NodeClock;
-  readonly #isolates: EdgeIsolate[] = [];
+  readonly #isolates: Isolate[] = [];
   #started = 0;
   readonly #store: UnreliableStore | undefined;
   readonly #chance: Chance;
-  readonly #ports: RegionPorts = {
-    request: (to, request, patience) => this.#askShard(to, request, patience),
-    isAlive: async () => true,
-  };
 
   constructor(site: Site, around: EdgeSurroundings) {
     this.site = site;
@@ -122,17 +133,37 @@ export class EdgeNode {
   }
 
   /** The isolate at which a request arrives. */
-  #anyIsolate(): EdgeIsolate {
+  #anyIsolate(): Isolate {
     const { isolates = 1, churn = 0 } = this.#around.edges ?? {};
     const chance = this.site.around.chances.of(`isolates ${this.site.region}`);
     const place = chance.between(0, isolates - 1);
+    const compiled = this.#around.config();
     const running = chance.is(churn) ? undefined : this.#isolates[place];
-    if (running !== undefined) return running;
+    if (running?.compiled === compiled) return running;
     this.#started += 1;
-    const name = `isolate ${this.#started}`;
-    const isolate = { name, asker: new RegionAsker(this.#clock.now), version: new EdgeVersion(this.site, this.#life) };
+    const edge = new (this.#around.coalesces ? EdgeIsolate : UncoalescedEdge)(this.#clock.now);
+    const isolate = { name: `isolate ${this.#started}`, edge, compiled, isTold: true };
     this.#isolates[place] = isolate;
     return isolate;
+  }
+
+  #ports(isolate: Isolate, own: Partial<EdgePorts>): EdgePorts {
+    const { shard } = this.#around;
+    return edgePorts(isolate.compiled, this.prefers, {
+      after: this.#clock.after,
+      store: () => this.#store,
+      askShard: (to, request, { patience }) => this.#askShard(to, request, patience),
+      askOrigin: (request, admitted) => this.#askOrigin(request, admitted),
+      renewLease: (to, request) =>
+        this.#call("lease", shard(to.region, to.shard).leaseEdge(request), SHARD_LIMITS.sentValidMillis),
+      askVersion: async (region, asked) => {
+        const told = await this.#call("version", shard(region, 0).tellVersion(asked), SHARD_LIMITS.syncTimeoutMillis);
+        isolate.isTold = told !== undefined;
+        return told;
+      },
+      readVersion: async (id, content) => readVersion(isolate.compiled, id, content).config,
+      ...own,
+    });
   }
 
   /** Sends a client's request. The returned object is updated with the result. */
@@ -157,58 +188,32 @@ export class EdgeNode {
     return client;
   }
 
-  async #serve(isolate: EdgeIsolate, client: Client, wish: Wish, signal: Cancellation): Promise<void> {
-    const { asker } = isolate;
-    const config = this.#around.hasVersions ? await this.#present(isolate) : this.#around.config();
+  async #serve(isolate: Isolate, client: Client, wish: Wish, signal: Cancellation): Promise<void> {
     const { url, fields } = this.#requestOf(client, wish);
-    const arrivedAt = this.#clock.now();
-    const admitted = this.#admit({ method: "GET", url, fields, config }, wish.customer);
-    // The origin's own response, which is never old.
-    if (admitted.passage === "direct") client.outcome = "answered";
-    if (admitted.passage === "direct") return;
-    const serving = {
-      admitted,
-      method: "GET",
-      fields,
-      requestId: client.id,
-      arrivedAt,
-      sharing: { referable: true },
-    } as const;
-    const { object, visitor: kind = "analytics" } = wish;
+    const { selector, releases, copies, changes, sharing } = this.#around;
+    const { object, visitor: kind = "analytics", customer } = wish;
+    const place = customer === undefined || selector === undefined ? undefined : placeOf(customer, selector);
     const { id, askedAt } = client;
-    const visit: Visit = { id, kind, region: this.site.region, object, askedAt, url, fields: asWhole(serving) };
-    const served = await asker.ask(serving, {
-      ...this.#ports,
-      crowds: this.#around.coalesces
-        ? { after: this.#clock.after, waitUntil: () => undefined, signal: () => signal }
-        : undefined,
-      copies: {
-        renew: (to, request) => this.#askForLease(to, request),
-        store: this.#store,
-        waitUntil: () => undefined,
-      },
-    });
+    const facts = { requestId: id, assertedAddress: place?.address, countryOf: () => place?.country };
+    const ports = this.#ports(isolate, { signal: () => signal });
+    const served = await serveAt(isolate.edge, ports, { method: "GET", url, fields }, facts);
     if (served.kind === "refused") {
       if (client.outcome === "left") return;
       client.outcome = "refused";
       client.detail = served.code;
       return;
     }
-    const { answer } = served;
+    const { answer, admitted, region = this.site.region } = served;
     const releasedAt = this.site.around.scheduler.now;
-    asker.learnDrained(answer.facts?.drained);
-    if (answer.facts?.referred !== undefined) return this.#askOrigin(asker, client, visit, serving, served.region);
+    const dataCentre = this.site.region;
+    const visit: Visit = { id, kind, region: dataCentre, object, askedAt, url, fields: asWhole(admitted, fields, id) };
+    sharing.answered(visit, answer.status, admitted);
     const delivered = (bytes: Uint8Array): void => {
-      this.#around.releases.delivered(client.id, answer, releasedAt, bytes, admitted.demanded);
-      this.#around.copies.delivered(client.id, answer);
+      releases.delivered(id, answer, releasedAt, bytes, admitted.demanded);
+      copies.delivered(id, answer);
       const longLease = answer.facts?.answered.by === "edge" ? longLeaseOf(admitted.route) : undefined;
-      this.#around.changes.delivered(
-        { dataCentre: this.site.region, region: served.region },
-        client.askedAt,
-        bytes,
-        longLease,
-      );
-      this.#around.sharing.delivered(visit, answer, bytes);
+      changes.delivered({ dataCentre, region }, askedAt, bytes, longLease);
+      sharing.delivered(visit, answer, bytes);
     };
     client.status = answer.status;
     client.detail = answer.facts?.answered.outcome === "error" ? answer.facts.cacheStatus.at(-1) : undefined;
@@ -238,16 +243,6 @@ export class EdgeNode {
     }
   }
 
-  #admit(request: Pick<Arrival, "method" | "url" | "fields" | "config">, customer?: number): Admitted {
-    const { selector } = this.#around;
-    const { address, country } =
-      customer === undefined || selector === undefined ? NOWHERE : placeOf(customer, selector);
-    const place = { cf: undefined, assertedAddress: address, countryOf: () => country };
-    const admitted = admit({ ...request, ...place, local: true, region: this.prefers });
-    if (admitted.kind === "refused") throw new Error(admitted.detail);
-    return admitted;
-  }
-
   #requestOf({ id }: Client, wish: Wish): HttpRequest {
     const { object, visitor: kind = "analytics", language, minPurge, accepts, customer } = wish;
     const { selector } = this.#around;
@@ -263,32 +258,21 @@ export class EdgeNode {
     return { url, fields };
   }
 
-  /** Follows a referral by `region`, and reports a cacheable response to it, like `edge/serve/serve.worker.ts`. */
-  async #askOrigin(
-    asker: RegionAsker,
-    client: Client,
-    visit: Visit,
-    serving: AdmittedRequest,
-    region: RegionId,
-  ): Promise<void> {
-    const { origin, sharing } = this.#around;
+  /** Stands for the origin's client. */
+  async #askOrigin(request: UpstreamRequest, { route }: Admitted): Promise<UpstreamResult> {
+    const { origin } = this.#around;
     const { scheduler, chances, findings } = this.site.around;
-    const fetch = origin.begin(client.id, visit, "direct");
-    findings.trace(() => `${this.#life.name}: fetch ${fetch.id} leaves for ${client.id}`);
-    const answer = origin.isFailing ? undefined : origin.read(fetch, visit.fields);
+    const { requestId } = request.context;
+    const sent = asSent(request, route);
+    const requestAt = this.#clock.now();
+    const fetch = origin.begin(requestId, sent, "direct");
+    findings.trace(() => `${this.#life.name}: fetch ${fetch.id} leaves for ${requestId}`);
+    const answer = origin.isFailing ? undefined : origin.read(fetch, sent.fields);
     const takes = chances.of(`origin ${this.#life.name}`).between(1, 200);
     await new Promise<void>((resolve) => scheduler.at(takes, resolve));
-    if (client.outcome === "waiting") client.outcome = answer === undefined ? "refused" : "answered";
-    if (answer === undefined) return;
-    client.status = answer.status;
-    sharing.delivered(visit, answer, answer.pieces[0] as Uint8Array);
-    const report = reportOf(serving, answer, this.#clock.now());
-    if (report !== undefined) await asker.ask(report, this.#ports, region);
-  }
-
-  #present({ version }: EdgeIsolate): Promise<Config> {
-    const ask = (asked: VersionAsked) => this.#around.shard(this.site.region, 0).tellVersion(asked);
-    return version.now(this.#around.config(), ask);
+    if (answer === undefined) return ORIGIN_DOWN;
+    const body = { kind: "bytes", bytes: answer.pieces[0] as Uint8Array } as const;
+    return { kind: "answer", ...answer, body, requestAt, responseAt: this.#clock.now(), timings: {} };
   }
 
   /** A client changes an object with an unsafe method. The checks learn what its response promises. */
@@ -296,39 +280,35 @@ export class EdgeNode {
     const { changes, origin, keepsWrites } = this.#around;
     const { region: dataCentre } = this.site;
     const isolate = this.#anyIsolate();
-    const config = this.#around.hasVersions ? await this.#present(isolate) : this.#around.config();
     const home = this.prefers;
-    const fields = new Fields();
-    const url = isForm ? new URL(`${FORMS}${object}`, urlOf(object)).href : urlOf(object);
-    const admitted = this.#admit({ method: "POST", url, fields, config });
-    const serving = { admitted, method: "POST", fields, requestId: "write", arrivedAt: this.#clock.now() };
+    const [shield] = shieldRegions(isolate.compiled.origins.shop as OriginConfig, isolate.compiled);
     const rest: Promise<unknown>[] = [];
     const failures: (string | undefined)[] = [];
-    const written = { object, version: isForm ? 0 : origin.publish(object) };
-    const ports: ReportPorts = {
+    const written = { object, version: 0 };
+    const ports = this.#ports(isolate, {
       waitUntil: (work) => void rest.push(work),
-      send: async (to, report, patience) => {
+      askOrigin: async ({ context }) => {
+        const at = this.#clock.now();
+        const answer = origin.post(objectAt(context.url));
+        written.version = Number(answer.fields.get("x-version"));
+        return { kind: "answer", ...answer, body: { kind: "none" }, requestAt: at, responseAt: at, timings: {} };
+      },
+      sendReport: async (to, report, patience) => {
         const reply = await this.#report(to.region === dataCentre ? { ...to, shard } : to, report, patience);
         const failure = typeof reply === "string" ? reply : reply.failure;
-        failures.push(report.owed === undefined ? failure : "handed over");
-        const isShield = to.region === shieldRegions(config.origins.shop as OriginConfig, config)[0];
-        if (report.owed === undefined && failure === undefined && isShield) changes.confirmed(to, written);
-        const isTaken = failure === "invalidation-delayed" || (report.owed !== undefined && failure === undefined);
-        if (isTaken) changes.delayed(written);
+        const isHandedOver = report.owed !== undefined;
+        failures.push(isHandedOver ? "handed over" : failure);
+        if (!isHandedOver && failure === undefined && to.region === shield) changes.confirmed(to, written);
+        if (failure === "invalidation-delayed" || (isHandedOver && failure === undefined)) changes.delayed(written);
         return reply;
       },
-    };
-    let isDelayed: boolean;
-    if (isForm) {
-      const reply = await isolate.asker.ask(serving, { ...this.#ports, changes: ports });
-      if (reply.kind !== "answer") return;
-      written.version = Number(reply.answer.fields.get("x-version"));
-      isDelayed = /invalidation-/.test(`${reply.answer.facts?.cacheStatus}`);
-    } else {
-      const change = changeOf("PUT", url, { status: 200, fields }, config.routes);
-      const failure = change && (await isolate.asker.reportChange(serving, { change, extent: "region" }, ports));
-      isDelayed = change === undefined ? !isolate.version.isTold : failure !== undefined;
-    }
+    });
+    const url = isForm ? new URL(`${FORMS}${object}`, urlOf(object)).href : urlOf(object);
+    const served = await serveAt(isolate.edge, ports, { method: "POST", url, fields: new Fields() });
+    if (served.kind === "refused") return;
+    written.version = Number(served.answer.fields.get("x-version"));
+    const isUnreported = failures.length === 0 && !isolate.isTold;
+    const isDelayed = isUnreported || /invalidation-/.test(`${served.answer.facts?.cacheStatus}`);
     this.site.around.findings.trace(() => `the write of v${written.version} ends${isDelayed ? " with a delay" : ""}`);
     if (isDelayed) return;
     changes.confirmed({ region: home }, written);
@@ -344,9 +324,9 @@ export class EdgeNode {
     return reached.kind === "unreachable" ? "lost" : "failed";
   }
 
-  async #askForLease({ region, shard }: ShardPlace, request: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined> {
-    const target = this.#around.shard(region, shard).leaseEdge(request);
-    const reached = await this.site.reach(this.#life, "lease", target, SHARD_LIMITS.sentValidMillis, () => undefined);
+  /** The answer of a shard; undefined if there is none within `budget`. */
+  async #call<T>(path: string, target: Target<T>, budget: number): Promise<T | undefined> {
+    const reached = await this.site.reach(this.#life, path, target, budget, () => undefined);
     return reached.kind === "response" ? reached.value : undefined;
   }
 

@@ -18,7 +18,7 @@ import { idle, ringChanges } from "./ring-changes.ts";
 import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf, several } from "./steps.ts";
 import { changedCopies, lateLeases, slowLeases, storedCopies, unstoredCopies } from "./stored-copies.ts";
 import { customers, withCodings } from "./variants.ts";
-import { versionChanges } from "./version-changes.ts";
+import { firstAfterVersion, versionChanges } from "./version-changes.ts";
 import { awayWrites, replacedShards } from "./writes.ts";
 
 export const FAMILIES = [
@@ -60,6 +60,7 @@ export const FAMILIES = [
   "held-clocks",
   "away-writes",
   "replaced-shards",
+  "first-after-version",
 ] as const;
 
 /**
@@ -90,6 +91,7 @@ export const FAMILIES = [
  * `customers`: the origin tells clients apart by a field, and their codings differ (variants.ts).
  * `held-clocks`: late timers hold back the clock of a hub, a shard or an edge during a purge (busy-machines.ts).
  * `away-writes`, `replaced-shards`: a client writes while a region is away, or a shard runs twice (writes.ts).
+ * `first-after-version`: edges learn of a version from the answers to their clients' requests (version-changes.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
@@ -134,6 +136,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
   crowds,
   outages,
   customers,
+  "first-after-version": firstAfterVersion,
   "away-writes": awayWrites,
   "replaced-shards": (chance) => replacedShards(chance, common(0, chance).links),
   "held-clocks": (chance) => heldClocks(chance, common(0, chance).links),

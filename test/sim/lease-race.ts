@@ -15,9 +15,8 @@ import type { Body } from "../../edge/body/source.ts";
 import { CopyPermits } from "../../edge/changes/copy-permits.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../edge/limits.ts";
-import { RegionAsker } from "../../edge/regions/ask-regions.ts";
-import { admit } from "../../edge/request/admit.ts";
 import { canonicalUrls } from "../../edge/request/cache-key.ts";
+import { EdgeIsolate } from "../../edge/serve/edge-isolate.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
@@ -27,6 +26,7 @@ import { EntryStore } from "../../edge/store/entries.ts";
 import type { TierRequest, UpstreamAnswer } from "../../edge/tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../../edge/tier/wire.ts";
 import { MemoryLog } from "../control-plane/hub/memory-log.ts";
+import { edgePorts, serveAt } from "../fixtures/edge-ports.ts";
 import { type Case, EVERYWHERE, Pending } from "./interleavings.ts";
 import { EPOCH } from "./origin.ts";
 import { settle, VirtualTime } from "./scheduler.ts";
@@ -79,7 +79,7 @@ class LeaseRace implements Case {
   readonly #entries = new EntryStore(bytes(MiB));
   readonly #purges = new PurgeSet(canonicalUrls(CONFIG.routes));
   readonly #shard: ShardCore;
-  readonly #edge: RegionAsker;
+  readonly #edge: EdgeIsolate;
   readonly #open = new Set<number>();
   /** Delays and cuts begin after the setup. */
   #isSetUp = false;
@@ -113,7 +113,7 @@ class LeaseRace implements Case {
       invalidate: async () => "done",
       purgeEverywhere: async () => "failed",
     });
-    this.#edge = new RegionAsker(this.#now);
+    this.#edge = new EdgeIsolate(this.#now);
   }
 
   readonly #now = () => epochMillis(EPOCH + this.#time.now);
@@ -188,20 +188,12 @@ class LeaseRace implements Case {
   }
 
   async #request(index: number): Promise<void> {
-    const fields = new Fields();
-    const where = { cf: undefined, assertedAddress: undefined, local: true, region: NEAR, countryOf: () => undefined };
-    const admitted = admit({ method: "GET", url: URL, fields, config: CONFIG, ...where });
-    if (admitted.kind === "refused") throw new Error(admitted.detail);
-    const serving = { admitted, method: "GET", fields, requestId: `${index}`, arrivedAt: this.#now() };
-    const ports = {
-      request: (_to: unknown, request: TierRequest) => this.#relay(request),
-      isAlive: async () => true,
-      copies: {
-        renew: (_to: unknown, request: EdgeLeaseRequest) => this.#leaseEdge(request),
-        waitUntil: () => undefined,
-      },
-    };
-    const served = await this.#edge.ask(serving, ports);
+    const ports = edgePorts(CONFIG, NEAR, {
+      askShard: (_to, request) => this.#relay(request),
+      renewLease: (_to, request) => this.#leaseEdge(request),
+    });
+    const received = { method: "GET", url: URL, fields: new Fields() };
+    const served = await serveAt(this.#edge, ports, received, { requestId: `${index}` });
     this.#open.delete(index);
     if (served.kind === "refused" || served.answer.status !== 200) return;
     const { body } = served.answer;

@@ -1000,4 +1000,32 @@ export const MUTANTS: readonly Mutant[] = [
     caughtWithin: 400,
     family: "replaced-shards",
   },
+  {
+    name: "acts-under-any-version",
+    breaks: "an edge whose requests bypass the cache never learns that a version caches them, and reports no change",
+    change: { part: "value", to: "false" },
+    caughtWithin: 100,
+    family: "versions",
+  },
+  {
+    name: "served-under-the-old-version",
+    breaks: "the first clients after a new version get what the version before says",
+    change: { part: "value", to: "false" },
+    caughtWithin: 100,
+    family: "first-after-version",
+  },
+  {
+    name: "own-response-fetched-again",
+    breaks: "a request that is served again under a new version reaches the origin twice",
+    change: { part: "condition", to: "false" },
+    caughtWithin: 100,
+    family: "first-after-version",
+  },
+  {
+    name: "referrals-not-followed",
+    breaks: "a client gets a shard's referral in place of its private page",
+    change: { part: "condition", to: "false" },
+    caughtWithin: 100,
+    family: "crowds",
+  },
 ];

@@ -3,7 +3,7 @@
 import type { Route } from "../../config/schema/schema.ts";
 import { type Body, discard } from "../../edge/body/source.ts";
 import type { Fields } from "../../edge/http/fields.ts";
-import type { AdmittedRequest } from "../../edge/request/admit.ts";
+import type { Admitted } from "../../edge/request/admit.ts";
 import { forwardedFields } from "../../edge/request/forwarded.ts";
 import type { TierResponse, UpstreamAnswer, UpstreamFailure, UpstreamRequest } from "../../edge/tier/tier.ts";
 import type { BehindResponse } from "../../edge/tier/wire.ts";
@@ -27,17 +27,17 @@ export function asSent(request: UpstreamRequest, route: Route): HttpRequest {
     originHost: "origin.test",
     loop: "meridian",
     selecting,
-    extent: isOwn ? "everything" : undefined,
+    extent: isOwn || context.passes ? "everything" : undefined,
   });
   for (const name of ["if-none-match", "if-modified-since"]) {
     const value = request.fields.get(name);
     if (value !== undefined) fields.set(name, value);
   }
-  return { url: `http://origin.test${keyed.forwardPath}`, fields };
+  return { url: context.passes ? context.url : `http://origin.test${keyed.forwardPath}`, fields };
 }
 
 /** A client's whole request as the origin would receive it from the edge. */
-export const asWhole = ({ admitted, fields, requestId }: AdmittedRequest): Fields =>
+export const asWhole = (admitted: Admitted, fields: Fields, requestId: string): Fields =>
   forwardedFields({
     request: fields,
     route: admitted.route,

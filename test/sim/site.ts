@@ -152,16 +152,21 @@ export class Site implements Machine {
         ? ({ kind: "response", value: reply.value } as const)
         : ({ kind: "unreachable" } as const),
     );
+    const giveUp = (): void => {
+      call.giveUp();
+      // The reply may have arrived, and still wait for its node's clock.
+      void call.reply.then((reply) => reply.kind === "answer" && dropped(reply.value));
+    };
     const probeAfter = Math.min(patience, budget);
     const first = await Promise.race([answer, later(probeAfter)]);
     if (first !== "time") return over(first);
     if (!(await Promise.race([this.isAlive(life, target, patience), answer.then(() => true)]))) {
-      call.giveUp();
+      giveUp();
       return over({ kind: "unreachable" });
     }
     const second = await Promise.race([answer, later(Math.max(0, budget - probeAfter))]);
     if (second !== "time") return over(second);
-    call.giveUp();
+    giveUp();
     return over({ kind: "late" });
   }
 }

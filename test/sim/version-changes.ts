@@ -45,3 +45,28 @@ export function versionChanges(chance: Chance): Partial<Plan> {
     steps: inOrder(steps),
   };
 }
+
+/**
+ * The family `first-after-version`. No fault occurs, and edges keep no copies. Their first requests after a new version
+ * learn of it from a shard, some with a response that the origin has made for their client alone.
+ */
+export function firstAfterVersion(chance: Chance): Partial<Plan> {
+  const replacedAt = BEGINS + 300;
+  const visits = Array.from({ length: 6 }, () => ({
+    ...asks(replacedAt + chance.between(1, 1_500), chance.pick([NEAR, FAR])),
+    object: chance.between(0, OBJECTS - 1),
+  }));
+  const bypassed = [0, 1, 2].filter(() => chance.is(0.3));
+  return {
+    isCalm: true,
+    answersAll: true,
+    replacedAt,
+    edgeCache: false,
+    objects: ["tagged", "private", "private"],
+    steps: inOrder([
+      ...[NEAR, FAR].map((region) => asks(BEGINS - 500, region)),
+      { at: BEGINS, kind: "version", via: NEAR, bypassed },
+      ...visits,
+    ]),
+  };
+}

@@ -1,8 +1,6 @@
 // Versions of the configuration in the simulation. A version lets some objects bypass the cache. Hubs log and spread it
-// by the production code, and shards handle requests by `edge/shard/shard-versions.ts`. What an edge does is imitated
-// from `edge/version/edge-version.worker.ts`.
+// by the production code, which shards and edges run too.
 
-import { LIMITS } from "../../config/limits.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import {
   configOfVersion,
@@ -13,12 +11,8 @@ import {
 } from "../../config/version/settings.ts";
 import { COMPILED, type VersionContent, type VersionId } from "../../config/version/version.ts";
 import type { HubCore } from "../../control-plane/hub/hub.ts";
-import { SHARD_LIMITS } from "../../edge/limits.ts";
-import type { VersionAsked, VersionTold } from "../../edge/tier/wire.ts";
 import type { WholeVersion } from "../../edge/version/known-versions.ts";
-import type { Life, Target } from "./links.ts";
 import { pathOf } from "./origin.ts";
-import type { Site } from "./site.ts";
 
 /** Reads a version. Throws if it is invalid, because only this file writes any. */
 export function readVersion(compiled: Config, id: VersionId, content: VersionContent): WholeVersion {
@@ -59,41 +53,4 @@ export async function applyVersion(
   const kept = keptRoutes(config, next.config);
   const neverCached = neverCachedRoutes(config, next.config);
   await rollout.apply({ v: 1, settings, kept, neverCached, replaces, by: "simulator", ...(trial && { trial }) });
-}
-
-/** The version of an edge that no cached response reminds of a change. */
-export class EdgeVersion {
-  readonly #site: Site;
-  readonly #life: Life;
-  #config: Config | undefined;
-  #confirmedAt = Number.NEGATIVE_INFINITY;
-  /** False while the edge keeps its version only because no shard could tell it one. */
-  isTold = true;
-
-  constructor(site: Site, life: Life) {
-    this.#site = site;
-    this.#life = life;
-  }
-
-  /** The configuration for a request that arrives now. `ask`: a shard of the region. */
-  async now(compiled: Config, ask: (asked: VersionAsked) => Target<VersionTold | undefined>): Promise<Config> {
-    const { region } = this.#site;
-    const { now } = this.#site.clockOf(this.#life);
-    const handledUnder = this.#config?.handledUnder ?? { region, version: COMPILED };
-    const sentAt = now();
-    if (sentAt - this.#confirmedAt > LIMITS.versionHeldMillis) {
-      const target = ask({ v: 1, handledUnder });
-      const within = SHARD_LIMITS.syncTimeoutMillis;
-      const reached = await this.#site.reach(this.#life, "version", target, within, () => undefined);
-      this.#confirmedAt = sentAt;
-      const told = reached.kind === "response" ? reached.value : undefined;
-      this.isTold = told !== undefined;
-      if (told !== undefined && told.version !== handledUnder.version) {
-        const { version, content } = told;
-        const known = version === COMPILED ? compiled : content && readVersion(compiled, version, content).config;
-        if (known !== undefined) this.#config = { ...known, handledUnder: { region, version } };
-      }
-    }
-    return this.#config ?? { ...compiled, handledUnder };
-  }
 }

@@ -2,13 +2,14 @@
 // faults. A run has three phases: safety, with faults; then all faults end; then liveness, when every client must have
 // been answered, all hubs have the same events, and nothing is pending.
 // Not simulated: half-written appends (an append is one transaction) and segments. Imitated, not run: how
-// a call is cancelled, the shard's Durable Object, and the way from an edge straight to the origin.
+// a call is cancelled, the shard's Durable Object, and the origin's client.
 
 import { LIMITS } from "../../config/limits.ts";
 import { millis, seconds } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
+import { withAddresses } from "../../config/version/settings.ts";
 import type { VersionId } from "../../config/version/version.ts";
 import { GOSSIP_LIMITS } from "../../control-plane/hub/gossip/limits.ts";
 import type { HubCore, PurgeOutcome } from "../../control-plane/hub/hub.ts";
@@ -223,7 +224,6 @@ class World {
       selector: this.#plan.selector,
       keepsWrites: this.#plan.keepsWrites,
       config,
-      hasVersions,
       releases: this.#releases,
       changes: this.#changes,
       sharing: this.#sharing,
@@ -572,13 +572,16 @@ function configOf(plan: Plan, ring: "whole" | "smaller" = "whole"): Config {
       },
     ],
   };
-  const text = JSON.stringify(input);
+  // Versions have their origins' addresses. These are in the keys, too, so the other plans do without.
+  const hasAddresses = plan.steps.some(({ kind }) => kind === "version");
+  const text = JSON.stringify([input, hasAddresses]);
   const known = configs.get(text);
   if (known !== undefined) return known;
   const checked = validate(input);
   if (checked.kind === "invalid") throw new Error(JSON.stringify(checked.errors));
-  configs.set(text, checked.config);
-  return checked.config;
+  const config = hasAddresses ? withAddresses(checked.config) : checked.config;
+  configs.set(text, config);
+  return config;
 }
 
 /** Runs a plan to its end. `traced`: whether to write the trace. */

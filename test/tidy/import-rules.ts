@@ -45,21 +45,9 @@ export const importArrows: Rule = (files) =>
 
 /** The entries of `edge/`, from the top down. */
 const EDGE_LAYERS = [
-  ...["local", "worker.ts", "serve", "shard", "action", "regions", "coalescing", "copies", "version", "segments"],
-  ...[
-    "upstream",
-    "changes",
-    "store",
-    "observe",
-    "sharing",
-    "request",
-    "route",
-    "ring",
-    "tier",
-    "body",
-    "http",
-    "limits.ts",
-  ],
+  ...["local", "worker.ts", "serve", "shard", "action", "coalescing", "copies", "version", "segments", "upstream"],
+  ...["changes", "regions", "store", "observe", "sharing", "request", "route", "ring", "tier", "body", "http"],
+  "limits.ts",
 ];
 
 /** Imports inside `edge/` run downward. */

@@ -6,7 +6,7 @@ import { LIMITS } from "../../../config/limits.ts";
 import type { Explained, ExplainedRegion, ExplainQuery, Explanation } from "../../../config/runtime/explanation.ts";
 import { askNode } from "../../../config/runtime/node/ask-node.worker.ts";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
-import { nodesOf, ownRegion } from "../../../config/runtime/node/nodes.worker.ts";
+import { nodesOf } from "../../../config/runtime/node/nodes.worker.ts";
 import { after, now } from "../../../config/runtime/node/timers.worker.ts";
 import { pathStart } from "../../../config/runtime/spelling/normal-url.ts";
 import { nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
@@ -17,23 +17,20 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { originGroup } from "../../../config/schema/origin-group.ts";
 import type { RegionRing } from "../../../control-plane/purge/wire.ts";
 import { actBefore } from "../../action/before.ts";
-import { actionPorts } from "../../action/ports.worker.ts";
 import { actionsOf } from "../../action/route-actions.ts";
 import { Fields } from "../../http/fields.ts";
 import { withoutInternal } from "../../http/forwardable.ts";
-import { lostRegions } from "../../regions/lost-regions.worker.ts";
-import { learnDrained, regionsFor } from "../../regions/regions.worker.ts";
 import { type Admitted, admit } from "../../request/admit.ts";
 import { keyOfAdmitted } from "../../request/cache-key.ts";
 import { byContent } from "../../request/request-content.worker.ts";
 import { newRequestId } from "../../request/request-id.worker.ts";
 import { originPath } from "../../request/rewrite.ts";
-import { knownRings } from "../../ring/known-rings.worker.ts";
 import { ringWith } from "../../ring/ring.ts";
 import { shieldRegions } from "../../route/shields.ts";
+import { knownNodes } from "../../upstream/known-nodes.worker.ts";
 import { originOrder } from "../../upstream/origin-order.ts";
-import { edgeConfig } from "../../version/edge-version.worker.ts";
 import { readVersion } from "../../version/fetch-version.worker.ts";
+import { WorkerPorts } from "../ports.worker.ts";
 import { countingNobody, edgeAnswer } from "./edge-answer.ts";
 import { edgeTier } from "./edge-tier.ts";
 import { storedInRegions } from "./stored.worker.ts";
@@ -45,7 +42,9 @@ export async function explain(
   countryOf: (address: string) => string | undefined,
 ): Promise<Explained> {
   const { version } = query;
-  const config = (version && (await readVersion(env, version.id, version))) ?? edgeConfig(env);
+  const ports = new WorkerPorts(env);
+  const { regions } = ports.edge;
+  const config = (version && (await readVersion(env, version.id, version))) ?? ports.config();
   const sent = withoutInternal(Fields.from(query.fields ?? []));
   const asked = Fields.from(sent);
   if (query.from !== undefined) asked.set("meridian-from", query.from);
@@ -58,7 +57,7 @@ export async function explain(
     cf: undefined,
     assertedAddress: undefined,
     local: true,
-    region: ownRegion(env),
+    region: ports.ownRegion,
     countryOf,
     config,
   });
@@ -67,7 +66,7 @@ export async function explain(
       arrived.code === "bad-meridian-from" ? "from" : arrived.code === "purge-not-here" ? "method" : "url";
     return { kind: "invalid", parameter, detail: arrived.detail };
   }
-  const { edgeAnswer, ...request } = await act(env, arrived, query, sent);
+  const { edgeAnswer, ...request } = await act(ports, arrived, query, sent);
   const content = { kind: "whole", bytes: new TextEncoder().encode(query.content) } as const;
   const settled = arrived.passage === "by-content" ? await byContent(request, content) : request;
   const { admitted, fields } = settled;
@@ -76,8 +75,8 @@ export async function explain(
   if (own === undefined) return { kind: "invalid", parameter: "url", detail: `route ${route.name} has no origin` };
   const states = new Map(regionsOf(config).map((region) => [region, hubState(env, region)]));
   // What this isolate knows of drains may be old: it learns of them from responses to clients.
-  learnDrained(env, (await firstOf([...states.values()]))?.drained);
-  const choices = regionsFor(env, admitted);
+  regions.learnDrained((await firstOf([...states.values()]))?.drained);
+  const choices = regions.choicesFor(admitted);
   const { key } = keyOfAdmitted(admitted, fields);
   const [first] = choices;
   const [shield] = shieldRegions(own, config, route.residency);
@@ -89,7 +88,7 @@ export async function explain(
     name,
     url: config.origins[name]?.url ?? "",
   }));
-  const ownerIn = (region: RegionId) => ({ region, index: knownRings.of(config, region).owner(key) });
+  const ownerIn = (region: RegionId) => ({ region, index: regions.rings.of(config, region).owner(key) });
   const isDirect = admitted.passage === "direct" || admitted.passage === "connection";
   const path = admitted.url.slice(pathStart(admitted.url));
   const rewritten = originPath(route, path);
@@ -125,7 +124,7 @@ export async function explain(
         ? undefined
         : first && {
             ...ownerIn(first.region),
-            ring: knownRings.of(config, first.region).version,
+            ring: regions.rings.of(config, first.region).version,
             earlierIndex: earlier,
           },
       shield: isDirect ? undefined : shield && ownerIn(shield),
@@ -139,21 +138,21 @@ export async function explain(
 }
 
 /** The request as the route's actions leave it, or what the edge answers to it. */
-async function act(env: Environment, admitted: Admitted, { url, method, from }: ExplainQuery, fields: Fields) {
+async function act(ports: WorkerPorts, admitted: Admitted, { url, method, from }: ExplainQuery, fields: Fields) {
   const unchanged = { admitted, method, fields, edgeAnswer: undefined };
   const actions = actionsOf(admitted.route);
   if (actions === undefined) return unchanged;
   const scheme = url.startsWith("https:") ? "https" : "http";
   const client = { ...admitted.client, scheme, address: parseIpAddress(from ?? "")?.text } as const;
-  const local = ownRegion(env) !== undefined;
+  const local = ports.ownRegion !== undefined;
   const arriving = { admitted: { ...admitted, client }, method, fields, askedUrl: url, local, now: now() };
-  const before = await actBefore(actions, arriving, countingNobody(actionPorts(env)));
+  const before = await actBefore(actions, arriving, countingNobody(ports.actions()));
   if (before.kind !== "on") return { ...unchanged, edgeAnswer: edgeAnswer(before) };
   return { ...unchanged, admitted: { ...admitted, url: before.admitted.url }, fields: before.fields };
 }
 
 function avoidedSince(region: RegionId): ExplainedRegion["avoided"] {
-  const avoided = lostRegions.avoided(region, now());
+  const avoided = knownNodes.health.avoided(region, now());
   return avoided && { since: new Date(avoided.since).toISOString(), because: avoided.because };
 }
 
@@ -185,7 +184,7 @@ async function hubState(env: Environment, region: RegionId): Promise<DescribedSt
   try {
     const asked = { path: "/state", timeoutMillis: LIMITS.gatherTimeoutMillis, after };
     const state = await askNode<DescribedState>(nodesOf(env).hub(region), asked);
-    knownRings.learn(region, state.ring?.weights);
+    knownNodes.rings.learn(region, state.ring?.weights);
     return state;
   } catch {
     // The explanation then shows the ring that this isolate knows.

@@ -11,12 +11,12 @@ import { after, within } from "../../../config/runtime/node/timers.worker.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { contextOf } from "../../regions/ask-regions.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
+import { contextOf } from "../../request/context.ts";
 import type { ShardPlace } from "../../ring/known-rings.ts";
-import { knownRings } from "../../ring/known-rings.worker.ts";
 import type { Inspection } from "../../shard/inspect.ts";
 import { toNodeInit } from "../../tier/message.worker.ts";
+import { knownNodes } from "../../upstream/known-nodes.worker.ts";
 import { type Beyond, type InspectedRegion, nextResponse } from "./next-response.ts";
 
 /**
@@ -33,7 +33,7 @@ export async function storedInRegions(
   const { residency } = route;
   const reports = await Promise.all(
     regionsOf(config).map(async (region) => {
-      const place = knownRings.ownerOf(config, region, key);
+      const place = knownNodes.rings.ownerOf(config, region, key);
       const isExcluded = residency?.includes(region) === false;
       return { ...place, report: isExcluded ? ("excluded" as const) : await inspect(env, serving, place) };
     }),
@@ -63,7 +63,7 @@ async function inspect(
   { region, shard }: ShardPlace,
 ): Promise<InspectedRegion> {
   const timeout = millis(LIMITS.gatherTimeoutMillis);
-  const context = contextOf(serving, knownRings.of(serving.admitted.config, region).version, timeout);
+  const context = contextOf(serving, knownNodes.rings.of(serving.admitted.config, region).version, timeout);
   const { method, fields, content } = serving;
   const init = toNodeInit({ method, fields, context, content });
   try {

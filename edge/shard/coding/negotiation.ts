@@ -17,7 +17,7 @@ import { InFlight } from "../../body/in-flight.ts";
 import { pump } from "../../body/pump.ts";
 import { type Body, watched } from "../../body/source.ts";
 import { Spool } from "../../body/spool.ts";
-import { gathered } from "../../coalescing/whole-body.ts";
+import { gathered } from "../../body/whole-body.ts";
 import { acceptedForm, chosenCoding } from "../../http/accept-encoding.ts";
 import {
   confirmedFields,

@@ -23,14 +23,13 @@ import type { Hold } from "../../body/flight-memory.ts";
 import type { Fields } from "../../http/fields.ts";
 import { tagsOf } from "../../http/tags.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
-import { lostRegions } from "../../regions/lost-regions.worker.ts";
 import type { ShardPlace } from "../../ring/known-rings.ts";
-import { knownRings } from "../../ring/known-rings.worker.ts";
 import { arriving } from "../../tier/message.worker.ts";
 import type { ShardReply, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
 import { askOrigin, isForWhole, noteTransition } from "../../upstream/ask-origin.worker.ts";
 import { askShard } from "../../upstream/ask-shard.worker.ts";
 import { rankOf } from "../../upstream/demand.ts";
+import { knownNodes } from "../../upstream/known-nodes.worker.ts";
 import { isAlive, reach } from "../../upstream/reach.worker.ts";
 import { codersWith } from "../coding/encode.worker.ts";
 import { Negotiation } from "../coding/negotiation.ts";
@@ -109,8 +108,8 @@ export class UpstreamShell {
         apply: (to, news) => this.#sendPurges(to, news),
         origin: (request, route) => this.#negotiation.ask(request, route),
       },
-      lostRegions,
-      knownRings,
+      knownNodes.health,
+      knownNodes.rings,
     );
   }
 

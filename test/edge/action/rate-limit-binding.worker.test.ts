@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
-import { actionPorts } from "../../../edge/action/ports.worker.ts";
+import { WorkerPorts } from "../../../edge/serve/ports.worker.ts";
 
 test.each<[string, () => Promise<RateLimitOutcome>, boolean]>([
   ["within its limit lets a request pass", async () => ({ success: true }), true],
@@ -10,5 +10,5 @@ test.each<[string, () => Promise<RateLimitOutcome>, boolean]>([
   ["that fails lets a request pass", () => Promise.reject(new Error("internal error")), true],
 ])("a binding %s", async (_, limit, expected) => {
   const environment = { LOGIN_RATE: { limit } } as unknown as Environment;
-  expect(await actionPorts(environment).mayPass("LOGIN_RATE", "login 192.0.2.1")).toBe(expected);
+  expect(await new WorkerPorts(environment).actions().mayPass("LOGIN_RATE", "login 192.0.2.1")).toBe(expected);
 });

@@ -56,9 +56,7 @@ describe("a reload in another data centre", () => {
 describe("a change by an unsafe method", () => {
   test("through the same isolate takes effect there at once", async () => {
     const world = await withCopy();
-    const changing = world.visit({}, { method: "POST" });
-    (await world.only()).answer(204, {});
-    await changing;
+    await world.visit({}, { method: "POST" });
     expect(await world.fetched()).toBe("origin 200 new");
   });
 

@@ -5,13 +5,15 @@ import { addMillis, epochMillis, millis } from "../../../config/runtime/units.ts
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { type ConfigInput, configSchema } from "../../../config/schema/schema.ts";
 import { NO_BODY } from "../../../edge/body/source.ts";
+import { invalidate, type ReportPorts } from "../../../edge/changes/edge-change.ts";
 import { type ChangeExtent, type ChangeReport, changeOf } from "../../../edge/changes/invalidation.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { RegionAsker, type ReportPorts } from "../../../edge/regions/ask-regions.ts";
 import { type AdmittedRequest, admit } from "../../../edge/request/admit.ts";
 import { RegionHealth } from "../../../edge/route/region-health.ts";
+import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { ResponseFacts } from "../../../edge/tier/wire.ts";
+import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
 
 const SITE = "http://site.test";
 const INPUT = {
@@ -36,14 +38,14 @@ class Edge {
   /** The word with which a region's shard answers. */
   failures: Partial<Record<RegionId, string>> = {};
   readonly reports: { readonly region: RegionId; readonly report: ChangeReport }[] = [];
-  readonly #asker = new RegionAsker(() => this.now, { health: this.health });
+  readonly #edge = new EdgeIsolate(() => this.now, { health: this.health });
   readonly #home: RegionId;
   readonly #input: ConfigInput;
   #rest: Promise<unknown> = Promise.resolve();
   /** The reports that the client has waited for. */
   #answered = 0;
   readonly #ports: ReportPorts = {
-    send: async ({ region }, report) => {
+    sendReport: async ({ region }, report) => {
       await new Promise((resolve) => setImmediate(resolve));
       this.reports.push({ region, report });
       return this.lost.includes(region) ? "lost" : { v: 1, failure: this.failures[region], drained: this.drained };
@@ -64,7 +66,7 @@ class Edge {
     const { url, config } = serving.admitted;
     const change = changeOf("POST", url, { status: 303, fields: Fields.from(Object.entries(fields)) }, config.routes);
     if (change === undefined) throw new Error("nothing has changed");
-    return this.#ended(await this.#asker.reportChange(serving, { change, extent }, this.#ports));
+    return this.#ended(await invalidate(serving, { change, extent }, this.#edge, this.#ports));
   }
 
   /** A POST that passes a shard. Returns the members of `Cache-Status`. */
@@ -78,8 +80,10 @@ class Edge {
     } as const;
     const content = { status: 200, fields: Fields.from(Object.entries(fields)), body: NO_BODY, facts };
     const answer = { kind: "answer", ...content, requestAt: this.now, responseAt: this.now, timings: {} } as const;
-    const ports = { request: async () => ({ kind: "answer", answer }) as const, isAlive: async () => true };
-    const reply = await this.#asker.ask(this.#serving(path), { ...ports, changes: this.#ports });
+    const { admitted, method, fields: sent } = this.#serving(path);
+    const askShard = async () => ({ kind: "answer", answer }) as const;
+    const ports = edgePorts(admitted.config, this.#home, { ...this.#ports, askShard });
+    const reply = await serveAt(this.#edge, ports, { method, url: admitted.url, fields: sent });
     return this.#ended(reply.kind === "answer" ? reply.answer.facts?.cacheStatus : undefined);
   }
 

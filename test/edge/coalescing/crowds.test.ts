@@ -7,9 +7,8 @@ import { epochMillis } from "../../../config/runtime/units.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { Cancellation } from "../../../edge/body/in-flight.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
-import type { UpstreamAnswer } from "../../../edge/tier/tier.ts";
-import type { RegionsReply } from "../../../edge/upstream/region-failures.ts";
 import { navigationFields, withCookie } from "../../fixtures/browser-fields.ts";
+import type { Served } from "../../fixtures/edge-ports.ts";
 import { EdgeWorld, FRESH, PAGE } from "../../fixtures/edge-world.ts";
 import { textOf } from "../../fixtures/shard-world.ts";
 
@@ -18,19 +17,19 @@ type Fields = Record<string, string>;
 /** A client's request, as an invocation of its own. */
 class Client {
   readonly signal = new Cancellation();
-  reply: RegionsReply | undefined;
+  reply: Served | undefined;
   /** The platform has ended the invocation, so its timers never fire. */
   hasVanished = false;
 
   constructor(world: EdgeWorld, fields: Fields = {}, url = PAGE) {
     const after: After = (delay, act) => world.after(delay, () => void (this.hasVanished || act()));
-    const crowds = { after, waitUntil: () => undefined, signal: () => this.signal };
-    void world.reply(fields, { url, crowds }).then((reply) => {
+    const invocation = { after, signal: () => this.signal };
+    void world.reply(fields, { url, invocation }).then((reply) => {
       this.reply = reply;
     });
   }
 
-  get answer(): UpstreamAnswer {
+  get answer() {
     return this.reply?.kind === "answer" ? this.reply.answer : expect.unreachable(this.reply?.code ?? "no answer");
   }
 
@@ -39,7 +38,8 @@ class Client {
     if (this.reply?.kind !== "answer") return this.reply?.code ?? "waits";
     const { answer } = this;
     const facts = answer.facts ?? expect.unreachable();
-    return facts.referred ? "referred" : `${answer.status} ${await textOf({ ...answer, facts })}`.trim();
+    const text = await textOf({ ...answer, facts });
+    return text === "referred" ? text : `${answer.status} ${text}`.trim();
   }
 }
 
@@ -233,7 +233,7 @@ describe("a follower does not take", () => {
       world.now = epochMillis(world.now + delay);
       delay = 0;
     };
-    const reply = world.reply({}, { crowds: { after, waitUntil: () => undefined } });
+    const reply = world.reply({}, { invocation: { after } });
     await world.pass(100);
     await answer(world, "page");
     expect(await reply).toMatchObject({ answer: { facts: { answered: { outcome: "hit" } } } });
@@ -267,7 +267,7 @@ describe("requests that gain nothing from waiting", () => {
   });
 
   test.each([
-    ["session pages", (index: number) => withCookie(browser(index), "sessionid=1")],
+    ["pages with credentials", (index: number) => ({ ...browser(index), authorization: "Bearer 1" })],
     ["event streams", () => ({ accept: "text/event-stream" })],
     ["requests that have passed Meridian before", () => ({ "cdn-loop": "meridian" })],
   ])("never wait: %s", async (_name, fieldsOf) => {
@@ -275,6 +275,12 @@ describe("requests that gain nothing from waiting", () => {
     world.slow = new Promise(() => undefined);
     await arrive(world, 5, fieldsOf);
     expect(world.came).toBe(5);
+  });
+
+  test("never wait, nor ask a shard: pages with a session cookie", async () => {
+    const world = new EdgeWorld();
+    const clients = await arrive(world, 5, (index) => withCookie(browser(index), "sessionid=1"));
+    expect([world.came, await tally(clients)]).toEqual([0, { referred: 5 }]);
   });
 
   test("go to the shard together if its hits are not copied", async () => {

@@ -38,7 +38,7 @@ describe("a shard's hit", () => {
   test("is requested again after a change of the configuration's version, which may have other rules", async () => {
     const world = new EdgeWorld();
     await world.copied();
-    world.version = "weur.aaaa.1";
+    await world.useVersion("weur.aaaa.1");
     await world.leased();
     expect(await world.visit()).toBe("shard 200 old");
   });

@@ -33,7 +33,7 @@ async function countAfter(userAgent: string, region: RegionId, env: object): Pro
     admitted: { kind: "refused", status: 400, code: "bad-url", title: "Bad request", detail: "" },
   } as const;
   const response = { route: "all", status: 400, answered: undefined, bytes: 0 } as const;
-  record(request as never, { ...response, answeredAt: NOW, cacheStatus: undefined, region });
+  record(request as never, { ...response, answeredAt: NOW, cacheStatus: undefined, region }, request);
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
   const { headers } = sendAlong({ region, shard: 0 }, {}).init;
   const counts = new Headers(headers).get(COUNTS_FIELD);

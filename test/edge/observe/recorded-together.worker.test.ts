@@ -53,7 +53,7 @@ function answer(requestId: string, env = LOGGING): void {
   const admitted = { kind: "refused", status: 404, code: "", title: "", detail: "", proxyError: "" } as const;
   const answered = { outcome: "refused", by: "none" } as const;
   record(
-    { env, waitUntil, requestId, arrivedAt: now, received, admitted },
+    { requestId, arrivedAt: now, received, admitted },
     {
       answeredAt: now,
       route: "all",
@@ -63,6 +63,7 @@ function answer(requestId: string, env = LOGGING): void {
       cacheStatus: undefined,
       region: "weur",
     },
+    { env, waitUntil },
   );
 }
 

@@ -6,9 +6,11 @@ import type { After } from "../../../config/runtime/timers.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { RegionAsker, type RegionPorts } from "../../../edge/regions/ask-regions.ts";
 import { admit } from "../../../edge/request/admit.ts";
+import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
+import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
 import { isAlive, reach } from "../../../edge/upstream/reach.worker.ts";
+import { askRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 import { VirtualTime } from "../../sim/scheduler.ts";
 
@@ -27,11 +29,11 @@ class BusyIsolate {
   messages = 0;
   readonly #now = (): EpochMillis => epochMillis(this.time.now + 1_000_000);
   readonly #after: After = (delay, act) => this.time.at(delay, act);
-  readonly #asker = new RegionAsker(this.#now);
+  readonly #edge = new EdgeIsolate(this.#now);
 
-  readonly #ports: RegionPorts = {
+  readonly #ports: Partial<EdgePorts> = {
     isAlive: ({ region }, patience) => isAlive(this.#node(region), this.#after, patience),
-    request: async ({ region }, { context: { budgetMillis } }, patience) => {
+    askShard: async ({ region }, { context: { budgetMillis } }, { patience }) => {
       const requestAt = this.#now();
       const call = { path: "/request", init: {}, budgetMillis, patience, after: this.#after };
       const reached = await reach(() => this.#node(region), call);
@@ -78,8 +80,8 @@ class BusyIsolate {
     if (admitted.kind === "refused") throw new Error(admitted.detail);
     const sentAt = this.time.now;
     const serving = { admitted, method: "GET", fields, requestId: "r", arrivedAt: this.#now() };
-    const reply = await this.#asker.ask(serving, this.#ports);
-    const region = reply.kind === "answer" ? reply.region : undefined;
+    const reply = await askRegions(this.#edge, serving, this.#ports);
+    const region = reply.kind === "response" ? reply.region : undefined;
     this.clients.push({ sentAt, took: this.time.now - sentAt, region });
   }
 

@@ -6,8 +6,10 @@ import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { RegionAsker, type RegionPorts } from "../../../edge/regions/ask-regions.ts";
 import { admit } from "../../../edge/request/admit.ts";
+import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
+import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
+import { askRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
 const REGIONS = ["weur", "eeur", "enam"] as const satisfies readonly RegionId[];
@@ -23,9 +25,8 @@ const { config } = new ShardWorld({ ...CONFIG, regions: { weur: {}, eeur: {}, en
 async function refusedAt(load: Readonly<Record<(typeof REGIONS)[number], number>>) {
   let now = epochMillis(1_000_000);
   const queued = new Map<RegionId, number>();
-  const ports: RegionPorts = {
-    isAlive: async () => true,
-    request: async ({ region }) => {
+  const ports: Partial<EdgePorts> = {
+    askShard: async ({ region }) => {
       const before = queued.get(region) ?? 0;
       if (before >= QUEUE) return { kind: "overloaded" };
       queued.set(region, before + 1);
@@ -35,7 +36,7 @@ async function refusedAt(load: Readonly<Record<(typeof REGIONS)[number], number>
       return { kind: "answer", answer: { ...answer, facts, timings: {}, requestAt: now, responseAt: now } };
     },
   };
-  const edges = REGIONS.map((region) => ({ region, asker: new RegionAsker(() => now), sent: 0, refused: 0 }));
+  const edges = REGIONS.map((region) => ({ region, isolate: new EdgeIsolate(() => now), sent: 0, refused: 0 }));
   const fields = new Fields();
   for (let tick = 1; tick <= SECONDS * 100; tick += 1) {
     now = epochMillis(now + 10);
@@ -53,7 +54,7 @@ async function refusedAt(load: Readonly<Record<(typeof REGIONS)[number], number>
         const admitted = admit({ ...arrival, method: "GET", assertedAddress: undefined, countryOf: () => undefined });
         if (admitted.kind === "refused") throw new Error(admitted.detail);
         const serving = { admitted, method: "GET", fields, requestId: "r", arrivedAt: now };
-        if ((await edge.asker.ask(serving, ports)).kind === "refused") edge.refused += 1;
+        if ((await askRegions(edge.isolate, serving, ports)).kind === "refused") edge.refused += 1;
       }
     }
   }

@@ -10,12 +10,15 @@ import { countryCodes } from "../../../config/runtime/world/country-places.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { contextOf, RegionAsker, type RegionPorts } from "../../../edge/regions/ask-regions.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
+import { contextOf } from "../../../edge/request/context.ts";
 import { RegionHealth } from "../../../edge/route/region-health.ts";
+import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
+import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
 import { ShieldAsker } from "../../../edge/shard/upstream/ask-shield.ts";
 import type { RegionReply, UpstreamAnswer } from "../../../edge/tier/tier.ts";
+import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
 
 const STATES = ["live", "slow", "lost", "full-disk", "overloaded", "breaks-off", "other-release"] as const;
 type State = (typeof STATES)[number];
@@ -56,7 +59,7 @@ test("a request reaches no region outside its route's residency, and gets a 503 
       const { config } = checked;
       let now: EpochMillis = epochMillis(1_000_000);
       const health = new RegionHealth();
-      const edge = new RegionAsker(() => now, { health });
+      const edge = new EdgeIsolate(() => now, { health });
       const reached = new Set<RegionId>();
       for (const { states, drained, from, method, later } of steps) {
         now = epochMillis(now + later);
@@ -67,7 +70,7 @@ test("a request reaches no region outside its route's residency, and gets a 503 
           now = epochMillis(now + (stateOf(region) === "slow" ? 2_000 : 20));
           return replyOf(stateOf(region), { requestAt, responseAt: now });
         };
-        const isAlive: RegionPorts["isAlive"] = async ({ region }) => {
+        const isAlive: EdgePorts["isAlive"] = async ({ region }) => {
           reached.add(region);
           return stateOf(region) !== "lost";
         };
@@ -77,19 +80,17 @@ test("a request reaches no region outside its route's residency, and gets a 503 
         const admitted = admit({ ...arrival, ...place });
         if (admitted.kind === "refused") throw new Error(admitted.detail);
         const serving = { admitted, method, fields, requestId: "r", arrivedAt: now };
-        const open = edge.regionsFor(admitted).map(({ region }) => region);
-        const reply = await edge.ask(serving, {
+        const open = edge.regions.choicesFor(admitted).map(({ region }) => region);
+        const ports = edgePorts(config, configured[0] ?? expect.unreachable(), {
           isAlive,
-          request: ask,
-          copies: {
-            renew: async ({ region }) => void reached.add(region),
-            waitUntil: () => undefined,
-          },
+          askShard: ask,
+          renewLease: async ({ region }) => void reached.add(region),
         });
+        const reply = await serveAt(edge, ports, arrival);
         if (open.every((region) => UNAVAILABLE.includes(stateOf(region)))) {
           expect(reply).toMatchObject({ kind: "refused", status: method === "GET" ? 503 : expect.any(Number) });
         }
-        edge.learnDrained(drained);
+        edge.regions.learnDrained(drained);
 
         // A shard of an allowed region, which shares what its isolate knows of the others.
         const shard = new ShieldAsker(

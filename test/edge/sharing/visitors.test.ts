@@ -344,7 +344,7 @@ test("whatever visitors send and the origin answers, each response is made from 
           [name]: mark,
         });
         const source = world.seen[Number(got.text)] as Seen;
-        const isOwn = got.answer.facts.personal === true;
+        const { isOwn } = got;
         expect(marksOf(source)).toEqual(isOwn ? [mark, mark, mark] : []);
         expect(world.seen.filter((seen) => marksOf(seen).some((other) => other === mark))).toHaveLength(isOwn ? 1 : 0);
         expect(got.answer.fields.has("set-cookie")).toBe(hasGuests && cookie !== "guest");

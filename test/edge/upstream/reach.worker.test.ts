@@ -6,11 +6,12 @@ import { after } from "../../../config/runtime/node/timers.worker.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { RegionAsker } from "../../../edge/regions/ask-regions.ts";
 import { admit } from "../../../edge/request/admit.ts";
+import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import { ShieldAsker } from "../../../edge/shard/upstream/ask-shield.ts";
 import type { RegionReply, ShardReply, UpstreamAnswer, UpstreamRequest } from "../../../edge/tier/tier.ts";
 import { isAlive, reach } from "../../../edge/upstream/reach.worker.ts";
+import { askRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG } from "../../fixtures/shard-world.ts";
 
 const checked = validate({ ...CONFIG, regions: { weur: {}, enam: {}, apac: {} } });
@@ -119,49 +120,50 @@ describe("the edge", () => {
     countryOf: () => undefined,
     config,
   });
-  const serve = async (asker: RegionAsker, ...first: readonly RegionReply<UpstreamAnswer>[]) => {
+  const serve = async (edge: EdgeIsolate, ...first: readonly RegionReply<UpstreamAnswer>[]) => {
     const replies = [...first];
     const admitted = admit(arrival(new Fields()));
     if (admitted.kind === "refused") throw new Error(admitted.detail);
-    return asker.ask(
+    return askRegions(
+      edge,
       { admitted, method: "GET", fields: new Fields(), requestId: "0".repeat(32), arrivedAt: now() },
-      { request: async () => replies.shift() ?? { kind: "late" }, isAlive: async () => true },
+      { askShard: async () => replies.shift() ?? { kind: "late" } },
     );
   };
-  const nearest = (asker: RegionAsker): string | undefined => {
+  const nearest = (edge: EdgeIsolate): string | undefined => {
     const admitted = admit(arrival(new Fields()));
-    return admitted.kind === "admitted" ? asker.regionsFor(admitted)[0]?.region : undefined;
+    return admitted.kind === "admitted" ? edge.regions.choicesFor(admitted)[0]?.region : undefined;
   };
 
   test("reports a storage failure if one of the regions without an answer cannot use its storage", async () => {
     const full = { kind: "lost", storage: true } as const;
-    const answer = await serve(new RegionAsker(now), full, { kind: "lost" }, full);
+    const answer = await serve(new EdgeIsolate(now), full, { kind: "lost" }, full);
     expect(answer).toMatchObject({ kind: "refused", status: 503, code: "storage-failed" });
-    const lost = await serve(new RegionAsker(now), { kind: "lost" }, { kind: "lost" }, { kind: "lost" });
+    const lost = await serve(new EdgeIsolate(now), { kind: "lost" }, { kind: "lost" }, { kind: "lost" });
     expect(lost).toMatchObject({ kind: "refused", code: "regions-lost" });
   });
 
   test("does not avoid a living region because of a single request's failure", async () => {
-    const asker = new RegionAsker(now);
-    const first = nearest(asker);
-    await serve(asker, { kind: "refused" });
-    expect(nearest(asker)).toBe(first);
-    const other = new RegionAsker(now);
+    const edge = new EdgeIsolate(now);
+    const first = nearest(edge);
+    await serve(edge, { kind: "refused" });
+    expect(nearest(edge)).toBe(first);
+    const other = new EdgeIsolate(now);
     await serve(other, { kind: "lost" });
     expect(nearest(other)).not.toBe(first);
   });
 
   test("answers 503 if a region is overloaded, and names the region", async () => {
-    const answer = await serve(new RegionAsker(now), { kind: "overloaded" }, { kind: "late" });
+    const answer = await serve(new EdgeIsolate(now), { kind: "overloaded" }, { kind: "late" });
     expect(answer).toMatchObject({ status: 503, code: "region-overloaded", region: "weur" });
   });
 
   test("asks no third region after two living ones aborted the request, and considers neither lost", async () => {
     const broken = { kind: "refused" } as const;
-    expect(await serve(new RegionAsker(now), broken, broken)).toMatchObject({ code: "region-broke-off", status: 502 });
-    expect(await serve(new RegionAsker(now), broken, { kind: "late" })).toMatchObject({ code: "too-late" });
+    expect(await serve(new EdgeIsolate(now), broken, broken)).toMatchObject({ code: "region-broke-off", status: 502 });
+    expect(await serve(new EdgeIsolate(now), broken, { kind: "late" })).toMatchObject({ code: "too-late" });
     const lost = { kind: "lost" } as const;
-    expect(await serve(new RegionAsker(now), lost, lost, lost)).toMatchObject({ code: "regions-lost" });
+    expect(await serve(new EdgeIsolate(now), lost, lost, lost)).toMatchObject({ code: "regions-lost" });
   });
 
   test("refuses more fields than its own tiers can forward", () => {

@@ -4,11 +4,11 @@
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 import { bytes, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
-import { actionPorts } from "../../../edge/action/ports.worker.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { CopyPermits } from "../../../edge/changes/copy-permits.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
+import { edgeOf } from "../../../edge/serve/isolate.worker.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
 import type { Entry } from "../../../edge/store/entry.ts";
 import edge from "../../../edge/worker.ts";
@@ -46,7 +46,7 @@ function fillCopies(): void {
 }
 
 function fillRates(env: Environment): void {
-  const { rates } = actionPorts(env);
+  const { rates } = edgeOf(env).common;
   for (let client = 0; client < 2 * EDGE_LIMITS.rateLimitClients; client += 1) {
     const address = `10.${client >> 16}.${(client >> 8) & 255}.${client & 255}`;
     rates.take("a-route-with-rates", { requests: 10, perSeconds: 7 }, address, epochMillis(Date.now() + client / 3));

@@ -42,7 +42,7 @@ export class CopyChecks {
   }
 
   /** A client gets the first bytes of a response. */
-  delivered(client: string, { facts }: UpstreamAnswer): void {
+  delivered(client: string, { facts }: Pick<UpstreamAnswer, "facts">): void {
     const said = facts?.cacheStatus.at(-1) ?? "";
     const fromCopy = said.includes("detail=store") ? "store" : "memory";
     const own = facts?.confirmed ? "confirmed" : facts?.answered.by === "edge" ? fromCopy : undefined;

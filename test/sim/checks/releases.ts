@@ -25,6 +25,8 @@ import type { HubChecks } from "./hubs.ts";
 import type { ObservedShard } from "./observed.ts";
 import { matches, type PurgeChecks } from "./purges.ts";
 
+type Delivered = Pick<UpstreamAnswer, "fields" | "facts">;
+
 /** A request that arrives at a tier. */
 export interface Arrival {
   readonly instance: ObservedShard;
@@ -106,7 +108,7 @@ export class ReleaseChecks {
   }
 
   /** A client received the head of its response at `at`, and now receives its first bytes. */
-  delivered(client: string, answer: UpstreamAnswer, at: number, bytes: Uint8Array, demanded: Vector): void {
+  delivered(client: string, answer: Delivered, at: number, bytes: Uint8Array, demanded: Vector): void {
     const { facts } = answer;
     const isCopy = facts !== undefined && (facts.confirmed === true || facts.answered.by === "edge");
     const known = isCopy ? join(facts.vector, demanded) : demanded;
@@ -128,7 +130,7 @@ export class ReleaseChecks {
    * may release what the origin has just confirmed, if that is not older than the origin's version at the time of the
    * purge.
    */
-  #checkComplete(client: string, { facts }: UpstreamAnswer, at: number, { fetch, object, version }: Content): void {
+  #checkComplete(client: string, { facts }: Delivered, at: number, { fetch, object, version }: Content): void {
     const isCutOff = facts?.cacheStatus.some((member) => member.includes("detail=cut-off")) === true;
     if (isCutOff && this.#site.servesWhenCutOff) return;
     if (this.#site.otherCache && facts !== undefined && isJustFetched(facts)) return;

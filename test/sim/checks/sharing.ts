@@ -3,17 +3,21 @@
 // - a client gets the variant that the origin makes for its whole request, also of an error, in a coding that it accepts;
 // - no `Set-Cookie` reaches a second client, and a client gets the guest cookie that the origin would have set;
 // - a private response was made from its client's whole request, and a client for whom the origin has a page of their
-//   own gets no other.
+//   own gets no other;
+// - a client gets no message between tiers in place of a response, and none under a version that is known to be replaced.
 // Lost messages repeat requests, and lost isolates lose responses. So these hold only in calm runs:
 // - the origin gets a client's whole request at most once, and no other request for a page that was always private;
 // - an origin's error does not replace a stored response.
 
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { COMPILED } from "../../../config/version/version.ts";
 import type { Fields } from "../../../edge/http/fields.ts";
+import type { Admitted } from "../../../edge/request/admit.ts";
 import { codingOf } from "../codings.ts";
 import { OF_MERIDIAN } from "../customers.ts";
 import type { Findings } from "../findings.ts";
 import { type Content, type Fetch, type Origin, pathOf } from "../origin.ts";
+import type { Plan } from "../plan.ts";
 import type { Scheduler } from "../scheduler.ts";
 import { ANONYMOUS, type HttpRequest, REGULAR, type VisitorKind } from "../visitors.ts";
 
@@ -26,21 +30,33 @@ export interface Visit extends HttpRequest {
   readonly askedAt: number;
 }
 
+type SharingPlan = Pick<Plan, "isCalm" | "replacedAt">;
+
 export class SharingChecks {
   readonly #findings: Findings;
   readonly #scheduler: Scheduler;
   readonly #origin: Origin;
   readonly #isCalm: boolean;
+  readonly #replacedAt: number;
   /** The client that got each `Set-Cookie`. */
   readonly #cookies = new Map<string, string>();
   /** When a client first got a shared response, by region, object and variant. */
   readonly #sharedAt = new Map<string, number>();
 
-  constructor(findings: Findings, scheduler: Scheduler, origin: Origin, { isCalm = false }: { isCalm?: boolean }) {
+  constructor(findings: Findings, scheduler: Scheduler, origin: Origin, { isCalm = false, replacedAt }: SharingPlan) {
     this.#findings = findings;
     this.#scheduler = scheduler;
     this.#origin = origin;
     this.#isCalm = isCalm;
+    this.#replacedAt = replacedAt ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** A client gets the header of a response, under the version of `admitted`. */
+  answered(visit: Visit, status: number, { config }: Admitted): void {
+    // The origin never sends this status, and a referral has it.
+    if (status === 204) this.#report("not-a-response", visit, "gets a 204");
+    const isCompiled = config.handledUnder?.version === COMPILED;
+    if (isCompiled && visit.askedAt > this.#replacedAt) this.#report("old-version", visit, "gets the compiled version");
   }
 
   /** A client gets a response, whose body begins with `bytes`. */

@@ -382,8 +382,7 @@ describe("for any requests", () => {
         const alone = new TwoTiers(route, origin);
         const possible = [await alone.get("/a", mine), await alone.get("/a", mine)].map((each) => each.text);
         if (got.cache.includes("meridian-shard;hit")) stored += 1;
-        if (got.answer.facts.personal)
-          expect(world.seen.slice(asked).map((seen) => origin(seen).body)).toContain(got.text);
+        if (got.isOwn) expect(world.seen.slice(asked).map((seen) => origin(seen).body)).toContain(got.text);
         else if (got.status !== 304)
           expect([...possible, ...alone.seen.map((seen) => origin(seen).body)]).toContain(got.text);
       }),

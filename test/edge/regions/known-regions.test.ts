@@ -6,9 +6,10 @@ import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { RegionAsker } from "../../../edge/regions/ask-regions.ts";
 import { type Admitted, type AdmittedRequest, type Arrival, admit } from "../../../edge/request/admit.ts";
+import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { RegionReply, UpstreamAnswer } from "../../../edge/tier/tier.ts";
+import { askRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
 // Found by the simulator: an edge that knew all regions as drained sent no more requests, and so never learned that
@@ -16,18 +17,18 @@ import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 test("if all regions are drained, one request at a time checks whether that is still so", () => {
   const { config } = new ShardWorld(CONFIG);
   let now = epochMillis(0);
-  const asker = new RegionAsker(() => now);
+  const edge = new EdgeIsolate(() => now);
   const route = config.routes[0] ?? expect.unreachable();
   const place = { coordinates: { latitude: 50, longitude: 8 }, source: "region" } as const;
-  const regions = () => asker.regionsFor({ config, place, route }).map(({ region }) => region);
+  const regions = () => edge.regions.choicesFor({ config, place, route }).map(({ region }) => region);
   const all = regions();
   expect(all.length).toBeGreaterThan(0);
-  asker.learnDrained(all);
+  edge.regions.learnDrained(all);
   expect(regions()).toEqual([]);
   now = epochMillis(EDGE_LIMITS.regionAvoidedMillis + 1);
   expect(regions()).toEqual(all);
   expect(regions()).toEqual([]);
-  asker.learnDrained([]);
+  edge.regions.learnDrained([]);
   expect(regions()).toEqual(all);
 });
 
@@ -59,7 +60,7 @@ describe("round trips in production", () => {
     serving: Partial<AdmittedRequest> = {},
   ): Promise<RegionId | undefined> {
     let now = epochMillis(0);
-    const asker = new RegionAsker(() => now);
+    const edge = new EdgeIsolate(() => now);
     const request = async (): Promise<RegionReply<UpstreamAnswer>> => {
       const requestAt = now;
       now = epochMillis(now + took);
@@ -72,9 +73,9 @@ describe("round trips in production", () => {
     for (let count = 0; count <= EDGE_LIMITS.tripMeasuredMillis / 1_000; count += 1) {
       now = epochMillis(now + 1_000);
       const asked = { admitted, method: "GET", fields: new Fields(), requestId: "r", arrivedAt: now, ...serving };
-      expect(await asker.ask(asked, { request, isAlive: async () => true })).toMatchObject({ kind: "answer" });
+      expect(await askRegions(edge, asked, { askShard: request })).toMatchObject({ kind: "response" });
     }
-    return asker.regionsFor(admitted)[0]?.region;
+    return edge.regions.choicesFor(admitted)[0]?.region;
   }
 
   test("are learned from answers: a region that is farther than expected is left for the next", async () => {

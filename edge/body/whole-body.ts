@@ -5,7 +5,7 @@
 import type { After } from "../../config/runtime/timers.ts";
 import type { Millis } from "../../config/runtime/units.ts";
 import { readAhead } from "../../origin/read-ahead.ts";
-import type { Body } from "../body/source.ts";
+import type { Body } from "./source.ts";
 
 type Stream = Body & { readonly kind: "stream" };
 

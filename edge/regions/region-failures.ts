@@ -2,13 +2,14 @@
 
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { type RefusedRequest, refused } from "../request/admit.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { InOrder } from "../route/ask-in-order.ts";
+import type { Content, Referral } from "../tier/reply.ts";
 
-/** The response of a region, or the error that a client gets instead. */
-export type RegionsReply =
-  | { readonly kind: "answer"; readonly answer: UpstreamAnswer; readonly region: RegionId }
-  /** `region`: the region that refused it, if one did. */
-  | (RefusedRequest & { readonly region?: RegionId });
+/** An error instead of a reply. `region`: the region that refused the request, if one did. */
+export type RegionFailure = RefusedRequest & { readonly region?: RegionId };
+
+/** The reply of a region or of its copy, or the error that a client gets instead. */
+export type RegionsReply = ((Content | Referral) & { readonly region: RegionId }) | RegionFailure;
 
 export const REGION_FAILURES = {
   noRegion: refused(
@@ -66,3 +67,10 @@ export const REGION_FAILURES = {
     "connection_terminated",
   ),
 } as const;
+
+/** The error for a request to which no region has replied. */
+export function failureOf(ended: Exclude<InOrder<unknown>, { readonly kind: "answer" }>): RegionFailure {
+  if (ended.kind === "lost") return ended.storage ? REGION_FAILURES.storageFailed : REGION_FAILURES.allLost;
+  if (ended.kind === "overloaded") return { ...REGION_FAILURES.overloaded, region: ended.region };
+  return REGION_FAILURES[ended.kind];
+}

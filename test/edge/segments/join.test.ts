@@ -51,12 +51,13 @@ describe("a large object that a shard has answered", () => {
     expect(world.served).toEqual({ stored: stored + TOTAL + 2, fetched });
   });
 
-  test("needs only a confirmation without a lease, even if the owners have lost its segments", async () => {
+  test("needs only a confirmation without a lease, and asks no owner for its segments", async () => {
     const { world, origin, near, download } = site();
     await near();
     await world.pass(SHARD_LIMITS.sentValidMillis);
-    Object.assign(world.owners, { segment: undefined, stored: undefined });
+    const before = world.ownersAsked;
     expect([await download(), origin.asked]).toEqual(["meridian-shard;hit;detail=confirmed", ["whole"]]);
+    expect([before > 0, world.ownersAsked]).toEqual([true, before]);
   });
 
   test.each(["0", "list"])(

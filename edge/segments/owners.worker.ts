@@ -11,14 +11,14 @@ import { SHARD_LIMITS } from "../limits.ts";
 import { edgeTally, pushWhenQuiet } from "../observe/tally.worker.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
-import { knownRings } from "../ring/known-rings.worker.ts";
-import type { EdgeSegmentPorts } from "../segments/large-response.ts";
-import { ownedKey } from "../segments/segments.ts";
 import { SEGMENT_FAILURES } from "../tier/failures.ts";
 import { toNodeInit } from "../tier/message.worker.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { SegmentAsked } from "../tier/wire.ts";
 import { askShard } from "../upstream/ask-shard.worker.ts";
+import { knownNodes } from "../upstream/known-nodes.worker.ts";
+import type { EdgeSegmentPorts } from "./large-response.ts";
+import { ownedKey } from "./segments.ts";
 
 /** The ports for one request. Without `waitUntil` it is no client's, and its bytes are not counted. */
 export function segmentPorts(
@@ -30,14 +30,14 @@ export function segmentPorts(
   const { key } = keyOfAdmitted(admitted, fields);
   const tally = edgeTally(region);
   const ownerOf = (segment: SegmentAsked | undefined): number =>
-    knownRings.of(admitted.config, region).owner(ownedKey(key, segment));
+    knownNodes.rings.of(admitted.config, region).owner(ownedKey(key, segment));
   return {
     now,
     after,
     async segment(request) {
       const reply = await askShard(env, { region, shard: ownerOf(request.context.segment) }, request, { tally, after });
       if (reply.kind !== "answer") return SEGMENT_FAILURES[reply.kind === "overloaded" ? reply.kind : "lost"];
-      knownRings.learn(region, reply.answer.facts?.ring);
+      knownNodes.rings.learn(region, reply.answer.facts?.ring);
       return reply.answer;
     },
     async stored(request, indexes) {

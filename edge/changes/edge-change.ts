@@ -1,0 +1,87 @@
+// What an edge does about a change by an unsafe request: it reports the change to the regions (report-change.ts), and
+// then forgets its own copies. In the other order, it could copy the old response again in between.
+
+import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
+import type { Config } from "../../config/schema/schema.ts";
+import { cacheStatusMember } from "../http/cache-status.ts";
+import type { KnownRegions } from "../regions/known-regions.ts";
+import type { AdmittedRequest } from "../request/admit.ts";
+import { keyOfAdmitted } from "../request/cache-key.ts";
+import type { ShardPlace } from "../ring/known-rings.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { Change } from "../tier/wire.ts";
+import { type ChangeReport, changeOf, extentOf } from "./invalidation.ts";
+import { type ChangeFailure, type MadeChange, type ReportOutcome, reportChange } from "./report-change.ts";
+
+/** The messages of the request that has made a change. */
+export interface ReportPorts {
+  /** `patience`: see `RegionQuestion`. Never rejects. */
+  sendReport(to: ShardPlace, report: ChangeReport, patience: Millis): Promise<ReportOutcome>;
+  readonly waitUntil: (work: Promise<unknown>) => void;
+}
+
+/** The edge that has handled it. */
+export interface ChangingEdge {
+  readonly now: () => EpochMillis;
+  readonly regions: KnownRegions;
+  forgetCopies(config: Config, change: Change): void;
+}
+
+/** Invalidates what a request has changed. Returns why its client may not read the change yet, if so. Never rejects. */
+export async function invalidate(
+  { admitted, fields }: Pick<AdmittedRequest, "admitted" | "fields">,
+  made: Omit<MadeChange, "config" | "route">,
+  edge: ChangingEdge,
+  ports: ReportPorts,
+): Promise<ChangeFailure | undefined> {
+  const { config, place } = admitted;
+  const { regions, now } = edge;
+  const { key } = keyOfAdmitted(admitted, fields);
+  const { failure, rest } = await reportChange(
+    { ...made, config, route: admitted.route },
+    {
+      health: regions.health,
+      now,
+      homeOf: (route) => regions.homeOf({ config, place, route }),
+      choicesFor: (route) => regions.choicesFor({ config, place, route }).map(({ region }) => region),
+      send: async (region, report, patience) => {
+        const reply = await ports.sendReport(regions.rings.ownerOf(config, region, key), report, patience);
+        if (typeof reply !== "string") regions.learnDrained(reply.drained);
+        return reply;
+      },
+    },
+  );
+  edge.forgetCopies(config, made.change);
+  ports.waitUntil(rest);
+  return failure;
+}
+
+/**
+ * The same for a request that has passed a shard, which has notified only its region and one shield. Returns the
+ * response, whose `Cache-Status` names a delay.
+ */
+export async function afterInvalidation(
+  serving: AdmittedRequest,
+  answer: UpstreamAnswer,
+  edge: ChangingEdge,
+  ports: ReportPorts,
+): Promise<UpstreamAnswer> {
+  const { admitted, method, fields } = serving;
+  const { facts, status } = answer;
+  // mutant: passed-changes-unreported, with undefined
+  const change =
+    extentOf(method, admitted.route) && changeOf(method, admitted.url, answer, admitted.config.routes, fields);
+  if (change === undefined) return answer;
+  const kept = { url: keyOfAdmitted(admitted, fields).url, regions: facts?.keptIn ?? [] };
+  // If the route says `everywhere`, the tier that asked the origin has seen to that.
+  const detail = await invalidate(serving, { change, extent: "region", kept }, edge, ports);
+  if (detail === undefined || facts === undefined) return answer;
+  const own = cacheStatusMember("meridian-edge", {
+    kind: "forwarded",
+    reason: "method",
+    status,
+    stored: false,
+    detail,
+  });
+  return { ...answer, facts: { ...facts, cacheStatus: [...facts.cacheStatus, own] } };
+}

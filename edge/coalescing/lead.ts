@@ -1,0 +1,229 @@
+// A request that asks the region for its crowd. It outlives its own client for as long as followers wait, and passes its
+// reply on to them.
+//
+// Waiting must not delay requests that gain nothing from it. So the last response decides how many leaders ask at once:
+//
+// | the last response                              | leaders         | why                                            |
+// |------------------------------------------------|-----------------|------------------------------------------------|
+// | late, a scout's, a fill, or a hit with a copy  | 1               | the next one serves all, or its copy does      |
+// | a hit without a copy                           | `leadersOfHits` | it cannot serve a request that arrives later   |
+// | a client's own, a referral, or a lost region   | `leadersOfOwn`  | each request needs its own                     |
+// | with a slow or long body                       | as many a second| each reader takes memory at the shard          |
+//
+// These are hints. A wrong one costs time or requests, and never lets a response reach the wrong client.
+
+import { hash32 } from "../../config/runtime/hash.ts";
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import { type EpochMillis, millis } from "../../config/runtime/units.ts";
+import type { CancelSignal } from "../../origin/ports.ts";
+import { bodyLoans, type Loan } from "../body/body-loans.ts";
+import { Cancellation } from "../body/in-flight.ts";
+import { discard } from "../body/source.ts";
+import { gathered } from "../body/whole-body.ts";
+import { variantOf } from "../copies/copy.ts";
+import { varyOf } from "../http/vary.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import { REGION_FAILURES, type RegionFailure, type RegionsReply } from "../regions/region-failures.ts";
+import { learnable } from "../request/withheld.ts";
+import { reportOf } from "../sharing/referral.ts";
+import { type Content, contentOf, type Referral } from "../tier/reply.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+import { type Crowd, type CrowdMemory, type CrowdPorts, inPieces, type Member, usualWidth } from "./crowd.ts";
+import { arrivedInTime, releasableUntil, type SharedAnswer } from "./likeness.ts";
+import type { Place } from "./line.ts";
+
+type Replied = Exclude<RegionsReply, RegionFailure>;
+
+export class Lead {
+  /** Replaces the client's signal: it fires once the followers have left, too. */
+  readonly signal = new Cancellation();
+  readonly #crowd: Crowd;
+  readonly #place: Place;
+  readonly #member: Member;
+  readonly #memory: CrowdMemory;
+  readonly #ports: CrowdPorts;
+  readonly #client: CancelSignal | undefined;
+  readonly #ended = Promise.withResolvers<void>();
+  /** Requests up to this number had arrived before it was last sent. */
+  #sentAfter = 0;
+  /** Counts its body while that is read and passed on. */
+  #loan: Loan<unknown> | undefined;
+  #leftAt: EpochMillis | undefined;
+  #stopTimer: () => void;
+
+  constructor(crowd: Crowd, place: Place, member: Member, memory: CrowdMemory, ports: CrowdPorts) {
+    this.#crowd = crowd;
+    this.#place = place;
+    this.#member = member;
+    this.#memory = memory;
+    this.#ports = ports;
+    this.#client = ports.signal();
+    this.#stopTimer = ports.after(millis(EDGE_LIMITS.placeRenewedMillis), this.#renew);
+    if (this.#client?.aborted) this.#onLeft();
+    else this.#client?.addEventListener("abort", this.#onLeft);
+    ports.waitUntil(this.#ended.promise);
+  }
+
+  /** Whether this is the only request for several clients, which a sender must not refuse as excess load. */
+  get isForAll(): boolean {
+    const { followers, leaders } = this.#crowd.line;
+    return followers > 0 && leaders === 1;
+  }
+
+  /** Must be called right before each request to a shard. */
+  sending(): void {
+    this.#sentAfter = this.#memory.requests;
+  }
+
+  /** Reads the body whole, if followers can use that. It takes time, so the reply's lease must be checked afterwards. */
+  async gather(reply: Content | Referral): Promise<Content | Referral> {
+    const crowd = this.#crowd;
+    const { now } = this.#memory;
+    const { answer, share } = reply;
+    const { body, facts } = answer;
+    if (share === undefined || facts === undefined || body.kind !== "stream") return reply;
+    // A body that is still arriving at the shard gets one try. After that, only a stored one is worth the wait.
+    if (crowd.isStreaming ? !isStored(answer) : crowd.line.followers === 0) return reply;
+    const most = body.length ?? EDGE_LIMITS.sharedBodyBytes;
+    const size = { byteLength: most };
+    crowd.isStreaming = most > EDGE_LIMITS.sharedBodyBytes || !bodyLoans.hasRoom(size, now());
+    if (crowd.isStreaming) return reply;
+    const borrower = { now, waitUntil: this.#ports.waitUntil };
+    const reading = bodyLoans.lend(size, undefined, borrower);
+    const usual = isStored(answer) ? EDGE_LIMITS.storedBodyMillis : EDGE_LIMITS.arrivingBodyMillis;
+    // The leader's own client must get the response while its lease lasts.
+    const leaseLeft = releasableUntil({ answer: { ...answer, facts } }) - now();
+    const whole = await gathered(body, most, millis(Math.max(0, Math.min(usual, leaseLeft / 2))), this.#ports.after);
+    reading.end();
+    this.#loan?.end();
+    this.#loan = whole.kind === "bytes" ? bodyLoans.lend(whole.bytes, undefined, borrower) : undefined;
+    crowd.isStreaming = whole.kind === "stream";
+    return contentOf({ ...answer, body: whole });
+  }
+
+  /** Passes the reply on to the followers in the background, and returns what the leader's own client gets. */
+  finish(reply: RegionsReply): RegionsReply {
+    const passed = this.signal.aborted ? Promise.resolve() : this.#passOn(reply);
+    this.#ports.waitUntil(passed.finally(() => this.end()));
+    if (reply.kind === "refused") return this.#client?.aborted ? REGION_FAILURES.late : reply;
+    if (!this.#client?.aborted) return this.#loan ? inPieces(reply, this.#memory, this.#ports) : reply;
+    discard(reply.answer.body);
+    return REGION_FAILURES.late;
+  }
+
+  /**
+   * Whether the leader should wait like a follower instead of failing. The arrival of a crowd can stall an isolate, and
+   * its leader must not be the one client that gets an error for that.
+   */
+  shouldWait(reply: RegionsReply): boolean {
+    return isFromLoad(reply) && this.#crowd.line.followers > 0 && !this.#client?.aborted;
+  }
+
+  /** Returns the place. `finish` does that by itself. */
+  end(): void {
+    this.#stopTimer();
+    this.#client?.removeEventListener("abort", this.#onLeft);
+    this.#loan?.end();
+    this.#crowd.line.leave(this.#place);
+    this.#ended.resolve();
+  }
+
+  readonly #renew = (): void => {
+    const { line } = this.#crowd;
+    line.renew(this.#place);
+    const leftFor = this.#leftAt === undefined ? 0 : this.#memory.now() - this.#leftAt;
+    if (leftFor >= EDGE_LIMITS.leadsWithoutClientMillis) line.leave(this.#place);
+    else this.#stopTimer = this.#ports.after(millis(EDGE_LIMITS.placeRenewedMillis), this.#renew);
+  };
+
+  readonly #onLeft = (): void => {
+    this.#leftAt = this.#memory.now();
+    // The last follower leaves in another invocation. Through a promise, the request is cancelled in its own.
+    const unwanted = Promise.withResolvers<void>();
+    void unwanted.promise.then(() => this.signal.abort());
+    this.#place.onUnwanted = unwanted.resolve;
+    if (this.#crowd.line.followers === 0) unwanted.resolve();
+  };
+
+  /** Learns from the reply, and calls the followers that it concerns. The leader keeps its place meanwhile. */
+  async #passOn(reply: RegionsReply): Promise<void> {
+    const crowd = this.#crowd;
+    const { line } = crowd;
+    const { after } = this.#ports;
+    if (reply.kind === "refused") {
+      if (reply.code === REGION_FAILURES.late.code) crowd.lateLeaders += 1;
+      // If the regions are lost or too far, each follower finds that out without waiting for those before it.
+      const mayEnd = isFromLoad(reply) && crowd.lateLeaders <= EDGE_LIMITS.leaderAttempts;
+      line.width = mayEnd ? 1 : EDGE_LIMITS.leadersOfOwn;
+      return;
+    }
+    crowd.lateLeaders = 0;
+    const { answer, region, share: grant } = reply;
+    const { facts } = answer;
+    const isCopied = reply.copy !== undefined || facts?.answered.by === "edge";
+    const names = this.#learnNames(reply);
+    const isStreamed = grant !== undefined && answer.body.kind === "stream" && crowd.isStreaming;
+    if (isStreamed) line.width = EDGE_LIMITS.leadersOfOwn;
+    else this.#learnWidth(reply, isCopied);
+    let shared: SharedAnswer | undefined;
+    if (facts !== undefined && grant !== undefined && answer.body.kind !== "stream") {
+      shared = { answer: { ...answer, facts }, region, grant, variant: variantOf(this.#member.request, grant.vary) };
+      crowd.isStreaming = false;
+    }
+    const isSplit = names.some((name) => !crowd.names.includes(name));
+    await line.tell((follower) => {
+      if (shared !== undefined && this.#memory.now() <= releasableUntil(shared)) {
+        // mutant: late-followers
+        if (follower.number <= this.#sentAfter || arrivedInTime(shared, follower.arrivedAt)) return shared;
+      }
+      if (isSplit) return { names };
+      return isCopied && !follower.hasLooked ? "copied" : undefined;
+    }, after);
+    if (!isStreamed) return;
+    line.advance();
+    await new Promise<void>((resolve) => after(millis(EDGE_LIMITS.streamKeepsPlaceMillis), resolve));
+  }
+
+  /** Remembers which fields select variants, so that each variant has its own leader. Even a scout's response shows them. */
+  #learnNames({ answer, share }: Replied): readonly string[] {
+    const { key, serving } = this.#member.request;
+    const vary = varyOf(answer.fields);
+    const named = share?.vary ?? (vary.kind === "fields" ? vary.names : []);
+    const names = named.length === 0 ? named : learnable(serving.admitted.route, named);
+    if (names.length > 0 && names.join().length <= EDGE_LIMITS.preferenceCharacters)
+      setLatest(this.#memory.names, hash32(key), names, EDGE_LIMITS.crowdHints);
+    return names;
+  }
+
+  #learnWidth(reply: Replied, isCopied: boolean): void {
+    const crowd = this.#crowd;
+    const { widths } = this.#memory;
+    const usual = usualWidth(this.#member);
+    let width: number = EDGE_LIMITS.leadersOfOwn;
+    if (isCopied) width = usual;
+    else if (reply.share !== undefined) width = isStored(reply.answer) ? EDGE_LIMITS.leadersOfHits : usual;
+    else if (!crowd.hadScout && this.#isScouts(reply)) {
+      crowd.hadScout = true;
+      return;
+    }
+    // The data centre's store may answer requests for which the memory has no copy.
+    crowd.line.width = reply.answer.facts?.answered.by === "edge" ? EDGE_LIMITS.leadersOfHits : width;
+    if (width === usual) widths.delete(hash32(crowd.key));
+    else setLatest(widths, hash32(crowd.key), width, EDGE_LIMITS.crowdHints);
+  }
+
+  /** Whether a response is one client's own only because its request was whole, so that a fill follows. */
+  #isScouts({ kind, isOwn, answer }: Replied): boolean {
+    const isPlain = isOwn && kind !== "referral" && answer.facts?.withheld === undefined;
+    return isPlain && reportOf(this.#member.request.serving, answer, this.#memory.now()) !== undefined;
+  }
+}
+
+/** Whether a request failed because responses were late. More requests would make that worse. */
+const isFromLoad = (reply: RegionsReply): boolean =>
+  reply.kind === "refused" &&
+  (reply.code === REGION_FAILURES.late.code || reply.code === REGION_FAILURES.overloaded.code);
+
+/** Whether the shard had the whole response when it answered. */
+const isStored = ({ facts }: UpstreamAnswer): boolean =>
+  facts?.answered.outcome === "hit" || facts?.answered.outcome === "stale";

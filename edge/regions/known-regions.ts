@@ -1,0 +1,113 @@
+// What an edge remembers of regions: which are lost, slow or drained, how far away they are, and which of their shards
+// answer for a key. All of it is a hint: if it is wrong, responses take longer but still arrive.
+
+import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
+import { regionsOf } from "../../config/runtime/world/places.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { isSafe } from "../http/invalidate.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import type { Admitted, AdmittedRequest } from "../request/admit.ts";
+import { KnownRings } from "../ring/known-rings.ts";
+import type { Ring } from "../ring/ring.ts";
+import { SpreadKeys } from "../ring/spread-keys.ts";
+import { chooseRegion, type RegionChoice } from "../route/choose-region.ts";
+import { RegionHealth } from "../route/region-health.ts";
+import { RoundTrips } from "../route/round-trips.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+
+/** The regions that accept no clients. */
+export interface DrainedRegions {
+  regions: ReadonlySet<RegionId>;
+  /** When a response last listed them, or when a request was last sent although all regions were drained. */
+  at?: EpochMillis;
+}
+
+/** The parts that other edges or shards of the isolate may use too. Each is the edge's own if absent. */
+export interface RegionMemory {
+  readonly health?: RegionHealth;
+  readonly rings?: KnownRings;
+  readonly drained?: DrainedRegions;
+}
+
+/** The shard to which a request goes, and the ring by which it was chosen. */
+export interface ChosenShard {
+  readonly region: RegionId;
+  readonly shard: number;
+  readonly ring: Ring;
+  /** Set if the shard does not own the key. */
+  readonly askedAs: "replica" | undefined;
+}
+
+type Client = Pick<Admitted, "config" | "place" | "route">;
+
+const NONE: ReadonlySet<RegionId> = new Set();
+
+export class KnownRegions {
+  readonly health: RegionHealth;
+  readonly rings: KnownRings;
+  readonly #now: () => EpochMillis;
+  readonly #drained: DrainedRegions;
+  readonly #roundTrips = new RoundTrips();
+  readonly #spreadKeys = new SpreadKeys();
+
+  constructor(now: () => EpochMillis, { health, rings, drained }: RegionMemory = {}) {
+    this.#now = now;
+    this.health = health ?? new RegionHealth();
+    this.rings = rings ?? new KnownRings();
+    this.#drained = drained ?? { regions: NONE };
+  }
+
+  /**
+   * The regions that may serve a client, best first. Only responses show that a region accepts clients again. So if all
+   * regions are drained, a request is occasionally sent as if none were.
+   */
+  choicesFor(client: Client): RegionChoice[] {
+    const now = this.#now();
+    const unhealthy = this.health.unhealthy(now);
+    const choices = this.#choose(client, unhealthy, this.#drained.regions);
+    const isOld = this.#drained.at !== undefined && now - this.#drained.at > EDGE_LIMITS.regionAvoidedMillis;
+    if (choices.length > 0 || !isOld) return choices;
+    this.#drained.at = now;
+    return this.#choose(client, unhealthy, NONE);
+  }
+
+  /** The region that serves a client while none is avoided or drained. */
+  homeOf(client: Client): RegionId | undefined {
+    return this.#choose(client, NONE, NONE)[0]?.region;
+  }
+
+  /** The owner of a key, or one of the replicas that answer for it because it is hot. */
+  shardFor({ admitted, method, requestId }: AdmittedRequest, region: RegionId, key: string): ChosenShard {
+    const ring = this.rings.of(admitted.config, region);
+    const owner = ring.owner(key);
+    const maySpread = admitted.passage === "cached" && isSafe(method);
+    const shard = maySpread ? this.#spreadKeys.shardFor(region, ring, key, requestId, this.#now()) : owner;
+    return { region, shard, ring, askedAs: shard === owner ? undefined : "replica" };
+  }
+
+  /** Learns the region's ring and the key's replicas from that shard's answer. */
+  learnShards({ region, ring }: ChosenShard, key: string, { facts, requestAt }: UpstreamAnswer): void {
+    this.rings.learn(region, facts?.ring);
+    this.#spreadKeys.learn(region, ring, key, facts?.spread, requestAt);
+  }
+
+  /** Remembers which regions a node has reported as drained. */
+  learnDrained(regions: readonly RegionId[] | undefined): void {
+    if (regions === undefined) return;
+    this.#drained.regions = new Set(regions);
+    this.#drained.at = this.#now();
+  }
+
+  /** The round trip of a slow response says nothing about the path: `health` avoids that region until it recovers. */
+  learnRoundTrip({ config, client, place }: Admitted, region: RegionId, roundTrip: Millis | undefined): void {
+    // Without `cf` the place is not this isolate's (an explanation, a prefetch).
+    if (client.cf === undefined || place.dataCentre === undefined || roundTrip === undefined) return;
+    if (this.health.isSlow(region, roundTrip)) return;
+    this.#roundTrips.learn(place.dataCentre, regionsOf(config), { region, roundTrip, at: this.#now() });
+  }
+
+  #choose({ config, place, route }: Client, unhealthy: ReadonlySet<RegionId>, drained: ReadonlySet<RegionId>) {
+    const trips = place.dataCentre && this.#roundTrips.from(place.dataCentre, regionsOf(config));
+    return chooseRegion({ place, route, config, unhealthy, drained, trips });
+  }
+}

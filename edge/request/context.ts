@@ -1,0 +1,36 @@
+// The context that travels with an admitted request from the edge to a shard or to the origin (tier/wire.ts).
+
+import type { Millis } from "../../config/runtime/units.ts";
+import type { RequestContext } from "../tier/wire.ts";
+import type { AdmittedRequest } from "./admit.ts";
+
+/** What a tier is told about an admitted request. */
+export function contextOf(
+  { admitted, requestId, sharing, changed }: AdmittedRequest,
+  ring: string,
+  budgetMillis: Millis,
+): RequestContext {
+  const { address, scheme } = admitted.client;
+  const { country } = admitted.place;
+  return {
+    v: 1,
+    tier: "shard",
+    url: admitted.url,
+    route: admitted.route.name,
+    passes: admitted.passage !== "cached",
+    content: admitted.content,
+    unkeyed: admitted.unkeyed,
+    privateBy: admitted.privateBy,
+    ...sharing,
+    takesHead: "shard",
+    changed,
+    ring,
+    vector: admitted.demanded,
+    client: { scheme, host: admitted.host, address, country },
+    requestId,
+    budgetMillis,
+    visited: [],
+    residency: admitted.route.residency,
+    handledUnder: admitted.config.handledUnder,
+  };
+}

@@ -1,0 +1,42 @@
+// Turns a reply that is the head of a large object into the object (large-response.ts). The head may turn out to be of no
+// use: the object was replaced, or the head is a copy whose bytes the data centre lacks.
+
+import { millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { Admitted, AdmittedRequest } from "../request/admit.ts";
+import { contextOf } from "../request/context.ts";
+import type { DataCentreStore } from "../store/data-centre-store.ts";
+import type { HeadAnswer } from "../tier/reply.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+import { type AskAgain, type EdgeSegmentPorts, LargeResponse } from "./large-response.ts";
+import { NearSegments } from "./near-segments.ts";
+
+export interface JoinPorts {
+  readonly waitUntil: (work: Promise<unknown>) => void;
+  /** The data centre's store; undefined where there is none. */
+  store(admitted: Admitted): DataCentreStore | undefined;
+  /** The way to the owners of the segments in a region. */
+  segmentOwners(serving: AdmittedRequest, region: RegionId): EdgeSegmentPorts;
+}
+
+/**
+ * The response for which a head stands. `ring`: the version of its region's ring. `isLast`: the request will not be
+ * repeated, so it fails if the object was replaced.
+ */
+export function joinSegments(
+  serving: AdmittedRequest,
+  { answer, region }: { readonly answer: HeadAnswer; readonly region: RegionId },
+  { ring, isLast }: { readonly ring: string; readonly isLast: boolean },
+  ports: JoinPorts,
+): Promise<UpstreamAnswer | AskAgain> {
+  const { method, fields, admitted } = serving;
+  const owners = ports.segmentOwners(serving, region);
+  const { segments, details } = answer.facts.head;
+  // Only a head that the edge has copied has a name.
+  const { segmentsName: name } = answer;
+  const store = name === undefined ? undefined : ports.store(admitted);
+  const nearPorts = store && { store, now: owners.now, waitUntil: ports.waitUntil };
+  const near = nearPorts && name ? new NearSegments(nearPorts, name, segments, details.ttl) : undefined;
+  const request = { method, fields, context: contextOf(serving, ring, millis(0)) };
+  return new LargeResponse({ ...owners, near }, request, answer, isLast).begin();
+}

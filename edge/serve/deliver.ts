@@ -1,0 +1,130 @@
+// The last state of a request (edge-request.ts): its outcome becomes the client's response, with the fields that explain
+// it and the route's actions on responses. The request is recorded here, so every response is counted once.
+
+import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { actAfterwards, type Leaving } from "../action/afterwards.ts";
+import type { RouteActions } from "../action/route-actions.ts";
+import { lengthOf } from "../body/body-parts.ts";
+import { type Body, discard, NO_BODY } from "../body/source.ts";
+import { Fields } from "../http/fields.ts";
+import { problem } from "../http/problem.ts";
+import type { RegionFailure } from "../regions/region-failures.ts";
+import { type Admitted, outcomeOf, type RefusedRequest, refused } from "../request/admit.ts";
+import { nameForClient } from "../request/site-names.ts";
+import type { TierResponse } from "../tier/tier.ts";
+import type { Answered, ResponseFacts } from "../tier/wire.ts";
+import { answerFields } from "./answer.ts";
+import type { ArrivedRequest, EdgePorts } from "./edge-ports.ts";
+
+/** A response from a copy, a region or an origin. */
+export interface ClientAnswer extends Omit<TierResponse, "facts"> {
+  readonly kind: "response";
+  readonly facts?: ResponseFacts | undefined;
+  /** By default what the facts say. */
+  readonly answered?: Answered;
+  /** The region that sent it. In production, what comes straight from the origin belongs to none. */
+  readonly region: RegionId | undefined;
+  /** The region in which it is counted, if not that one. */
+  readonly countedIn?: RegionId;
+  readonly took: Millis;
+}
+
+/** A response without a body that the edge has made itself. */
+interface OwnAnswer extends Pick<Leaving, "status" | "fields"> {
+  readonly kind: "answered";
+  readonly what: "redirect" | "preflight" | "max-forwards";
+}
+
+/** How a request ends. If its client is `gone`, nobody receives the response, and it is not counted as a failure. */
+export type Outcome = ClientAnswer | OwnAnswer | RegionFailure | { readonly kind: "gone" };
+
+/** A request's latest admission, and what its route's actions need for the response. */
+export interface Admission {
+  readonly admitted: Admitted | RefusedRequest;
+  readonly acting?: Pick<Leaving, "request" | "said" | "pages"> & { readonly actions: RouteActions };
+}
+
+/** What the client gets. A body of text is Meridian's own. */
+export interface Delivery extends Pick<TierResponse, "status" | "fields" | "upgrade"> {
+  readonly body: Body | string;
+}
+
+export const EDGE_FAILED = refused(
+  500,
+  "edge-failed",
+  "The edge failed to answer this request.",
+  "proxy_internal_error",
+);
+export const VERSION_UNSETTLED = refused(
+  503,
+  "version-unsettled",
+  "The configuration changed several times during this request. Try again in a moment.",
+  "proxy_internal_error",
+);
+
+const ALLOWED_METHODS = "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS";
+
+/** The answer to an OPTIONS request that may not be forwarded. */
+export const FINAL_RECIPIENT: Outcome = {
+  kind: "answered",
+  what: "max-forwards",
+  status: 200,
+  fields: Fields.from([["allow", ALLOWED_METHODS]]),
+};
+
+export function deliver(
+  { requestId, arrivedAt, received }: ArrivedRequest,
+  { admitted, acting }: Admission,
+  outcome: Outcome,
+  { now }: { readonly now: () => EpochMillis },
+  ports: Pick<EdgePorts, "ownRegion" | "record">,
+): Delivery {
+  if (outcome.kind === "gone") return { status: 499, fields: new Fields(), body: NO_BODY };
+  const request = { requestId, arrivedAt, received, admitted };
+  const route = admitted.kind === "admitted" ? admitted.route.name : "none";
+  const answeredAt = now();
+  const { status } = outcome;
+  const pageFor = (fields: Fields, from: Leaving["from"]): string | undefined =>
+    acting && actAfterwards(acting.actions, { ...acting, status, fields, from, requestId });
+
+  if (outcome.kind === "response") {
+    const { facts, region, took, body, upgrade, answered = facts?.answered, countedIn = region } = outcome;
+    const fields = answerFields(outcome.fields, {
+      facts,
+      region,
+      requestId,
+      arrivedAt,
+      now: answeredAt,
+      regionTook: took,
+    });
+    if (admitted.kind === "admitted") nameForClient(fields, received, admitted);
+    const [bytes, cacheStatus] = [lengthOf(body), fields.get("cache-status")];
+    const given = { fields: outcome.fields, facts, took };
+    ports.record(request, { answeredAt, region: countedIn, route, status, answered, bytes, cacheStatus, given });
+    const page =
+      upgrade === undefined ? pageFor(fields, facts?.answered.by === "none" ? "meridian" : "origin") : undefined;
+    if (page === undefined) return { status, fields, body, upgrade };
+    // The client does not read the replaced body any more. A request that is storing it continues.
+    discard(body);
+    return { status, fields, body: received.method === "HEAD" ? NO_BODY : page };
+  }
+
+  const own = outcome.kind === "refused" ? problemOf(outcome) : { ...outcome, ...NO_PROBLEM, code: outcome.what };
+  const { code, region = ports.ownRegion } = own;
+  const fields = answerFields(own.fields, { region, requestId, arrivedAt, now: answeredAt });
+  const page = pageFor(fields, code === "preflight" ? "preflight" : "meridian");
+  const [answered, cacheStatus] = [{ outcome: own.outcome, by: "none" } as const, fields.get("cache-status")];
+  ports.record(request, { answeredAt, region, route, status, answered, bytes: 0, cacheStatus, code });
+  return { status, fields, body: page ?? own.body };
+}
+
+const NO_PROBLEM = { outcome: "bypass", body: NO_BODY, region: undefined } as const;
+
+/** An error of our own, as a problem document that says what is wrong, where it came from and how to fix it. */
+function problemOf(refusal: RegionFailure) {
+  const { status, fields, body } = problem(refusal);
+  if (status === 503) fields.set("retry-after", "1");
+  if (status === 405) fields.set("allow", ALLOWED_METHODS);
+  return { fields, body, outcome: outcomeOf(refusal), code: refusal.code, region: refusal.region };
+}

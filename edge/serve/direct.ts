@@ -1,0 +1,70 @@
+// Sends a request in which no cache takes part from the edge straight to its origin: an upload, a bypassed page, an
+// event stream. A shard in between would add its distance, and be billed for as long as the request lasts. What the
+// request changed is reported to the regions before the response is released (changes/edge-change.ts).
+
+import { LIMITS } from "../../config/limits.ts";
+import { millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { CancelSignal } from "../../origin/ports.ts";
+import { invalidate } from "../changes/edge-change.ts";
+import type { AdmittedRequest } from "../request/admit.ts";
+import { keyOfAdmitted } from "../request/cache-key.ts";
+import { contextOf } from "../request/context.ts";
+import { shieldRegions } from "../route/shields.ts";
+import { factsOf, releaseFailure } from "../store/release.ts";
+import type { UpstreamRequest } from "../tier/tier.ts";
+import { normaliseAnswers } from "../upstream/origin-answer.ts";
+import { forOrigin, pass } from "../upstream/passed-request.ts";
+import type { ClientAnswer } from "./deliver.ts";
+import type { EdgeIsolate } from "./edge-isolate.ts";
+import type { EdgePorts } from "./edge-ports.ts";
+
+/** The origin's response, or a problem document that says why there is none. `signal` cancels the request. */
+export async function askDirectly(
+  serving: AdmittedRequest,
+  signal: CancelSignal | undefined,
+  edge: EdgeIsolate,
+  ports: EdgePorts,
+): Promise<ClientAnswer> {
+  const sentAt = edge.now();
+  const { admitted } = serving;
+  const { route, config } = admitted;
+  const { request, countedIn } = directRequestOf(serving, signal, edge);
+  const passed = await pass(request, route, {
+    routes: config.routes,
+    upstream: normaliseAnswers((asked) => ports.askOrigin(forOrigin(asked, route), admitted, countedIn)),
+    invalidate: (change, extent) => invalidate(serving, { change, extent }, edge, ports),
+  });
+  const releasing = { vector: {}, drained: [] };
+  const took = millis(edge.now() - sentAt);
+  const common = { kind: "response", region: ports.ownRegion, countedIn, took } as const;
+  if (passed.kind === "failure") {
+    const outcome = { kind: "failed", detail: passed.code } as const;
+    return { ...releaseFailure(request, passed, { ...releasing, outcome, timings: { origin: took } }), ...common };
+  }
+  const { status, fields, body, timings } = passed.answer;
+  return {
+    status,
+    fields,
+    body,
+    facts: factsOf("edge", { ...releasing, outcome: passed.outcome, timings }),
+    ...common,
+  };
+}
+
+/** A request from this edge to an origin, and the region in which it is counted. */
+export function directRequestOf(
+  serving: AdmittedRequest,
+  signal: CancelSignal | undefined,
+  { regions }: EdgeIsolate,
+): { readonly request: UpstreamRequest; readonly countedIn: RegionId } {
+  const { admitted, method, fields, upload, content } = serving;
+  const { config, route } = admitted;
+  const origin = config.origins[route.origin];
+  const [shield] = origin === undefined ? [] : shieldRegions(origin, config);
+  if (shield === undefined) throw new Error(`origin ${route.origin} is not configured`);
+  const keyed = keyOfAdmitted(admitted, fields);
+  const context = { ...contextOf(serving, "", millis(LIMITS.requestBudgetMillis)), tier: "edge" } as const;
+  const request = { method, fields, upload, content, context, keyed, vector: {}, signal };
+  return { request, countedIn: regions.choicesFor(admitted)[0]?.region ?? shield };
+}

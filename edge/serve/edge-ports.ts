@@ -1,0 +1,52 @@
+// What goes into a request's state machine (edge-request.ts): the request as it arrived, and everything that has an
+// effect. ports.worker.ts implements that for workerd, and the simulator for its own network.
+
+import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { CancelSignal } from "../../origin/ports.ts";
+import type { BeforePorts } from "../action/before.ts";
+import type { ReportPorts } from "../changes/edge-change.ts";
+import type { CrowdPorts } from "../coalescing/crowd.ts";
+import type { Fields } from "../http/fields.ts";
+import type { RecordedRequest, RecordedResponse } from "../observe/record.ts";
+import type { Admitted, AdmittedRequest, Arrival, RefusedRequest, SettledRequest } from "../request/admit.ts";
+import type { ShardPlace } from "../ring/known-rings.ts";
+import type { JoinPorts } from "../segments/join.ts";
+import type { RegionReply, TierRequest, UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
+import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
+import type { VersionPorts } from "../version/edge-version.ts";
+
+/** A client's request, and the trusted facts about that client. */
+export interface ArrivedRequest extends Partial<Pick<Arrival, "cf" | "assertedAddress">>, Pick<Arrival, "countryOf"> {
+  readonly received: RecordedRequest["received"];
+  readonly requestId: string;
+  readonly arrivedAt: EpochMillis;
+}
+
+/** How a request is sent to a shard. */
+export interface ShardCall {
+  /** See `RegionQuestion`. */
+  readonly patience: Millis;
+  readonly signal: CancelSignal | undefined;
+  /** Several clients wait for this one request, so a sender must not refuse it as excess load. */
+  readonly isForAll: boolean | undefined;
+}
+
+/** The effects of one request. No promise here rejects. */
+export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPorts {
+  actions(): BeforePorts;
+  /** Reads the request's content if the cache needs it, or takes it as an upload. */
+  settle(admitted: Admitted, fields: Fields): Promise<SettledRequest | RefusedRequest>;
+  /** The request's context limits the time until the response's header. */
+  askShard(to: ShardPlace, request: TierRequest, call: ShardCall): Promise<RegionReply<UpstreamAnswer>>;
+  /** Whether a shard answers at all, within `patience`. */
+  isAlive(to: ShardPlace, patience: Millis): Promise<boolean>;
+  /** Undefined if there is no response in time. */
+  renewLease(to: ShardPlace, request: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined>;
+  /** Sends a request straight to the route's origin, and counts it in a region. */
+  askOrigin(request: UpstreamRequest, admitted: Admitted, countedIn: RegionId): Promise<UpstreamResult>;
+  /** Now and then compares a hit with what its origin sends, in the background. */
+  checkOrigin(serving: AdmittedRequest, reply: { readonly answer: UpstreamAnswer; readonly region: RegionId }): void;
+  /** Counts and logs an answered request. */
+  record(request: RecordedRequest, response: RecordedResponse): void;
+}

@@ -1,0 +1,533 @@
+// One request at an edge, as a state machine. Each state is a function that returns the next state:
+//
+//     admit ──> act ──> copy ──> wait ──> store ──> region ──> reply ──> deliver
+//                │       │        │        │                   ^ │         ^
+//                │       └────────┴────────┴── hit, follower ──┘ │ referral│
+//                └── no cache takes part ──────> origin <────────┘         │
+//                                                  └───────────────────────┘
+//
+// A refusal or a redirect goes from any state to `deliver`. These arrows lead back, and `MOST` has their bounds:
+//
+//     any ─────> admit    the configuration has another version, or a handshake is an ordinary request
+//     wait ────> copy     a follower looks for the copy that its leader has made; only its time limits that
+//     reply ───> wait     a leader's response was late, so it waits like its followers
+//     region ──> region   the region is lost, so the next is asked
+//     region ──> region   the response has outlived its lease, so it is requested again
+//     reply ───> copy     a large object was replaced, or the data centre lacks its bytes
+//     reply ───> region   a referral on a route with residency, whose private requests pass a shard
+//
+// A hit in memory runs from `admit` to `deliver` without a wait. Nothing is awaited between the last check of a lease
+// and `deliver`, except another version, under which the request begins again.
+
+import { LIMITS } from "../../config/limits.ts";
+import { between, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { actBefore, type BeforePorts } from "../action/before.ts";
+import { countedOnce } from "../action/counted-once.ts";
+import { actionsOf, type RouteActions } from "../action/route-actions.ts";
+import type { Loan } from "../body/body-loans.ts";
+import { discard } from "../body/source.ts";
+import { afterInvalidation } from "../changes/edge-change.ts";
+import type { Member } from "../coalescing/crowd.ts";
+import type { Joined } from "../coalescing/crowds.ts";
+import type { Lead } from "../coalescing/lead.ts";
+import { mayUseCopies } from "../copies/copy.ts";
+import { CopyLookup } from "../copies/copy-lookup.ts";
+import type { Fields } from "../http/fields.ts";
+import { countForward, forNextNode } from "../http/forwardable.ts";
+import { isSafe } from "../http/invalidate.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
+import { failureOf, REGION_FAILURES, type RegionFailure, type RegionsReply } from "../regions/region-failures.ts";
+import { type Admitted, type AdmittedRequest, admit, type SettledRequest } from "../request/admit.ts";
+import { keyOfAdmitted } from "../request/cache-key.ts";
+import { contextOf } from "../request/context.ts";
+import { type Attempt, mustArriveOnce, RegionOrder, UNSENT } from "../route/ask-in-order.ts";
+import { joinSegments } from "../segments/join.ts";
+import { withOwnParameters } from "../sharing/redirects.ts";
+import { referred, reportOf } from "../sharing/referral.ts";
+import { visitorOf } from "../sharing/visitor.ts";
+import { type Content, contentOf, type Referral, replyOf } from "../tier/reply.ts";
+import { type CacheKey, type RegionReply, timeOnTheWay } from "../tier/tier.ts";
+import { connect, withoutHandshake } from "./connection.ts";
+import {
+  type Admission,
+  type ClientAnswer,
+  type Delivery,
+  deliver,
+  EDGE_FAILED,
+  FINAL_RECIPIENT,
+  type Outcome,
+  VERSION_UNSETTLED,
+} from "./deliver.ts";
+import { askDirectly } from "./direct.ts";
+import type { EdgeIsolate } from "./edge-isolate.ts";
+import type { ArrivedRequest, EdgePorts } from "./edge-ports.ts";
+
+/** How often a request may pass each part of its way. */
+const MOST = {
+  /** Under the compiled version, a trial and its rollback, and as a handshake. */
+  admissions: 4,
+  /** As a leader, for one admission. */
+  leads: EDGE_LIMITS.leaderAttempts,
+  regions: EDGE_LIMITS.regionAttempts,
+  /** To one region. By the second time, the response is stored and costs only the round trip. */
+  sends: 2,
+  /** Of a large object. A head that lacks its bytes is asked for once more, because no copy answers the second time. */
+  objectVersions: SHARD_LIMITS.fillAttempts,
+} as const;
+
+type State =
+  | { readonly at: "admit" }
+  | { readonly at: "act"; readonly admitted: Admitted }
+  | { readonly at: "copy" | "wait" | "store"; readonly query: Query }
+  | RegionState
+  | { readonly at: "reply"; readonly query: Query; readonly reply: RegionsReply }
+  | { readonly at: "origin"; readonly serving: AdmittedRequest }
+  | { readonly at: "deliver"; readonly outcome: Outcome };
+
+interface RegionState {
+  readonly at: "region";
+  readonly query: Query;
+  readonly order: RegionOrder;
+  readonly attempt: Attempt;
+  /** How often this region has been asked before. */
+  readonly sends: number;
+}
+
+/** A request on its way to the regions. */
+interface Query {
+  readonly serving: AdmittedRequest;
+  readonly keyed: CacheKey;
+  /** Best first. */
+  readonly regions: readonly RegionId[];
+  /** Absent if no copy takes part. */
+  readonly lookup?: CopyLookup | undefined;
+  /** Absent if it waits for no other request. */
+  readonly asMember?: () => Member | undefined;
+  member?: Member | undefined;
+  leads: number;
+}
+
+type Next = State | Promise<State>;
+
+const ADMIT: State = { at: "admit" };
+const ending = (outcome: Outcome): State => ({ at: "deliver", outcome });
+
+export class EdgeRequest {
+  readonly #edge: EdgeIsolate;
+  readonly #ports: EdgePorts;
+  #arrived: ArrivedRequest;
+  /** Set for a request of Meridian's own. `only`: the region that is asked, whatever the client's place. */
+  #own: { readonly only: RegionId | undefined } | undefined;
+  #admission: Admission = { admitted: EDGE_FAILED };
+  #admissions = 0;
+  /** The request as a region referred it to the origin, under this admission. */
+  #referral: { readonly serving: AdmittedRequest; readonly region: RegionId } | undefined;
+  /** The actions' ports, which count the request once under all versions. */
+  #actions: BeforePorts | undefined;
+  /** A response that the origin made for this client under an earlier version, and the request's `destinationOf`. */
+  #kept: { readonly destination: string; readonly answer: ClientAnswer } | undefined;
+  /** What it holds while it asks a region. */
+  #lead: Lead | undefined;
+  #loan: Loan<unknown> | undefined;
+  #running: PromiseWithResolvers<void> | undefined;
+
+  constructor(edge: EdgeIsolate, ports: EdgePorts, arrived: ArrivedRequest) {
+    this.#edge = edge;
+    this.#ports = ports;
+    this.#arrived = arrived;
+  }
+
+  /**
+   * The reply to a request that is no client's, such as a prefetch. It goes from `region` to `reply`, so it uses no copy
+   * and waits for no other request. `only` selects the region.
+   */
+  static async ask(
+    edge: EdgeIsolate,
+    ports: EdgePorts,
+    serving: AdmittedRequest,
+    only?: RegionId,
+  ): Promise<RegionsReply> {
+    const { admitted, method, fields, requestId, arrivedAt } = serving;
+    const received = { method, url: admitted.url, fields };
+    const request = new EdgeRequest(edge, ports, { received, requestId, arrivedAt, countryOf: () => undefined });
+    request.#own = { only };
+    for (let state = request.#toRegions(serving); ; state = await request.#step(state)) {
+      if (state.at === "reply" && state.reply.kind !== "head") return state.reply;
+    }
+  }
+
+  /** The client's response. If this rejects, or the response cannot be sent, `fail` has another. */
+  async answer(): Promise<Delivery> {
+    try {
+      let state = ADMIT;
+      while (state.at !== "deliver") {
+        const next = this.#step(state);
+        state = next instanceof Promise ? await next : next;
+      }
+      return this.#deliver(state.outcome);
+    } finally {
+      this.#lead?.end();
+      this.#loan?.end();
+      this.#running?.resolve();
+      if (this.#kept !== undefined) discard(this.#kept.answer.body);
+    }
+  }
+
+  fail(): Delivery {
+    return deliver(this.#arrived, { admitted: EDGE_FAILED }, EDGE_FAILED, this.#edge, this.#ports);
+  }
+
+  #step(state: State): Next {
+    switch (state.at) {
+      case "admit":
+        return this.#admit();
+      case "act":
+        return this.#act(state.admitted);
+      case "copy":
+        return this.#copy(state.query);
+      case "wait":
+        return this.#wait(state.query);
+      case "store":
+        return this.#store(state.query);
+      case "region":
+        return this.#region(state);
+      case "reply":
+        return this.#reply(state.query, state.reply);
+      case "origin":
+        return this.#origin(state.serving);
+      case "deliver":
+        return state;
+    }
+  }
+
+  /** Finds the route and the client's place, under the edge's present version of the configuration. */
+  #admit(): Next {
+    const { received, cf, assertedAddress, countryOf } = this.#arrived;
+    const { ownRegion: region } = this.#ports;
+    this.#referral = undefined;
+    if (++this.#admissions > MOST.admissions) {
+      this.#admission = { admitted: VERSION_UNSETTLED };
+      return ending(VERSION_UNSETTLED);
+    }
+    const config = this.#edge.version.config(this.#ports, cf?.colo);
+    const { method, url, fields } = received;
+    const local = region !== undefined;
+    const admitted = admit({ method, url, fields, cf, assertedAddress, local, region, countryOf, config });
+    this.#admission = { admitted };
+    if (admitted.kind === "refused") return this.#ifStillUnder(config, ending(admitted));
+    // A shard checks the version of a cached request. Any other is sent only once, so its version is confirmed first.
+    const act = { at: "act", admitted } as const;
+    return admitted.passage === "cached" ? act : this.#ifStillUnder(config, act);
+  }
+
+  /** `next`, which no shard checks, unless the configuration has another version by now. */
+  async #ifStillUnder(config: Admitted["config"], next: State): Promise<State> {
+    // mutant: acts-under-any-version
+    const isOutdated = await this.#edge.version.isOutdated(config, this.#ports);
+    return isOutdated ? ADMIT : next;
+  }
+
+  /** Runs the route's actions (docs/routes.md), and reads the request's content if the cache needs it. */
+  #act(admitted: Admitted): Next {
+    const actions = actionsOf(admitted.route);
+    return actions === undefined
+      ? this.#settle(admitted, this.#arrived.received.fields)
+      : this.#actOn(admitted, actions);
+  }
+
+  async #actOn(admitted: Admitted, actions: RouteActions): Promise<State> {
+    const { received, arrivedAt: now } = this.#arrived;
+    const { method, url: askedUrl, fields } = received;
+    const local = this.#ports.ownRegion !== undefined;
+    this.#actions ??= countedOnce(this.#ports.actions());
+    const before = await actBefore(actions, { admitted, method, fields, askedUrl, local, now }, this.#actions);
+    const pages = before.kind === "refused" ? before.pages : undefined;
+    this.#admission = { admitted, acting: { actions, request: fields, said: before.said, pages } };
+    if (before.kind === "on") return this.#settle(before.admitted, before.fields);
+    return this.#ifStillUnder(admitted.config, ending(before.kind === "refused" ? before.refusal : before));
+  }
+
+  #settle(admitted: Admitted, fields: Fields): Next {
+    // Such a request is a GET or HEAD, whose content has no meaning.
+    if (admitted.passage === "cached")
+      return this.#forward({ admitted, method: this.#arrived.received.method, fields });
+    return this.#ports
+      .settle(admitted, fields)
+      .then((settled) => ("kind" in settled ? ending(settled) : this.#forward(settled)));
+  }
+
+  #forward(settled: SettledRequest): State {
+    const { requestId, arrivedAt } = this.#arrived;
+    const { admitted, method, upload } = settled;
+    if (admitted.passage === "connection") return { at: "origin", serving: { ...settled, requestId, arrivedAt } };
+    const kept = this.#kept;
+    if (kept !== undefined && kept.destination === destinationOf(settled)) {
+      this.#kept = undefined;
+      return ending(kept.answer);
+    }
+    const onward = countForward(method, settled.fields);
+    if (onward === "final-recipient") return ending(FINAL_RECIPIENT);
+    const fields = forNextNode(onward, upload);
+    return this.#toRegions({ ...settled, fields, requestId, arrivedAt, sharing: { referable: true } });
+  }
+
+  /** The first state of a request that a region may answer. `mustConfirm`: no copy may answer by itself. */
+  #toRegions(serving: AdmittedRequest, mustConfirm = false): State {
+    const { admitted, fields } = serving;
+    const own = this.#own;
+    if (admitted.passage === "direct" && own === undefined) return { at: "origin", serving };
+    const regions = own?.only ? [own.only] : this.#edge.regions.choicesFor(admitted).map(({ region }) => region);
+    const [region] = regions;
+    const keyed = keyOfAdmitted(admitted, fields);
+    if (region === undefined || own !== undefined || admitted.passage !== "cached") {
+      // A change must not be lost with a client that disconnects.
+      if (!isSafe(serving.method)) this.#keepRunning();
+      const query = { serving, keyed, regions, leads: 0 };
+      return region === undefined ? { at: "reply", query, reply: REGION_FAILURES.noRegion } : this.#firstRegion(query);
+    }
+    const { waitUntil } = this.#ports;
+    const request = { ...keyed, serving, region, visitor: visitorOf(fields, admitted, admitted.route) };
+    const copies = mayUseCopies(admitted) ? { store: this.#ports.store(admitted), waitUntil, mustConfirm } : undefined;
+    const lookup = copies && new CopyLookup(this.#edge.copiesUnder(admitted.config), request, copies, this.#edge.now);
+    const asMember = () => this.#edge.crowds.memberOf(request, lookup !== undefined);
+    return { at: "copy", query: { serving, keyed, regions, lookup, asMember, leads: 0 } };
+  }
+
+  /** Looks for a copy in the isolate's memory. */
+  #copy(query: Query): State {
+    return this.#hit(query, query.lookup?.inMemory()) ?? { at: this.#lead === undefined ? "wait" : "store", query };
+  }
+
+  #hit(query: Query, copy: Content | undefined): State | undefined {
+    const [region] = query.regions;
+    if (copy === undefined || region === undefined) return undefined;
+    this.#edge.renewLease(query.serving, region, this.#ports);
+    return { at: "reply", query, reply: { ...copy, region } };
+  }
+
+  /** Joins the isolate's other requests with the same question: one leads, and the others wait for it. */
+  #wait(query: Query): Next {
+    query.member ??= query.asMember?.();
+    if (query.member === undefined) return { at: "store", query };
+    const joined = this.#edge.crowds.join(query.member, this.#ports);
+    return joined instanceof Promise ? joined.then((late) => this.#joined(query, late)) : this.#joined(query, joined);
+  }
+
+  #joined(query: Query, joined: Joined): State {
+    switch (joined.kind) {
+      case "lead":
+        this.#lead = joined.lead;
+        return { at: joined.hasWaited ? "copy" : "store", query };
+      case "take":
+        return { at: "reply", query, reply: joined.reply };
+      case "look":
+        return { at: "copy", query };
+      case "gone":
+        return { at: "reply", query, reply: joined.failure };
+    }
+  }
+
+  /** Looks for a copy in the data centre's store. One that may not answer by itself is held for its shard to confirm. */
+  async #store(query: Query): Promise<State> {
+    const hit = this.#hit(query, await query.lookup?.inStore());
+    if (hit === undefined) this.#loan = query.lookup?.hold();
+    return hit ?? this.#firstRegion(query);
+  }
+
+  #firstRegion(query: Query): State {
+    const question = { regions: query.regions.slice(0, MOST.regions), once: mustArriveOnce(query.serving) };
+    return this.#nextRegion(
+      query,
+      new RegionOrder(question, { health: this.#edge.regions.health, now: this.#edge.now }),
+    );
+  }
+
+  #nextRegion(query: Query, order: RegionOrder): State {
+    const attempt = order.next();
+    if (attempt === undefined) return { at: "reply", query, reply: failureOf(order.failure) };
+    return { at: "region", query, order, attempt, sends: 0 };
+  }
+
+  /** Asks one region. */
+  async #region(state: RegionState): Promise<State> {
+    const { query, order, attempt, sends } = state;
+    const { serving, keyed } = query;
+    const { config } = serving.admitted;
+    const { region, patience } = attempt;
+    const { regions, now } = this.#edge;
+    const mustProbe = order.once && sends === 0;
+    const isLost =
+      mustProbe && !(await this.#ports.isAlive(regions.rings.ownerOf(config, region, keyed.key), patience));
+    let sent = isLost ? UNSENT : await this.#send(state);
+    if (sent.kind === "answer" && isOutlived(sent.answer, now())) {
+      discard(sent.answer.answer.body);
+      if (sends + 1 < MOST.sends) return { ...state, sends: sends + 1 };
+      sent = { kind: "late" };
+    }
+    // The request may have been carried out, even if its response is lost.
+    if (!isLost && !isSafe(serving.method)) this.#edge.copiesUnder(config).changed(region, keyed.url);
+    const ended = order.end(attempt, sent);
+    if (ended === undefined) return this.#nextRegion(query, order);
+    if (ended.kind !== "answer") return { at: "reply", query, reply: failureOf(ended) };
+    regions.learnRoundTrip(serving.admitted, region, ended.onTheWay);
+    if (isSafe(serving.method)) return { at: "reply", query, reply: { ...ended.answer, region } };
+    const answer = await afterInvalidation(serving, ended.answer.answer, this.#edge, this.#ports);
+    return { at: "reply", query, reply: { ...contentOf(answer), region } };
+  }
+
+  /** Sends the request to a shard, and learns from its answer. */
+  async #send({ query, attempt, sends }: RegionState): Promise<RegionReply<Content | Referral>> {
+    const { serving, keyed, lookup } = query;
+    const { method, fields, upload, content, arrivedAt } = serving;
+    const { regions, version, now } = this.#edge;
+    const lead = this.#lead;
+    const to = regions.shardFor(serving, attempt.region, keyed.key);
+    const budget = millis(Math.max(0, LIMITS.requestBudgetMillis - (now() - arrivedAt)));
+    const exchange = lookup?.exchangeWith(to.region, sends > 0);
+    const context = { ...contextOf(serving, to.ring.version, budget), ...exchange?.context, askedAs: to.askedAs };
+    lead?.sending();
+    const call = { patience: attempt.patience, signal: lead?.signal ?? this.#signal(method), isForAll: lead?.isForAll };
+    const sent = await this.#ports.askShard(to, { method, fields, context, content, upload }, call);
+    if (sent.kind !== "answer") return sent;
+    regions.learnShards(to, keyed.key, sent.answer);
+    // A safe request waits for the other version and is served again, so it needs no renewal in the background.
+    const isConfirmed = version.heard(sent.answer.requestAt, sent.answer.facts?.version, this.#ports);
+    if (!isConfirmed && !isSafe(method)) version.renewSoon(this.#ports);
+    const decoded = replyOf(sent.answer);
+    const reply = exchange ? await exchange.take(decoded) : decoded;
+    // Its body failed while it was being copied, or it confirms a copy that was not named.
+    if (reply === undefined || reply.kind === "confirmation") return { kind: "refused" };
+    // An upload takes time on the way, however near the region is.
+    const onTheWay = upload === undefined ? timeOnTheWay(reply.answer) : undefined;
+    return { kind: "answer", answer: lead ? await lead.gather(reply) : reply, onTheWay };
+  }
+
+  /** Acts on what a copy, a leader or a region has replied. A leader first passes it on. */
+  #reply(query: Query, given: RegionsReply): Next {
+    const { serving } = query;
+    const lead = this.#lead;
+    this.#loan?.end();
+    [this.#lead, this.#loan] = [undefined, undefined];
+    const reply = lead?.finish(given) ?? given;
+    if (lead !== undefined && ++query.leads < MOST.leads && lead.shouldWait(reply)) return { at: "wait", query };
+    switch (reply.kind) {
+      case "refused":
+        return this.#failed(serving, reply);
+      case "head":
+        return this.#join(query, reply);
+      case "referral":
+      case "response": {
+        const { drained, version } = reply.answer.facts ?? {};
+        this.#edge.regions.learnDrained(drained);
+        const mayRepeat = version !== undefined && serving.admitted.passage === "cached";
+        return mayRepeat ? this.#underVersion(version, serving, reply) : this.#accept(serving, reply);
+      }
+    }
+  }
+
+  /** Replaces a large object's head by the object. If the head is of no use, a copy of it would be found again. */
+  async #join(query: Query, head: RegionsReply & { readonly kind: "head" }): Promise<State> {
+    const { serving } = query;
+    const { region } = head;
+    const changed = serving.changed ?? 0;
+    const ring = this.#edge.regions.rings.of(serving.admitted.config, region).version;
+    const answer = await joinSegments(serving, head, { ring, isLast: changed + 1 >= MOST.objectVersions }, this.#ports);
+    if (typeof answer !== "string") return { at: "reply", query, reply: { ...head, kind: "response", answer } };
+    return this.#toRegions(answer === "changed" ? { ...serving, changed: changed + 1 } : serving, true);
+  }
+
+  /** A shard has named another version. The first client after it must not get what the version before says. */
+  async #underVersion(version: string, serving: AdmittedRequest, reply: Accepted): Promise<State> {
+    // mutant: served-under-the-old-version
+    const isReplaced = await this.#edge.version.isReplaced(serving.admitted.config, version, this.#ports);
+    if (!isReplaced) return this.#accept(serving, reply);
+    // The new version decides whether the client gets its own response. A second request would spoil a one-time link.
+    const isOwn = reply.isOwn && reply.answer.facts?.answered.by === "origin";
+    // mutant: own-response-fetched-again
+    if (isOwn && this.#kept === undefined)
+      this.#kept = { destination: destinationOf(serving), answer: forClient(reply) };
+    else discard(reply.answer.body);
+    return ADMIT;
+  }
+
+  #accept(serving: AdmittedRequest, reply: Accepted): State {
+    // mutant: referrals-not-followed
+    if (reply.kind === "referral") return this.#refer(serving, reply);
+    this.#ports.checkOrigin(serving, reply);
+    return ending(reply.isOwn ? forClient(reply) : forClient(reply, withOwnParameters(reply.answer, serving.admitted)));
+  }
+
+  #refer(serving: AdmittedRequest, { region, reason }: Accepted & Referral): State {
+    this.#referral = { serving, region };
+    // The request may have waited for a scout, and a long poll needs all its time.
+    return this.#toRegions(referred({ ...serving, arrivedAt: this.#edge.now() }, reason));
+  }
+
+  /** No region has replied. */
+  async #failed(serving: AdmittedRequest, failure: RegionFailure): Promise<State> {
+    // The shard must not answer under this version, or does not have it. Or it does not have the route of a new host
+    // yet, because a deployment is under way. Only shards may handle what is bound to a region.
+    if (failure.code === REGION_FAILURES["other-release"].code && serving.upload === undefined) {
+      if (await this.#edge.version.renew(this.#ports)) return ADMIT;
+      // No cache takes part then, so the origin gets the whole request.
+      const admitted = { ...serving.admitted, passage: "direct" } as const;
+      if (admitted.route.residency === undefined) return { at: "origin", serving: { ...serving, admitted } };
+    }
+    return ending(this.#signal(serving.method)?.aborted ? { kind: "gone" } : failure);
+  }
+
+  /** Sends the request straight to the origin: no cache takes part, and a shard in between would only add its distance. */
+  async #origin(serving: AdmittedRequest): Promise<State> {
+    if (serving.admitted.passage === "connection") {
+      const outcome = await connect(serving, this.#edge, this.#ports);
+      if (outcome !== "ordinary") return ending(outcome);
+      const { received } = this.#arrived;
+      this.#arrived = { ...this.#arrived, received: { ...received, fields: withoutHandshake(received.fields) } };
+      return ADMIT;
+    }
+    // Neither a turn at the gate nor a change must be lost with a client that disconnects.
+    this.#keepRunning();
+    const signal = this.#signal(serving.method);
+    const answer = await askDirectly(serving, signal, this.#edge, this.#ports);
+    return ending(signal?.aborted ? { kind: "gone" } : answer);
+  }
+
+  /** A cacheable response is reported to the shard that referred its request. If the report is lost, the next follows. */
+  #deliver(outcome: Outcome): Delivery {
+    const delivery = deliver(this.#arrived, this.#admission, outcome, this.#edge, this.#ports);
+    const referral = this.#referral;
+    const report = referral && outcome.kind === "response" && reportOf(referral.serving, outcome, this.#edge.now());
+    if (report) this.#ports.waitUntil(EdgeRequest.ask(this.#edge, this.#ports, report, referral.region));
+    return delivery;
+  }
+
+  /** The client's signal. Unsafe requests continue after their client has disconnected. */
+  #signal(method: string) {
+    return this.#own === undefined && isSafe(method) ? this.#ports.signal() : undefined;
+  }
+
+  #keepRunning(): void {
+    if (this.#running !== undefined) return;
+    this.#running = Promise.withResolvers();
+    this.#ports.waitUntil(this.#running.promise);
+  }
+}
+
+type Accepted = RegionsReply & { readonly kind: "response" | "referral" };
+
+/** A response may be released only under the lease of the shard that sent it: rule 2 in docs/consistency.md. */
+function isOutlived({ isOwn, answer: { facts, requestAt } }: Content | Referral, now: number): boolean {
+  if (facts?.validFor === undefined || isOwn) return false;
+  // mutant: relay-outlives-lease
+  return now - requestAt > facts.validFor;
+}
+
+function forClient({ answer, region }: Accepted, fields = answer.fields): ClientAnswer {
+  const { status, body, facts, upgrade, requestAt, responseAt } = answer;
+  return { kind: "response", status, fields, body, facts, upgrade, region, took: between(requestAt, responseAt) };
+}
+
+/** Equal under two versions if both send the request to the same origin, with the same changes. */
+const destinationOf = ({ admitted: { route, url } }: SettledRequest): string =>
+  JSON.stringify([route.address, url, route.actions?.rewrite, route.actions?.request]);

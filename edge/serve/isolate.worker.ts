@@ -1,0 +1,35 @@
+// The state of this isolate's edges. Deployed, an isolate has one edge. In the local run it has one more for each emulated
+// data centre (local/data-centres.worker.ts), and they have all in common except copies, crowds and clients of origins.
+
+import { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
+import { Nonces } from "../../config/runtime/node/peer-signature.worker.ts";
+import { perEdge } from "../../config/runtime/node/per-edge.worker.ts";
+import { now } from "../../config/runtime/node/timers.worker.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { RateTable } from "../action/rate-limit.ts";
+import { Handshakes } from "../request/handshakes.ts";
+import { knownNodes } from "../upstream/known-nodes.worker.ts";
+import { EdgeVersion } from "../version/edge-version.ts";
+import type { DirectClients } from "./direct.worker.ts";
+import { EdgeIsolate } from "./edge-isolate.ts";
+import { OriginSample } from "./self-check/origin-check.ts";
+
+const common = {
+  ...knownNodes,
+  drained: { regions: new Set<RegionId>() },
+  version: new EdgeVersion(now),
+  handshakes: new Handshakes(),
+  rates: new RateTable(),
+  tokens: new TokenChecker(),
+  nonces: new Nonces(),
+  sample: new OriginSample(Math.random),
+} as const;
+
+/** An edge, with what only its ports in workerd use. */
+export class WorkerEdge extends EdgeIsolate {
+  readonly common = common;
+  readonly clients: DirectClients = new Map();
+}
+
+/** The edge that an environment belongs to. */
+export const edgeOf = perEdge(() => new WorkerEdge(now, common));

@@ -1,0 +1,174 @@
+// The effects of one request at an edge in workerd: messages to shards, fetches from origins, the data centre's store and
+// the record. It decides nothing.
+
+import { log } from "../../config/runtime/log.worker.ts";
+import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { configOf, nodesOf, ownRegion } from "../../config/runtime/node/nodes.worker.ts";
+import { after } from "../../config/runtime/node/timers.worker.ts";
+import type { Millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { Config } from "../../config/schema/schema.ts";
+import type { VersionContent, VersionId } from "../../config/version/version.ts";
+import type { BeforePorts } from "../action/before.ts";
+import { actionPorts } from "../action/ports.worker.ts";
+import type { ChangeReply, ChangeReport } from "../changes/invalidation.ts";
+import type { ReportOutcome } from "../changes/report-change.ts";
+import type { Fields } from "../http/fields.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
+import type { RecordedRequest, RecordedResponse } from "../observe/record.ts";
+import { record } from "../observe/record.worker.ts";
+import { learnWatch } from "../observe/tail.worker.ts";
+import { edgeTally } from "../observe/tally.worker.ts";
+import type { Admitted, AdmittedRequest, RefusedRequest, SettledRequest } from "../request/admit.ts";
+import { RequestContent } from "../request/request-content.worker.ts";
+import type { ShardPlace } from "../ring/known-rings.ts";
+import type { EdgeSegmentPorts } from "../segments/large-response.ts";
+import { segmentPorts } from "../segments/owners.worker.ts";
+import { dataCentreStore, type StoreOutcome } from "../store/cache-api-store.worker.ts";
+import type { DataCentreStore } from "../store/data-centre-store.ts";
+import type { RegionReply, TierRequest, UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
+import type { EdgeLeaseRequest, EdgeLeaseResponse, VersionAsked, VersionTold } from "../tier/wire.ts";
+import { askOrigin } from "../upstream/ask-origin.worker.ts";
+import { askShard } from "../upstream/ask-shard.worker.ts";
+import { isAlive, reach } from "../upstream/reach.worker.ts";
+import type { EdgeConfig } from "../version/edge-version.ts";
+import { isUnusable, readVersion } from "../version/fetch-version.worker.ts";
+import { clientFor } from "./direct.worker.ts";
+import type { EdgePorts, ShardCall } from "./edge-ports.ts";
+import { edgeOf, type WorkerEdge } from "./isolate.worker.ts";
+import { checkOrigin } from "./self-check/origin-check.worker.ts";
+
+export class WorkerPorts implements EdgePorts {
+  readonly edge: WorkerEdge;
+  readonly ownRegion: RegionId | undefined;
+  readonly after = after;
+  readonly isUnusable = isUnusable;
+  readonly waitUntil: EdgePorts["waitUntil"];
+  readonly #env: Environment;
+  readonly #client: Request | undefined;
+  #content: RequestContent | undefined;
+  /** One for all admissions, because it counts the request's calls. */
+  #store: DataCentreStore | undefined;
+
+  /** Without `client` it is a request of Meridian's own, which leaves no work behind, and whose bytes are not counted. */
+  constructor(env: Environment, client?: Request, waitUntil: EdgePorts["waitUntil"] = () => undefined) {
+    this.edge = edgeOf(env);
+    this.ownRegion = ownRegion(env);
+    this.waitUntil = waitUntil;
+    this.#env = env;
+    this.#client = client;
+  }
+
+  get compiled(): Config {
+    return configOf(this.#env);
+  }
+
+  /** The edge's present configuration. */
+  config(): EdgeConfig {
+    return this.edge.version.config(this);
+  }
+
+  signal(): AbortSignal | undefined {
+    return this.#client?.signal;
+  }
+
+  actions(): BeforePorts {
+    return actionPorts(this.#env, this.edge.common, () => this.config());
+  }
+
+  settle(admitted: Admitted, fields: Fields): Promise<SettledRequest | RefusedRequest> {
+    if (this.#client === undefined) throw new Error("only a client's request has content");
+    this.#content ??= new RequestContent(this.#client);
+    return this.#content.settle(admitted, fields);
+  }
+
+  /** Returns the memory of the request's content. Call it when the response begins. */
+  release(): void {
+    this.#content?.release();
+  }
+
+  async askShard(to: ShardPlace, request: TierRequest, call: ShardCall): Promise<RegionReply<UpstreamAnswer>> {
+    const reply = await askShard(this.#env, to, request, { tally: edgeTally(to.region), after, ...call });
+    if (reply.kind === "answer") learnWatch(to.region, reply.answer.facts?.watch);
+    // Only shields say so.
+    return reply.kind === "behind" ? { kind: "refused" } : reply;
+  }
+
+  isAlive({ region, shard }: ShardPlace, patience: Millis): Promise<boolean> {
+    return isAlive(nodesOf(this.#env).shard(region, shard), after, patience);
+  }
+
+  /** A lease that is late is of no use, so there is no second attempt. */
+  async renewLease(to: ShardPlace, message: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined> {
+    const lease = await this.#ask<EdgeLeaseResponse>(to, "/lease", message, SHARD_LIMITS.sentValidMillis);
+    if (lease !== undefined) learnWatch(to.region, lease.watch);
+    return lease;
+  }
+
+  askVersion(region: RegionId, message: VersionAsked): Promise<VersionTold | undefined> {
+    return this.#ask({ region, shard: 0 }, "/version", message, SHARD_LIMITS.syncTimeoutMillis);
+  }
+
+  /** A shard that cannot be reached is an expected state. */
+  async #ask<Answer>({ region, shard }: ShardPlace, path: string, message: object, timeoutMillis: number) {
+    try {
+      return await askNode<Answer>(nodesOf(this.#env).shard(region, shard), { path, message, timeoutMillis, after });
+    } catch {
+      return undefined;
+    }
+  }
+
+  readVersion(id: VersionId, content: VersionContent): Promise<Config | undefined> {
+    return readVersion(this.#env, id, content);
+  }
+
+  /** The shard notifies the others of its region. */
+  async sendReport({ region, shard }: ShardPlace, report: ChangeReport, patience: Millis): Promise<ReportOutcome> {
+    const init = { method: "POST", body: JSON.stringify(report) };
+    const call = { path: "/forget", init, budgetMillis: EDGE_LIMITS.changeReportMillis, patience, after };
+    const reached = await reach(() => nodesOf(this.#env).shard(region, shard), call);
+    if (reached.kind === "unreachable") return "lost";
+    if (reached.kind === "overloaded") edgeTally(region).count("meridian_overloads_total", { node: "shard" });
+    if (reached.kind !== "response" || !reached.response.ok) return "failed";
+    // The connection may be lost during the answer.
+    return reached.response.json<ChangeReply>().catch(() => "failed" as const);
+  }
+
+  askOrigin(request: UpstreamRequest, { config, route }: Admitted, countedIn: RegionId): Promise<UpstreamResult> {
+    const tally = edgeTally(countedIn);
+    const clientOf = (name: string) => clientFor(this.#env, this.edge.clients, name, config.origins[name], tally);
+    return askOrigin(request, route, { config, tally, clientOf, waitUntil: this.waitUntil });
+  }
+
+  /** Its calls are counted for the client's best region. */
+  store(admitted: Admitted): DataCentreStore | undefined {
+    const count = (result: StoreOutcome): void => {
+      const [best] = this.edge.regions.choicesFor(admitted);
+      if (best !== undefined) edgeTally(best.region).count("meridian_edge_store_calls_total", { result });
+    };
+    const place = { host: admitted.alias ?? admitted.host, dataCentre: this.#env.MERIDIAN_DATA_CENTRE, count };
+    this.#store ??= dataCentreStore(this.#env, place);
+    return this.#store;
+  }
+
+  segmentOwners(serving: AdmittedRequest, region: RegionId): EdgeSegmentPorts {
+    return segmentPorts(this.#env, serving, region, this.#client && this.waitUntil);
+  }
+
+  checkOrigin(...[serving, reply]: Parameters<EdgePorts["checkOrigin"]>): void {
+    checkOrigin(serving, reply, this.edge, this);
+  }
+
+  /** A 5xx from the origin or from a fault of Meridian is logged, with the request id that its client received. */
+  record(request: RecordedRequest, response: RecordedResponse): void {
+    const { status, given, route, region, cacheStatus, code, answered } = response;
+    if (status >= 500 && (given !== undefined || answered?.outcome === "error")) {
+      const details = given
+        ? { route, region, cacheStatus }
+        : { route: request.admitted.kind === "admitted" ? route : undefined, code };
+      log("warn", "a client received an error", { requestId: request.requestId, status, ...details });
+    }
+    record(request, response, { env: this.#env, waitUntil: this.waitUntil });
+  }
+}

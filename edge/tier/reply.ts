@@ -1,0 +1,48 @@
+// What a shard's answer is. On the wire, optional facts say that (wire.ts). They are read here, once, so that the edge
+// handles a closed set of replies.
+
+import type { UpstreamAnswer } from "./tier.ts";
+import type { CopyGrant, HeadFacts, ResponseFacts, ShareGrant } from "./wire.ts";
+
+/** An answer that consists of a large object's head. */
+export type HeadAnswer = UpstreamAnswer & { readonly facts: ResponseFacts & { readonly head: HeadFacts } };
+
+/** What the receiver may do with a reply besides sending it to its client. */
+interface Grants {
+  /** The origin made it for one client. It needs no lease, and no other request may get it. */
+  readonly isOwn: boolean;
+  readonly copy: CopyGrant | undefined;
+  readonly share: ShareGrant | undefined;
+}
+
+/** A reply from which a client can be answered. The edge joins the segments of a `head`. */
+export type Content = Grants &
+  (
+    | { readonly kind: "response"; readonly answer: UpstreamAnswer }
+    | { readonly kind: "head"; readonly answer: HeadAnswer }
+  );
+
+/** The request is private for `reason`, and the edge should send it to the origin. */
+export type Referral = Grants & { readonly kind: "referral"; readonly answer: UpstreamAnswer; readonly reason: string };
+
+/** The copy that the edge has is the right response. */
+type Confirmation = Grants & { readonly kind: "confirmation"; readonly answer: UpstreamAnswer };
+
+export type Reply = Content | Referral | Confirmation;
+
+/** Decodes a shard's answer. */
+export function replyOf(answer: UpstreamAnswer): Reply {
+  const content = contentOf(answer);
+  const { referred: reason, confirmed } = answer.facts ?? {};
+  if (reason !== undefined) return { ...content, kind: "referral", reason };
+  return confirmed ? { ...content, kind: "confirmation" } : content;
+}
+
+/** Decodes an answer that is known to have content, such as one that was made from a copy. */
+export function contentOf(answer: UpstreamAnswer): Content {
+  const { personal, copyable: copy, share, head } = answer.facts ?? {};
+  const isOwn = personal === true;
+  return head === undefined
+    ? { kind: "response", answer, isOwn, copy, share }
+    : { kind: "head", answer: answer as HeadAnswer, isOwn, copy, share };
+}

@@ -1,0 +1,122 @@
+// How long an edge may use a version for what no shard checks, such as redirects and uploads.
+
+import { beforeEach, expect, test } from "vitest";
+import { LIMITS } from "../../../config/limits.ts";
+import { addMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
+import { COMPILED } from "../../../config/version/version.ts";
+import { EdgeVersion } from "../../../edge/version/edge-version.ts";
+import { edgePorts } from "../../fixtures/edge-ports.ts";
+import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
+
+const { config } = new ShardWorld(CONFIG);
+const CONTENT = { settings: "", kept: {}, neverCached: [] };
+const HELD = LIMITS.versionHeldMillis;
+
+let now = epochMillis(1_000_000);
+let edge: EdgeVersion;
+let version = COMPILED;
+let asked = 0;
+/** What the shard's next answer waits for. */
+let delay: Promise<unknown> | undefined;
+const inBackground: Promise<unknown>[] = [];
+
+const ports = edgePorts(config, "weur", {
+  waitUntil: (work) => void inBackground.push(work),
+  readVersion: async () => config,
+  async askVersion(_region, { handledUnder }) {
+    asked++;
+    const isNews = version !== COMPILED && version !== handledUnder.version;
+    const told = { v: 1, version, ...(isNews && { content: CONTENT }) } as const;
+    const delayed = delay;
+    delay = undefined;
+    await delayed;
+    return told;
+  },
+});
+
+beforeEach(() => {
+  [edge, version, asked] = [new EdgeVersion(() => now), COMPILED, 0];
+});
+
+const isOutdated = () => edge.isOutdated(edge.config(ports), ports);
+const pass = (duration: number): void => {
+  now = addMillis(now, millis(duration));
+};
+
+test("an edge asks a shard before its first redirect, and again once the answer is too old", async () => {
+  expect(await isOutdated()).toBe(false);
+  pass(HELD / 2);
+  expect(await isOutdated()).toBe(false);
+  expect(asked).toBe(1);
+  version = "weur.a.1";
+  pass(HELD / 2 + 1);
+  expect(await isOutdated()).toBe(true);
+  expect(edge.config(ports).handledUnder.version).toBe("weur.a.1");
+});
+
+test("frequent redirects do not wait for the answer", async () => {
+  await isOutdated();
+  version = "weur.a.1";
+  pass(HELD / 2 + 1);
+  expect(await isOutdated()).toBe(false);
+  await Promise.all(inBackground);
+  expect(asked).toBe(2);
+  expect(edge.config(ports).handledUnder.version).toBe("weur.a.1");
+});
+
+test("a shard's answer confirms the version from when its request was sent", async () => {
+  await isOutdated();
+  const sentAt = now;
+  pass(HELD);
+  edge.heard(sentAt, undefined, ports);
+  version = "weur.a.1";
+  pass(1);
+  expect(await isOutdated()).toBe(true);
+});
+
+test("a request that was admitted under the version before is served again", async () => {
+  await isOutdated();
+  const admittedUnder = edge.config(ports);
+  version = "weur.a.1";
+  pass(HELD + 1);
+  await isOutdated();
+  expect(await edge.isOutdated(admittedUnder, ports)).toBe(true);
+});
+
+test.each([
+  ["another version", "weur.a.2"],
+  ["the compiled one", COMPILED],
+])("a late answer does not bring back the version before %s", async (_name, latest) => {
+  const late = Promise.withResolvers<void>();
+  [version, delay] = ["weur.a.1", late.promise];
+  const first = edge.renew(ports);
+  version = latest;
+  await edge.renew(ports);
+  late.resolve();
+  await first;
+  expect(edge.config(ports).handledUnder.version).toBe(latest);
+});
+
+test("an edge returns to the version before if that was decided while it took over another one", async () => {
+  version = "weur.a.1";
+  await edge.renew(ports);
+  const late = Promise.withResolvers<void>();
+  [version, delay] = ["weur.a.2", late.promise];
+  const first = edge.renew(ports);
+  const other = Promise.withResolvers<void>();
+  [version, delay] = ["weur.a.1", other.promise];
+  const second = edge.renew(ports);
+  late.resolve();
+  expect(await first).toBe(true);
+  other.resolve();
+  await second;
+  expect(edge.config(ports).handledUnder.version).toBe("weur.a.1");
+});
+
+test("a shard that names another version does not confirm the present one", async () => {
+  await isOutdated();
+  version = "weur.a.1";
+  pass(HELD + 1);
+  edge.heard(now, version, ports);
+  expect(await isOutdated()).toBe(true);
+});
