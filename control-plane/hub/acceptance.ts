@@ -40,18 +40,12 @@ export interface AcceptanceParts {
 }
 
 export class Acceptance {
-  readonly #ports: HubPorts;
-  readonly #ledger: Ledger;
-  readonly #peers: Peers;
-  readonly #condition: Condition;
+  readonly #parts: AcceptanceParts;
   readonly #logged: (event: PurgeEvent) => void;
 
   /** `logged` is called as soon as a purge is in the log: shards need not wait for other hubs. */
-  constructor({ ports, ledger, peers, condition }: AcceptanceParts, logged: (event: PurgeEvent) => void) {
-    this.#ports = ports;
-    this.#ledger = ledger;
-    this.#peers = peers;
-    this.#condition = condition;
+  constructor(parts: AcceptanceParts, logged: (event: PurgeEvent) => void) {
+    this.#parts = parts;
     this.#logged = logged;
   }
 
@@ -62,7 +56,7 @@ export class Acceptance {
   async accept(command: PurgeCommand): Promise<Accepted | RefusedCommand> {
     const scopes = unique(command.scopes);
     const text = requestText(command, scopes);
-    const digest = await this.#ports.sha256(text);
+    const digest = await this.#parts.ports.sha256(text);
     if (!(await this.#join()))
       return refused(
         "not-joined",
@@ -70,9 +64,9 @@ export class Acceptance {
       );
     const { by, idempotencyKey: key } = command;
     if (key === undefined) return this.#append({ ...command, scopes }, digest);
-    if (this.#ports.log.findByKey(by, key) === undefined) await this.#askForKey(by, key);
+    if (this.#parts.ports.log.findByKey(by, key) === undefined) await this.#askForKey(by, key);
     // Nothing is awaited between here and the append, so two concurrent requests with one key make one purge.
-    const found = this.#ports.log.findByKey(by, key);
+    const found = this.#parts.ports.log.findByKey(by, key);
     if (found === undefined) return this.#append({ ...command, scopes }, digest);
     // Another release may have logged it, with another digest and another spelling of URLs.
     const isRetry = found.requestDigest === digest || requestText(found, unique(found.scopes.map(respelt))) === text;
@@ -90,7 +84,7 @@ export class Acceptance {
 
   #write(purge: Unlogged<PurgeEvent>): Accepted | RefusedCommand {
     try {
-      return { kind: "accepted", event: this.#ledger.append(purge) };
+      return { kind: "accepted", event: this.#parts.ledger.append(purge) };
     } catch (cause) {
       const fault = storageFault(cause);
       if (fault === undefined) throw cause;
@@ -100,15 +94,14 @@ export class Acceptance {
 
   /** Waits until another hub has stored it. */
   async #waitUntilDurable(event: PurgeEvent): Promise<Accepted | RefusedCommand> {
-    const hub = this.#ledger.hub;
-    const isSafe = (): boolean => this.#ledger.hub === hub && this.#peers.isDurable(event.dot);
-    if (!isSafe()) this.#peers.push();
+    const { ledger, peers, condition } = this.#parts;
+    const hub = ledger.hub;
+    const isSafe = (): boolean => ledger.hub === hub && peers.isDurable(event.dot);
+    if (!isSafe()) peers.push();
     // mutant: ack-before-durable
-    if (await this.#condition.until(isSafe, millis(HUB_LIMITS.durableTimeoutMillis)))
-      return { kind: "accepted", event };
+    if (await condition.until(isSafe, millis(HUB_LIMITS.durableTimeoutMillis))) return { kind: "accepted", event };
     // If the log was abandoned, the purge is gone with it.
-    if (this.#ledger.hub !== hub)
-      return refused("not-durable", "this hub's log was an old copy and has been abandoned");
+    if (ledger.hub !== hub) return refused("not-durable", "this hub's log was an old copy and has been abandoned");
     return refused(
       "not-durable",
       "no other region's hub has stored it: none was reachable, or none could write to its log",
@@ -117,10 +110,10 @@ export class Acceptance {
   }
 
   async #join(): Promise<boolean> {
-    const { joining, leasePermission } = this.#peers;
+    const { joining, leasePermission } = this.#parts.peers;
     if (joining.isDone) return true;
     leasePermission.query();
-    return this.#condition.until(() => joining.isDone, millis(HUB_LIMITS.consultTimeoutMillis));
+    return this.#parts.condition.until(() => joining.isDone, millis(HUB_LIMITS.consultTimeoutMillis));
   }
 
   /**
@@ -129,16 +122,17 @@ export class Acceptance {
    * one is not.
    */
   async #askForKey(by: string, key: string): Promise<void> {
+    const { ports, peers, condition } = this.#parts;
     let answers = 0;
-    for (const region of this.#peers.others) {
-      void this.#peers.exchangeWith(region).then((answered) => {
+    for (const region of peers.others) {
+      void peers.exchangeWith(region).then((answered) => {
         if (answered) answers++;
-        this.#condition.notify();
+        condition.notify();
       });
     }
-    const isKnown = (): boolean => this.#ports.log.findByKey(by, key) !== undefined;
-    const isEnough = (): boolean => answers >= this.#peers.others.length - 1;
-    await this.#condition.until(() => isKnown() || isEnough(), millis(HUB_LIMITS.consultTimeoutMillis));
+    const isKnown = (): boolean => ports.log.findByKey(by, key) !== undefined;
+    const isEnough = (): boolean => answers >= peers.others.length - 1;
+    await condition.until(() => isKnown() || isEnough(), millis(HUB_LIMITS.consultTimeoutMillis));
   }
 }
 

@@ -22,7 +22,7 @@ export const CLAIM_RETRY_MILLIS = 5_000;
 export type OwnLongLeases = Pick<LongLeases, "isInUse" | "inherit">;
 
 /** The parts of the hub that `LeaseClaims` uses. */
-interface LeaseClaimsContext {
+interface LeaseClaimsParts {
   readonly place: HubPlace;
   readonly ports: Pick<HubPorts, "log" | "now">;
   readonly ledger: Pick<Ledger, "hub">;
@@ -31,57 +31,49 @@ interface LeaseClaimsContext {
 }
 
 export class LeaseClaims {
-  readonly #place: HubPlace;
-  readonly #ports: Pick<HubPorts, "log" | "now">;
-  readonly #ledger: Pick<Ledger, "hub">;
-  readonly #quorum: Pick<Quorum, "isLost">;
-  readonly #own: OwnLongLeases;
+  readonly #parts: LeaseClaimsParts;
   /** The claims in each region's last answer. */
   readonly #returned = new Map<RegionId, { readonly hub: HubId; readonly claims: Vector }>();
   #askedAt: EpochMillis | undefined;
 
-  constructor({ place, ports, ledger, quorum, own }: LeaseClaimsContext) {
-    this.#place = place;
-    this.#ports = ports;
-    this.#ledger = ledger;
-    this.#quorum = quorum;
-    this.#own = own;
+  constructor(parts: LeaseClaimsParts) {
+    this.#parts = parts;
   }
 
   /** The claims for a message, after opening or closing this hub's own; undefined if there never was one. */
   report(): Vector | undefined {
     const claims = this.#stored;
-    const { hub } = this.#ledger;
+    const { hub } = this.#parts.ledger;
     const counter = claims[hub] ?? 0;
-    if (isOpen(counter) !== this.#own.isInUse) this.#store({ ...claims, [hub]: counter + 1 });
-    return this.#ports.log.recall("claims") === undefined ? undefined : this.#stored;
+    if (isOpen(counter) !== this.#parts.own.isInUse) this.#store({ ...claims, [hub]: counter + 1 });
+    return this.#parts.ports.log.recall("claims") === undefined ? undefined : this.#stored;
   }
 
   /** Stores the claims of a message. Must precede its events, which may count as applied at once. */
   merge(theirs: Vector | undefined): void {
     if (theirs === undefined || coversAll(this.#stored, theirs)) return;
     const claims = { ...join(this.#stored, theirs) };
-    const { hub } = this.#ledger;
-    const lost = openIn(claims).filter((other) => other !== hub && regionOf(other) === this.#place.region);
+    const { hub } = this.#parts.ledger;
+    const lost = openIn(claims).filter((other) => other !== hub && regionOf(other) === this.#parts.place.region);
     // The log that recorded their leases is lost. This hub's claim replaces theirs, in the same vector.
     // mutant: lost-logs-had-no-long-leases
-    if (lost.length > 0) this.#own.inherit();
+    if (lost.length > 0) this.#parts.own.inherit();
     for (const other of lost) claims[other] = (claims[other] as number) + 1;
     this.#store(claims);
   }
 
   /** Another hub has answered. If it lacks this hub's claim, it may have been replaced by an earlier release. */
   answered({ region, hub, claims = {} }: ExchangeResponse): void {
-    const { log } = this.#ports;
+    const { log } = this.#parts.ports;
     this.#returned.set(region, { hub, claims });
-    if (claims[this.#ledger.hub] === undefined && log.recall("claimed")) log.remember("claimed", "");
+    if (claims[this.#parts.ledger.hub] === undefined && log.recall("claimed")) log.remember("claimed", "");
   }
 
   /** Whether every other hub has stored this hub's open claim. */
   get isAccepted(): boolean {
-    const { log } = this.#ports;
-    const counter = this.report()?.[this.#ledger.hub] ?? 0;
-    const claim = `${counter} ${regionSet(this.#place.regions)}`;
+    const { log } = this.#parts.ports;
+    const counter = this.report()?.[this.#parts.ledger.hub] ?? 0;
+    const claim = `${counter} ${regionSet(this.#parts.place.regions)}`;
     if (log.recall("claimed") === claim) return true;
     // mutant: long-leases-unannounced
     const isKnown = this.#lacking().length === 0;
@@ -93,7 +85,7 @@ export class LeaseClaims {
 
   /** The regions to which the claim is sent now: those that may lack it, at most once in `CLAIM_RETRY_MILLIS`. */
   due(): readonly RegionId[] {
-    const now = this.#ports.now();
+    const now = this.#parts.ports.now();
     if (this.#askedAt !== undefined && Math.abs(now - this.#askedAt) < CLAIM_RETRY_MILLIS) return [];
     this.#askedAt = now;
     return this.#lacking();
@@ -101,30 +93,31 @@ export class LeaseClaims {
 
   /** What may outlast a shard's lease in one of these regions. */
   outlastingIn(regions: readonly string[]): Outlasting {
+    const { place, own } = this.#parts;
     // mutant: claims-are-ignored
     const isClaimed = openIn(this.#stored).some((hub) => regions.includes(regionOf(hub)));
-    return { servesWhenCutOff: this.#place.servesWhenCutOff, hasLongLeases: isClaimed || this.#own.isInUse };
+    return { servesWhenCutOff: place.servesWhenCutOff, hasLongLeases: isClaimed || own.isInUse };
   }
 
   #lacking(): readonly RegionId[] {
-    const { hub } = this.#ledger;
+    const { hub } = this.#parts.ledger;
     const claim = { hub, counter: this.#stored[hub] ?? 0 };
-    const { region: own, regions } = this.#place;
+    const { region: own, regions } = this.#parts.place;
     const hasIt = (region: RegionId): boolean => {
       const returned = this.#returned.get(region);
       // A log that was lost meanwhile may have been replaced with the help of hubs that lacked the claim.
-      return returned !== undefined && covers(returned.claims, claim) && !this.#quorum.isLost(returned.hub);
+      return returned !== undefined && covers(returned.claims, claim) && !this.#parts.quorum.isLost(returned.hub);
     };
     return regions.filter((region) => region !== own && !hasIt(region));
   }
 
   get #stored(): Vector {
-    const text = this.#ports.log.recall("claims");
+    const text = this.#parts.ports.log.recall("claims");
     return text === undefined ? {} : (JSON.parse(text) as Vector);
   }
 
   #store(claims: Vector): void {
-    this.#ports.log.remember("claims", JSON.stringify(claims));
+    this.#parts.ports.log.remember("claims", JSON.stringify(claims));
   }
 }
 

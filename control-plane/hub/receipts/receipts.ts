@@ -60,29 +60,18 @@ export interface ReceiptSources {
 }
 
 export class Receipts {
-  readonly #place: HubPlace;
+  readonly #parts: ReceiptSources;
   readonly #ports: HubPorts;
-  readonly #peers: Peers;
-  readonly #holders: LeaseHolders;
-  readonly #applied: AppliedPurges;
-  readonly #longLeases: LongLeases;
-  readonly #condition: Condition;
-  readonly #ledger: Ledger;
   /** Purges' states in other regions, the latest query last. */
   readonly #known = new Map<string, Map<RegionId, KnownState>>();
   readonly #unanswered = new Set<RegionId>();
   readonly #queries: ReceiptQueries;
   readonly #completions: Completions;
 
-  constructor({ place, ports, peers, holders, applied, longLeases, condition, ledger }: ReceiptSources) {
-    this.#place = place;
+  constructor(parts: ReceiptSources) {
+    const { ports, peers } = parts;
+    this.#parts = parts;
     this.#ports = ports;
-    this.#peers = peers;
-    this.#holders = holders;
-    this.#applied = applied;
-    this.#longLeases = longLeases;
-    this.#condition = condition;
-    this.#ledger = ledger;
     this.#completions = new Completions(ports.log);
     this.#queries = new ReceiptQueries(ports.peers, this.#completions, (answer, dots) => {
       peers.reported(answer);
@@ -97,7 +86,7 @@ export class Receipts {
 
   /** The receipt from what this hub knows, without queries. */
   receipt(event: PurgeEvent): Receipt {
-    const regionReceipts = () => this.#place.regions.map((region) => this.#regionReceipt(event.dot, region));
+    const regionReceipts = () => this.#parts.place.regions.map((region) => this.#regionReceipt(event.dot, region));
     const applied = regionReceipts().map((region) => region.appliedAt);
     const isApplied = applied.every((at) => at !== undefined);
     const completeBy = this.#completeAt(event.dot);
@@ -106,7 +95,7 @@ export class Receipts {
     // Read again: with the note above, an unreachable region that has the purge counts as complete.
     const regions = regionReceipts();
     const missing = regions.filter((region) => this.#isMissing(region)).map((region) => region.region);
-    const isPartial = missing.some((region) => this.#unanswered.has(region)) || !this.#peers.isDurable(event.dot);
+    const isPartial = missing.some((region) => this.#unanswered.has(region)) || !this.#parts.peers.isDurable(event.dot);
     return {
       id: formatDot(event.dot),
       state: completeAt !== undefined ? "complete" : isPartial ? "partial" : isApplied ? "applied" : "accepted",
@@ -141,8 +130,8 @@ export class Receipts {
       const untilComplete = Math.max(1, ...events.map(({ dot }) => this.#completeAt(dot) - this.#ports.now()));
       const slice = millis(Math.max(0, Math.min(left, AWAIT_SLICE_MILLIS, goal === "complete" ? untilComplete : left)));
       const here = goal === "applied" ? this.#awaitHere(events, slice) : undefined;
-      const waitedFor = new Set(this.#peers.others);
-      const answers = this.#peers.others.map((region) => {
+      const waitedFor = new Set(this.#parts.peers.others);
+      const answers = this.#parts.peers.others.map((region) => {
         // A region that did not answer last time is queried again, but a purge may be complete without it.
         const isSilent = left > 0 && this.#unanswered.has(region);
         const answer = this.#query(region, events, slice).then(() => waitedFor.delete(region));
@@ -166,29 +155,30 @@ export class Receipts {
 
   /** Another hub queries the state of these purges in this region. */
   async answer(request: AwaitRequest): Promise<AwaitResponse> {
-    const { region } = this.#place;
+    const { region } = this.#parts.place;
     for (const { dot, since } of request.complete ?? []) this.#completions.note(dot, since);
     const isApplied = (dot: Dot): boolean => this.#stateHere(dot).appliedAt !== undefined;
-    await this.#condition.until(() => request.dots.every(isApplied), request.timeoutMillis);
-    const { hub, vector } = this.#ledger;
-    const regions = regionSet(this.#place.regions);
+    await this.#parts.condition.until(() => request.dots.every(isApplied), request.timeoutMillis);
+    const { hub, vector } = this.#parts.ledger;
+    const regions = regionSet(this.#parts.place.regions);
     return { v: 1, region, regions, hub, vector, states: request.dots.map((dot) => this.#stateHere(dot)) };
   }
 
   /** Has the other hubs record that a purge is complete, so that it stays so even if this region is lost. */
   #tellOthers(dot: Dot): void {
     // A query to a silent region would delay those that follow.
-    const answering = this.#peers.others.filter((region) => !this.#unanswered.has(region));
+    const answering = this.#parts.peers.others.filter((region) => !this.#unanswered.has(region));
     // mutant: complete-for-one
     for (const region of answering) void this.#queries.ask(region, [dot], millis(0));
   }
 
   #stateHere(dot: Dot): HeldState {
-    const heldFor = this.#ledger.heldFor(dot);
+    const { ledger, applied, longLeases, holders } = this.#parts;
+    const heldFor = ledger.heldFor(dot);
     if (heldFor === undefined) return { held: false };
-    const appliedAt = this.#applied.at(dot);
+    const appliedAt = applied.at(dot);
     const completeSince = this.#completions.at(dot);
-    const edgesUntil = this.#longLeases.until(dot);
+    const edgesUntil = longLeases.until(dot);
     const edgeLeasesFor = edgesUntil && between(this.#ports.now(), edgesUntil);
     // mutant: complete-under-long-leases
     const edgesLeft = edgeLeasesFor ?? 0;
@@ -197,8 +187,8 @@ export class Receipts {
     const completeIn = millis(appliedAt === undefined ? left : 0);
     const held = { held: true, completeIn, completeSince } as const;
     return appliedAt === undefined
-      ? { ...held, waitingFor: this.#holders.waitingFor(dot), edgeLeasesFor }
-      : { ...held, appliedAt, entries: this.#holders.entryCounts.of(dot) };
+      ? { ...held, waitingFor: holders.waitingFor(dot), edgeLeasesFor }
+      : { ...held, appliedAt, entries: holders.entryCounts.of(dot) };
   }
 
   /**
@@ -207,14 +197,14 @@ export class Receipts {
    * expired. Later answers only make the result earlier.
    */
   #completeAt(dot: Dot): EpochMillis {
-    const { quorum, joining, claims } = this.#peers;
+    const { quorum, joining, claims } = this.#parts.peers;
     const since = quorum.heldByMajoritySince(dot);
     // mutant: complete-without-a-majority
     if (since === undefined || !joining.isDone) return epochMillis(Number.POSITIVE_INFINITY);
     const here = this.#ports.now() + (this.#stateHere(dot).completeIn ?? LEASES_EXPIRE_AFTER);
-    const outlasting = claims.outlastingIn(this.#place.regions);
+    const outlasting = claims.outlastingIn(this.#parts.place.regions);
     const unreached = since + unreachedExpireAfter(outlasting);
-    const elsewhere = this.#peers.others.map((region) => {
+    const elsewhere = this.#parts.peers.others.map((region) => {
       const reported = this.#reported(dot, region)?.completeAt ?? unreached;
       // Once its hub had the purge, it granted no lease without it. That holds even if it no longer answers.
       // mutant: complete-once-held
@@ -226,7 +216,8 @@ export class Receipts {
 
   /** When the last long lease without this purge expires, by the regions' reports; undefined if none is valid. */
   #edgeLeasesUntil(dot: Dot): EpochMillis | undefined {
-    const last = Math.max(...this.#place.regions.map((region) => this.#stateOf(dot, region)?.edgeLeasesUntil ?? 0));
+    const { place } = this.#parts;
+    const last = Math.max(...place.regions.map((region) => this.#stateOf(dot, region)?.edgeLeasesUntil ?? 0));
     return last > this.#ports.now() ? epochMillis(last) : undefined;
   }
 
@@ -238,7 +229,7 @@ export class Receipts {
   }
 
   async #awaitHere(events: readonly PurgeEvent[], duration: Millis): Promise<void> {
-    await this.#condition.until(
+    await this.#parts.condition.until(
       () => events.every(({ dot }) => this.#stateHere(dot).appliedAt !== undefined),
       duration,
     );
@@ -253,7 +244,7 @@ export class Receipts {
     const within = this.#unanswered.has(region) ? millis(0) : duration;
     if (await this.#queries.ask(region, dots, within)) this.#unanswered.delete(region);
     else this.#unanswered.add(region);
-    this.#condition.notify();
+    this.#parts.condition.notify();
   }
 
   #recordState({ region, hub }: AwaitResponse, dot: Dot, state: HeldState): void {
@@ -275,7 +266,7 @@ export class Receipts {
     const appliedAt = state?.appliedAt && epochMillis(Math.min(state.appliedAt, completeAt ?? state.appliedAt));
     const applied = { appliedAt, entries: state?.entries };
     const isOver = state?.completeAt !== undefined && state.completeAt <= this.#ports.now();
-    const isHeld = state?.held === true || this.#peers.holds(region, dot);
+    const isHeld = state?.held === true || this.#parts.peers.holds(region, dot);
     if (isOver || (isHeld && completeAt !== undefined)) {
       return { region, state: "complete", ...applied };
     }
@@ -297,7 +288,7 @@ export class Receipts {
   }
 
   #stateOf(dot: Dot, region: RegionId): KnownState | undefined {
-    return region === this.#place.region ? this.#dated(this.#stateHere(dot)) : this.#reported(dot, region);
+    return region === this.#parts.place.region ? this.#dated(this.#stateHere(dot)) : this.#reported(dot, region);
   }
 
   /**
@@ -307,7 +298,7 @@ export class Receipts {
   #reported(dot: Dot, region: RegionId): KnownState | undefined {
     const known = this.#knownOf(dot).get(region);
     // mutant: reports-of-lost-logs
-    if (known?.hub !== undefined && this.#peers.quorum.isLost(known.hub)) return undefined;
+    if (known?.hub !== undefined && this.#parts.peers.quorum.isLost(known.hub)) return undefined;
     return known;
   }
 

@@ -117,10 +117,7 @@ const isLarge = (entry: Entry): boolean => kindOf(entry) === "segment" || isHead
 export class Shelf {
   readonly #rows: ShelfRows;
   readonly #eviction: Eviction;
-  readonly #now: ShelfPorts["now"];
-  readonly #hold: ShelfPorts["hold"];
-  readonly #onOffer: ShelfPorts["onOffer"];
-  readonly #frequencies: Frequencies;
+  readonly #ports: ShelfPorts;
   readonly #offers = new Map<number, Offer>();
   /** By the hash of a key, the request that has used it last. */
   readonly #usedBy = new Map<number, string>();
@@ -133,13 +130,10 @@ export class Shelf {
   readonly #counts = { hits: 0, misses: 0, written: 0 };
 
   /** `capacity`: bytes that the rows may take on disk. */
-  constructor(rows: ShelfRows, capacity: Bytes, { now, hold, frequencies, onOffer }: ShelfPorts) {
+  constructor(rows: ShelfRows, capacity: Bytes, ports: ShelfPorts) {
     this.#rows = rememberAbsent(rows);
-    this.#eviction = new Eviction(rows, capacity, frequencies);
-    this.#now = now;
-    this.#hold = hold;
-    this.#onOffer = onOffer;
-    this.#frequencies = frequencies;
+    this.#eviction = new Eviction(rows, capacity, ports.frequencies);
+    this.#ports = ports;
   }
 
   get size(): Bytes {
@@ -219,12 +213,12 @@ export class Shelf {
     { policy, tier }: { readonly policy: Policy; readonly tier: RequestContext["tier"] },
   ): void {
     if (!entry.isShelved) this.outdate(place);
-    const wasLacked = this.#frequencies.of(keyHash(place)) > 1;
+    const wasLacked = this.#ports.frequencies.of(keyHash(place)) > 1;
     if (wasLacked || isLarge(entry) || (tier === "shield" && this.#mayWriteFirst())) this.#offer(place, entry, policy);
   }
 
   #mayWriteFirst(): boolean {
-    const { kind, bucket } = takeFrom(this.#firstBudget, FIRST_RATE, this.#now());
+    const { kind, bucket } = takeFrom(this.#firstBudget, FIRST_RATE, this.#ports.now());
     this.#firstBudget = bucket;
     return kind !== "refused";
   }
@@ -245,13 +239,13 @@ export class Shelf {
       if (this.#usedBy.get(hash) === by) return "repeated";
       setLatest(this.#usedBy, hash, by, SHELF_USERS);
     }
-    this.#frequencies.add(hash);
+    this.#ports.frequencies.add(hash);
     return "counted";
   }
 
   /** Adds an entry to the batch, if the budget covers all of the batch. So no entry has to wait for a later one. */
   #offer(place: RowPlace, entry: Entry, policy: Policy): void {
-    const now = this.#now();
+    const now = this.#ports.now();
     if (entry.isShelved || this.batch === "full" || !isWorthARow(entry, now)) return;
     const kind = kindOf(entry);
     if (takeFrom(this.#budgets[kind], RATES[kind], now, this.#offers.size + 1).kind === "refused") return;
@@ -260,8 +254,8 @@ export class Shelf {
     this.#withdraw(id);
     this.#offers.set(id, { place, entry, policy, size });
     this.#offeredBytes += size;
-    this.#hold(size);
-    this.#onOffer?.();
+    this.#ports.hold(size);
+    this.#ports.onOffer?.();
   }
 
   /** The entries that wait to be written. A full batch takes no more. */
@@ -273,12 +267,12 @@ export class Shelf {
   /** Whether even a busy shard should write: the batch is full, or none was written in the last second. */
   get isDue(): boolean {
     if (this.batch !== "open") return this.batch === "full";
-    return this.#writtenAt === undefined || Math.abs(between(this.#writtenAt, this.#now())) >= SHELF_WRITE_MILLIS;
+    return this.#writtenAt === undefined || Math.abs(between(this.#writtenAt, this.#ports.now())) >= SHELF_WRITE_MILLIS;
   }
 
   /** Writes the batch, as far as the disk has room. */
   write(): void {
-    const now = this.#now();
+    const now = this.#ports.now();
     this.#writtenAt = now;
     const batch: ShelfRow[] = [];
     let total = 0;
@@ -335,7 +329,7 @@ export class Shelf {
     if (offer === undefined) return;
     this.#offers.delete(id);
     this.#offeredBytes -= offer.size;
-    this.#hold(-offer.size);
+    this.#ports.hold(-offer.size);
   }
 }
 
