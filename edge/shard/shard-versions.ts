@@ -20,12 +20,11 @@ import {
 } from "../../config/version/version.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { mayBeStored } from "../request/cache-key.ts";
+import { mayBeStored, readingRoutes } from "../request/cache-key.ts";
 import type { TierRequest } from "../tier/tier.ts";
 import type { VersionAsked, VersionTold } from "../tier/wire.ts";
 import { type KnownVersions, versionsInUse, type WholeVersion } from "../version/known-versions.ts";
 import { ANY_LEASE, type Knowledge } from "./purges/purge-knowledge.ts";
-import { exclusionsOf, mayHold } from "./residency.ts";
 
 /**
  * How long after a shard has learned of a version an edge of its region may still use the one before: the time that an
@@ -231,4 +230,21 @@ export class ShardVersions<Parts> {
     this.#made.set(id, made);
     return made;
   }
+}
+
+// Which responses a region may not store, by the routes of a configuration. A request may still name an earlier version
+// of the configuration, so a shard checks residency itself.
+
+/** Whether a region may see the responses of a normalised URL, whichever routes' conditions the request meets. */
+const mayHold = ({ routes }: Pick<Config, "routes">, region: RegionId, url: string): boolean =>
+  [...readingRoutes(routes, url)].every((route) => route?.residency?.includes(region) !== false);
+
+/**
+ * A name for the rules that keep responses out of a region; "" if there are none. Later routes than the last that does
+ * so cannot change it.
+ */
+function exclusionsOf({ routes }: Pick<Config, "routes">, region: RegionId): string {
+  const isOpen = ({ residency }: Config["routes"][number]): boolean => residency?.includes(region) !== false;
+  const last = routes.findLastIndex((route) => !isOpen(route));
+  return last < 0 ? "" : JSON.stringify(routes.slice(0, last + 1).map((route) => [route.match, isOpen(route)]));
 }

@@ -8,7 +8,7 @@ import type { PageState } from "../state.ts";
 import { accessView } from "./access.browser.tsx";
 import { cachingView } from "./caching.browser.tsx";
 import { configView } from "./config.browser.tsx";
-import { header } from "./header.browser.tsx";
+import { header, wordmark } from "./header.browser.tsx";
 import { originsView } from "./origins.browser.tsx";
 import { figures } from "./overview/figures.browser.tsx";
 import { mapPanel } from "./overview/map.browser.tsx";
@@ -18,7 +18,6 @@ import { questionDialog } from "./question.browser.tsx";
 import { regionList, regionsView } from "./regions.browser.tsx";
 import { explainPanel } from "./requests/explain.browser.tsx";
 import { tailPanel } from "./requests/tail.browser.tsx";
-import { signIn } from "./sign-in.browser.tsx";
 import { verdict } from "./verdict.browser.tsx";
 
 /** The page for `state`. */
@@ -58,4 +57,48 @@ function view(state: PageState, controls: PageControls): readonly JSX.Element[] 
     case "access":
       return accessView(state);
   }
+}
+
+/**
+ * The card that asks for a token, and says where it is stored. The field is a password field so that it is neither
+ * shown nor suggested. `message` says why a new token is needed.
+ */
+function signIn(message: string | undefined, controls: PageControls): JSX.Element {
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault();
+    const field = (event.currentTarget as HTMLFormElement).elements.namedItem("token") as HTMLInputElement;
+    controls.signIn(field.value.trim());
+  };
+  return (
+    <main class="sign-in">
+      <form class="panel" onSubmit={submit}>
+        <h1>{wordmark()}</h1>
+        <label for="token">API token</label>
+        <input
+          id="token"
+          name="token"
+          type="password"
+          required
+          autocomplete="off"
+          spellcheck={false}
+          autofocus
+          aria-describedby="token-help"
+          aria-invalid={message ? "true" : undefined}
+        />
+        <p class="error" role="status">
+          {message}
+        </p>
+        <button class="primary" type="submit">
+          Open dashboard
+        </button>
+        <p id="token-help" class="muted">
+          {"Stored in this tab only. For a local run the token is in "}
+          <code>.meridian/token</code>
+          {", and "}
+          <code>npx meridian up</code>
+          {" prints a link that contains it."}
+        </p>
+      </form>
+    </main>
+  );
 }

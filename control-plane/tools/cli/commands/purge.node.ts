@@ -5,7 +5,7 @@ import { randomUUID } from "node:crypto";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { LIMITS } from "../../../../config/limits.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../../config/runtime/world/regions.ts";
-import { batchesOf } from "../../../lists/batches.ts";
+import { batchesOf, fieldsOf, type ScopeFields } from "../../../lists/batches.ts";
 import { type Listed, readList } from "../../../lists/read-list.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -13,12 +13,11 @@ import { maybeSent } from "../failure.ts";
 import { CLI_LIMITS } from "../limits.ts";
 import { faultyLines, readListFile } from "../list-file.node.ts";
 import { siteUrl } from "../local-run.node.ts";
-import { dryRunOf, summaryOf, summaryText, warningsOf } from "../purge/batch-summary.node.ts";
-import { gatherScopes, type ScopeOptions } from "../purge/purge-scopes.ts";
-import { type PurgeCall, type Sent, sendDryRun, sendPurge } from "../purge/send-purge.node.ts";
+import { describeScopes, gatherScopes, type ScopeOptions } from "../purge/purge-scopes.ts";
+import { type ApiDryRun, type PurgeCall, type Sent, sendDryRun, sendPurge } from "../purge/send-purge.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount } from "../text/measures.ts";
-import { type ApiReceipt, dryRunText, receiptText } from "../text/receipt-text.node.ts";
+import { type ApiReceipt, dryRunText, receiptText, stateText } from "../text/receipt-text.node.ts";
 import { wholeNumber } from "../whole-number.node.ts";
 import { registerReceipts } from "./purge-receipts.node.ts";
 
@@ -213,4 +212,69 @@ function settleFields({
 function region(text: string): RegionId {
   if (!isRegionId(text)) throw new InvalidArgumentError(`Must be one of ${REGION_IDS.join(" ")}.`);
   return text;
+}
+
+// One result for the batches of a long list. It claims no more than the least advanced receipt.
+
+/** What `--json` prints. */
+interface BatchSummary extends Pick<ApiReceipt, "state" | "soft" | "missing" | "warnings"> {
+  readonly receipts: readonly ApiReceipt[];
+}
+
+const STATES = ["partial", "accepted", "applied", "complete"] as const;
+
+function summaryOf(receipts: readonly ApiReceipt[]): BatchSummary {
+  return {
+    state: STATES.find((state) => receipts.some((receipt) => receipt.state === state)) ?? "accepted",
+    soft: receipts.some(({ soft }) => soft),
+    missing: [...new Set(receipts.flatMap(({ missing }) => missing))],
+    warnings: warningsOf(receipts),
+    receipts,
+  };
+}
+
+function summaryText({ state, soft, missing, receipts }: BatchSummary, terminal: Terminal): string {
+  const what = `${soft ? "soft" : "hard"} purge of ${describeScopes(scopesOf(receipts))}`;
+  const lines = [
+    `${stateText(state, terminal)}  ${what}, in ${receipts.length} batches`,
+    `receipts ${receipts[0]?.id} to ${receipts.at(-1)?.id}; --json prints all`,
+  ];
+  if (missing.length > 0) lines.push("", terminal.colours.yellow(`Not known to have all yet: ${missing.join(", ")}.`));
+  const behind = receipts.filter(({ detail }) => detail !== undefined).map(({ id }) => id);
+  if (behind.length > 0) lines.push("", `Not in the state that was waited for: ${behind.join(", ")}. They continue.`);
+  return lines.join("\n");
+}
+
+/** The batches of a dry run as one. An entry that scopes of several batches match is counted for each. */
+function dryRunOf(all: readonly ApiDryRun[]): ApiDryRun {
+  const [first] = all as readonly [ApiDryRun];
+  const sum = (counts: readonly (number | undefined)[]): number =>
+    counts.reduce<number>((to, one) => to + (one ?? 0), 0);
+  const missing = [...new Set(all.flatMap((one) => one.missing))];
+  const regions = first.regions.map(({ region }) => {
+    const own = all.flatMap((one) => one.regions.filter((other) => other.region === region));
+    const counted = {
+      region,
+      entries: sum(own.map(({ entries }) => entries)),
+      bytes: sum(own.map(({ bytes }) => bytes)),
+    };
+    return own.find(({ entries }) => entries === undefined) ?? counted;
+  });
+  const totals = { entries: sum(all.map(({ entries }) => entries)), bytes: sum(all.map(({ bytes }) => bytes)) };
+  const scopes = { ...scopesOf(all), everything: first.scopes.everything };
+  return { ...first, ...totals, scopes, regions, missing, warnings: warningsOf(all) };
+}
+
+/** Each warning once; undefined if there is none. */
+function warningsOf(answers: readonly Pick<ApiReceipt, "warnings">[]): ApiReceipt["warnings"] {
+  const byDetail = new Map(answers.flatMap(({ warnings = [] }) => warnings.map((one) => [one.detail, one] as const)));
+  return byDetail.size === 0 ? undefined : [...byDetail.values()];
+}
+
+function scopesOf(answers: readonly Pick<ApiReceipt, "scopes">[]): ScopeFields {
+  const all = fieldsOf([]);
+  for (const field of Object.keys(all) as (keyof ScopeFields)[]) {
+    for (const { scopes } of answers) all[field].push(...scopes[field]);
+  }
+  return all;
 }

@@ -4,6 +4,7 @@
 // interruption can lose it.
 
 import { randomBytes } from "node:crypto";
+import * as z from "zod";
 import { type PublicRoute, ROUTES_VARIABLE } from "../../../../config/deployment/public-routes.ts";
 import type { Config } from "../../../../config/schema/schema.ts";
 import { REQUIRED_SECRETS, secretsNeeded } from "../../../../config/schema/secrets.ts";
@@ -13,13 +14,12 @@ import { EXIT, type ExitCode } from "../exit-codes.ts";
 import { makeToken } from "../new-token.node.ts";
 import { entrancesOf, type PlatformSettings, publicRoutes } from "../platform-settings.ts";
 import type { Terminal } from "../terminal.node.ts";
-import { type Account, LOG_IN, openAccount } from "./account.node.ts";
+import { type Account, LOG_IN, openAccount, type PlatformAnswer } from "./account.node.ts";
 import { arrivalPorts } from "./arrival.node.ts";
 import { type SoughtDeployment, targetsOf, verdictOn } from "./arrival.ts";
 import { accountHosts, removeLeftOver } from "./attachments.node.ts";
 import { type AccountHosts, conflictsIn, leftOver } from "./attachments.ts";
 import { namedHosts, routesVariable } from "./host-checks.ts";
-import { liveWorker } from "./live-worker.node.ts";
 import { upload } from "./upload.node.ts";
 import { describeFailure, describeToken, type LiveWorker, wayBack } from "./what-is-live.ts";
 
@@ -192,4 +192,41 @@ async function checkArrival(
     }),
   );
   return { faults, unverified };
+}
+
+// What an account has of a Worker: its secrets' names, its last migration and the versions that serve. `deploy` reads
+// this before and after wrangler runs, because wrangler activates the code before it sets the routes.
+
+/** The codes by which wrangler recognizes a Worker that does not exist. */
+const NOT_FOUND = [10007, 10090];
+
+const secretsShape = z.array(z.object({ name: z.string() }));
+const serviceShape = z.object({
+  default_environment: z.object({ script: z.object({ migration_tag: z.string().nullish() }) }),
+});
+const deploymentsShape = z.object({
+  deployments: z.array(z.object({ versions: z.array(z.object({ version_id: z.string() })) })),
+});
+
+/** The Worker with this name. */
+async function liveWorker({ id, call }: Account, name: string): Promise<PlatformAnswer<LiveWorker>> {
+  const [secrets, service, listed] = await Promise.all([
+    call(`/accounts/${id}/workers/scripts/${name}/secrets`, secretsShape),
+    call(`/accounts/${id}/workers/services/${name}`, serviceShape),
+    call(`/accounts/${id}/workers/scripts/${name}/deployments`, deploymentsShape),
+  ]);
+  if (secrets.kind === "failed") {
+    const none = { exists: false, secrets: [], migration: undefined, versions: [] };
+    return secrets.codes.some((code) => NOT_FOUND.includes(code)) ? { kind: "value", value: none } : secrets;
+  }
+  if (service.kind === "failed") return service;
+  if (listed.kind === "failed") return listed;
+  const value = {
+    exists: true,
+    secrets: secrets.value.map((secret) => secret.name),
+    migration: service.value.default_environment.script.migration_tag ?? undefined,
+    // The first is the latest.
+    versions: listed.value.deployments[0]?.versions.map((version) => version.version_id) ?? [],
+  };
+  return { kind: "value", value };
 }
