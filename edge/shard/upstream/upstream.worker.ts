@@ -66,36 +66,26 @@ interface ShardParts {
 export class UpstreamShell {
   readonly #env: Environment;
   readonly #region: RegionId;
-  readonly #config: Config;
+  readonly #parts: ShardParts;
   readonly #asker: ShieldAsker;
-  readonly #origins: Map<string, WorkerOriginClient>;
-  readonly #connections: Connections;
-  readonly #tally: Tally;
   readonly #negotiation: Negotiation;
-  readonly #shard: number;
-  readonly #after: After;
 
-  constructor(env: Environment, region: RegionId, of: ShardParts) {
-    const { config, knowledge, tally, after, origins, connections, index, store, hold } = of;
+  constructor(env: Environment, region: RegionId, parts: ShardParts) {
+    const { config, knowledge, after, store, hold, isReported } = parts;
     this.#env = env;
     this.#region = region;
-    this.#config = config;
-    this.#origins = origins;
-    this.#connections = connections;
-    this.#tally = tally;
-    this.#shard = index;
-    this.#after = after;
+    this.#parts = parts;
     const origin = (request: UpstreamRequest, route: Route) => this.#askOrigin(request, route);
     this.#negotiation = new Negotiation({
       store,
       hold,
-      ...codersWith(of, sharesOf(config.memoryMiB).encoders),
+      ...codersWith(parts, sharesOf(config.memoryMiB).encoders),
       config,
       knowledge,
       origin,
       now,
       after,
-      isReported: of.isReported,
+      isReported,
     });
     this.#asker = new ShieldAsker(
       {
@@ -125,14 +115,15 @@ export class UpstreamShell {
   async ask(request: UpstreamRequest): Promise<UpstreamResult> {
     const answer = await this.#asker.ask(request);
     if (answer.kind === "answer")
-      reportTags({ env: this.#env, region: this.#region, after: this.#after }, answer.fields);
+      reportTags({ env: this.#env, region: this.#region, after: this.#parts.after }, answer.fields);
     return answer;
   }
 
   async #askShield(to: ShardPlace, request: UpstreamRequest, patience: Millis): Promise<ShardReply> {
+    const { connections, tally, after } = this.#parts;
     const { signal, context } = request;
     const until = now() + context.budgetMillis;
-    const connection = await this.#connections.take({
+    const connection = await connections.take({
       to: "shields",
       page: pageOf(context.url),
       rank: rankOf(context.demand),
@@ -140,10 +131,10 @@ export class UpstreamShell {
     });
     if (connection.kind !== "admitted") return { kind: connection.kind === "queue-full" ? "overloaded" : "late" };
     const inTime = withBudget(request, millis(Math.max(0, until - now())));
-    const call = { tally: this.#tally, patience, signal, after: this.#after };
+    const call = { tally, patience, signal, after };
     const reply = await askShard(this.#env, to, inTime, call).finally(connection.leave);
     if (reply.kind !== "answer" || reply.answer.status !== 200 || !isForWhole(request)) return reply;
-    return { ...reply, answer: { ...reply.answer, body: await arriving(reply.answer.body, this.#after) } };
+    return { ...reply, answer: { ...reply.answer, body: await arriving(reply.answer.body, after) } };
   }
 
   async #sendPurges({ region, shard }: ShardPlace, news: PurgeNews): Promise<"applied" | "failed" | "overloaded"> {
@@ -153,54 +144,57 @@ export class UpstreamShell {
       path: "/apply",
       init,
       budgetMillis: SHARD_LIMITS.syncTimeoutMillis,
-      after: this.#after,
+      after: this.#parts.after,
     });
-    if (reached.kind === "overloaded") this.#tally.count("meridian_overloads_total", { node: "shield" });
+    if (reached.kind === "overloaded") this.#parts.tally.count("meridian_overloads_total", { node: "shield" });
     if (reached.kind !== "response") return reached.kind === "overloaded" ? "overloaded" : "failed";
     return reached.response.ok ? "applied" : "failed";
   }
 
   async #askOrigin(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
+    const { config, tally } = this.#parts;
     const answer = await askOrigin(request, route, {
-      config: this.#config,
-      tally: this.#tally,
+      config,
+      tally,
       clientOf: (name) => this.#originClient(name),
       // An object stays alive until its own requests have been answered.
       waitUntil: () => undefined,
     });
-    for (const name of originGroup(route.origin, this.#config)) this.#show(name);
+    for (const name of originGroup(route.origin, config)) this.#show(name);
     if (answer.kind === "answer") reportLostFields(this.#env, answer.origin ?? route.origin, answer.fields);
     return answer;
   }
 
   #originClient(name: string): WorkerOriginClient {
-    const origin = this.#config.origins[name];
+    const { config, origins, connections, tally, after } = this.#parts;
+    const origin = config.origins[name];
     if (origin === undefined) throw new Error(`origin ${name} is not configured`);
-    let client = this.#origins.get(clientKey(name, origin));
+    let client = origins.get(clientKey(name, origin));
     if (client === undefined) {
       client = createOriginClient(
         this.#env,
         name,
         origin,
         {
-          after: this.#after,
+          after,
           count: (metric) => {
-            noteTransition(this.#tally, name, metric);
+            noteTransition(tally, name, metric);
             this.#show(name);
           },
         },
-        this.#connections,
+        connections,
       );
-      this.#origins.set(clientKey(name, origin), client);
+      origins.set(clientKey(name, origin), client);
     }
     return client;
   }
 
   #show(origin: string): void {
-    const settings = this.#config.origins[origin];
+    const { config, origins, tally, index } = this.#parts;
+    const settings = config.origins[origin];
     if (settings === undefined) return;
-    const state = this.#origins.get(clientKey(origin, settings))?.state;
-    if (state !== undefined) showOrigin(this.#tally, origin, this.#shard, { ...state, most: settings.maxConcurrent });
+    const state = origins.get(clientKey(origin, settings))?.state;
+    if (state !== undefined) showOrigin(tally, origin, index, { ...state, most: settings.maxConcurrent });
   }
 }
 
