@@ -108,10 +108,11 @@ export function followers(chance: Chance, links: LinkPlan): Partial<Plan> {
   const objects = ["tagged", "varied", chance.pick(["private", "guest"] as const), "members", "by-cookie"] as const;
   const edge = chance.pick([1, 1, 150]);
   const thinks = chance.pick([200, 1_500]);
-  const steps = objects.flatMap((_kind, object): Step[] => {
+  const steps = objects.flatMap((kind, object): Step[] => {
     const at = 3_000 + 2_000 * object;
     const during = (): number => at + chance.between(0, 1.5 * thinks);
-    const kinds = object < 2 ? (["analytics"] as const) : [chance.pick(ANONYMOUS), chance.pick(VISITORS)];
+    const other = kind === "members" && chance.is(0.5) ? "session-image" : chance.pick(VISITORS);
+    const kinds = object < 2 ? (["analytics"] as const) : [chance.pick(ANONYMOUS), other];
     const visits = Array.from({ length: 8 }, () => ({
       ...asks(during()),
       object,

@@ -80,7 +80,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "crowds-of-all-visitors",
     breaks: "a visitor who needs a response of their own takes that of another kind of visitor at the edge",
     change: { part: "value", to: "0" },
-    caughtWithin: 2_000,
+    caughtWithin: 800,
     family: "followers",
   },
   {

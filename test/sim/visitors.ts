@@ -2,7 +2,13 @@
 // and campaign parameters contain the visitor's number, so the origin's log shows whose input a response was made from.
 
 import { Fields } from "../../edge/http/fields.ts";
-import { type BrowserFields, fetchFields, navigationFields, withCookie } from "../fixtures/browser-fields.ts";
+import {
+  type BrowserFields,
+  fetchFields,
+  navigationFields,
+  subresourceFields,
+  withCookie,
+} from "../fixtures/browser-fields.ts";
 
 /** The cookie of the visitor `regular`. */
 export const REGULAR = "guest=regular";
@@ -19,14 +25,17 @@ const FIELDS = {
   /** The one guest who returns. */
   regular: (number) => withCookie(navigationFields(number), REGULAR),
   session: (number) => withCookie(navigationFields(number), `PHPSESSID=${number}`),
+  /** A member's request for an image. Unlike one for a page, it waits for others at the edge. */
+  "session-image": (number) => withCookie(subresourceFields("image", number), `PHPSESSID=${number}`),
   token: (number) => ({ ...fetchFields(number), authorization: `Bearer ${number}` }),
   /** Sends nothing that a shared fill would withhold. */
   program: () => ({ "accept-encoding": navigationFields()["accept-encoding"] ?? "" }),
 } satisfies Record<string, (number: number) => BrowserFields>;
 
 export type VisitorKind = keyof typeof FIELDS;
-/** Those who come once. */
-export const VISITORS = Object.keys(FIELDS).filter((kind) => kind !== "regular") as readonly VisitorKind[];
+const RARE: readonly VisitorKind[] = ["regular", "session-image"];
+/** Those who may come in any run, once. */
+export const VISITORS = (Object.keys(FIELDS) as VisitorKind[]).filter((kind) => !RARE.includes(kind));
 /** Those who get a cacheable page from the store. */
 export const ANONYMOUS: readonly VisitorKind[] = ["new", "analytics", "campaign", "guest"];
 
