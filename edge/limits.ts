@@ -29,7 +29,7 @@ export const EDGE_LIMITS = {
   knownSocketMillis: 600_000,
   /** Cache keys whose trials an isolate remembers, each in up to 2 KiB. */
   handshakeKeys: 256,
-  /** How often a waiting handshake checks its turn: requests of a Worker cannot notify each other. */
+  /** How often a waiting handshake checks whether it may go: requests of a Worker cannot notify each other. */
   handshakePollMillis: 50,
   /** How long it waits in all. Client libraries give up at about this time. */
   handshakeWaitMillis: 20_000,
@@ -70,7 +70,7 @@ export const EDGE_LIMITS = {
   directRequests: 3_072,
   /**
    * After this time an isolate's gate and breaker for an origin start anew. A request that the platform ends never
-   * returns its turn, and only few can end like that within a minute.
+   * returns its slot, and only few can end like that within a minute.
    */
   directClientMillis: 60_000,
   /**

@@ -42,8 +42,8 @@ export async function readEarly(source: ReadableStream<Uint8Array>, length: numb
 }
 
 /**
- * What was read, then the rest. Requests attach to a body in the turn in which its header arrives, so an end or an
- * error that is known already comes one turn later.
+ * What was read, then the rest. Requests attach to a body in the task in which its header arrives, so an end or an
+ * error that is known already comes one task later.
  */
 const resumed = (reads: ReadAhead["taken"], reader: BytesReader, after: After): BytesReader => ({
   async read(room) {

@@ -36,7 +36,7 @@ export interface BeforePorts {
   /**
    * Counts a request at a rate-limiting binding of the platform, and returns whether it is within the binding's limit.
    */
-  readonly mayPass: (binding: string, key: string) => Promise<boolean>;
+  readonly isWithinRate: (binding: string, key: string) => Promise<boolean>;
   /** For the route's waiting room. */
   readonly room: (route: Route, rule: RoomRule) => RoomPorts;
   /** Checks a JSON Web Token; "no-keys" if its issuer's keys cannot be had. */
@@ -99,7 +99,7 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
       const detail = `A client may make ${requests} requests in ${perSeconds} s here. Try again in ${taken.wait} s.`;
       return refuse(429, "too-many-requests", detail, said);
     }
-    if (binding !== undefined && !(await ports.mayPass(binding, rateKey(counted, address)))) {
+    if (binding !== undefined && !(await ports.isWithinRate(binding, rateKey(counted, address)))) {
       const detail = `A client may not make so many requests here. Try again in ${perSeconds} s.`;
       return refuse(429, "too-many-requests", detail, [...said, ["retry-after", `${Math.ceil(perSeconds)}`]]);
     }
@@ -219,7 +219,7 @@ async function checkJwt(
     const detail = `The token's claim "${claim}" does not permit this.`;
     return refuse(403, "token-claims", detail, [...said, challenge("insufficient_scope")]);
   }
-  return { kind: "on", admitted, fields: admitted.passage === "cached" ? without : fields, said };
+  return { kind: "on", admitted, fields: admitted.handling === "lookup" ? without : fields, said };
 }
 
 /** `also`: what is not usual for a refusal of this status. */

@@ -9,7 +9,7 @@ import type { TurnGiven } from "./turns.ts";
 /** Ports for one request, which count it once at each limit and room, however often its actions run. */
 export function countedOnce(ports: BeforePorts): BeforePorts {
   const taken = new Map<string, RateDecision>();
-  const passes = new Map<string, Promise<boolean>>();
+  const rates = new Map<string, Promise<boolean>>();
   const turns = new Map<string, Promise<TurnGiven | undefined>>();
   return {
     ...ports,
@@ -21,7 +21,7 @@ export function countedOnce(ports: BeforePorts): BeforePorts {
         return decision;
       },
     },
-    mayPass: (binding, key) => once(passes, `${binding} ${key}`, () => ports.mayPass(binding, key)),
+    isWithinRate: (binding, key) => once(rates, `${binding} ${key}`, () => ports.isWithinRate(binding, key)),
     room(route, rule) {
       const room = ports.room(route, rule);
       return { ...room, turn: () => once(turns, route.name, room.turn) };

@@ -19,7 +19,7 @@ interface ActionMemory {
 /** The ports for one request. `config`: the edge's present configuration. */
 export const actionPorts = (env: Environment, { rates, tokens }: ActionMemory, config: () => Config): BeforePorts => ({
   rates,
-  async mayPass(binding, key) {
+  async isWithinRate(binding, key) {
     const limiter = boundAs(env, binding) as RateLimit | undefined;
     // The local run has no such bindings: there each isolate's own count is that of its region.
     if (limiter === undefined) return true;

@@ -48,7 +48,7 @@ export async function pump(after: After, source: ByteSource, spool: Spool, lengt
 }
 
 /**
- * Waits until requests have attached, which they do in the turn in which the header arrives. Bytes that none of them
+ * Waits until requests have attached, which they do in the task in which the header arrives. Bytes that none of them
  * reads yet would be dropped if the spool does not keep them or memory is short, and each request would ask the origin
  * again.
  */

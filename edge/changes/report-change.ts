@@ -88,7 +88,7 @@ function partsOf({ change, config, route }: MadeChange): Part[] {
 class RouteReport {
   readonly #made: MadeChange & Part;
   readonly #edge: ReportingEdge;
-  /** The regions that have had their turn. `delayed`: the region's own hub owes it a purge. */
+  /** The regions that have been tried. `delayed`: the region's own hub owes it a purge. */
   readonly #outcomes = new Map<RegionId, "confirmed" | "delayed" | "missed">();
   #serving: RegionId | undefined;
 

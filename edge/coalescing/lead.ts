@@ -103,8 +103,8 @@ export class Lead {
 
   /** Passes the reply on to the followers in the background, and returns what the leader's own client gets. */
   finish(reply: RegionsReply): RegionsReply {
-    const passed = this.signal.aborted ? Promise.resolve() : this.#passOn(reply);
-    this.#ports.waitUntil(passed.finally(() => this.end()));
+    const sharing = this.signal.aborted ? Promise.resolve() : this.#share(reply);
+    this.#ports.waitUntil(sharing.finally(() => this.end()));
     if (reply.kind === "refused") return this.#client?.aborted ? REGION_FAILURES.late : reply;
     if (!this.#client?.aborted) return this.#loan ? inPieces(reply, this.#memory, this.#ports) : reply;
     discard(reply.answer.body);
@@ -146,7 +146,7 @@ export class Lead {
   };
 
   /** Learns from the reply, and calls the followers that it concerns. The leader keeps its place meanwhile. */
-  async #passOn(reply: RegionsReply): Promise<void> {
+  async #share(reply: RegionsReply): Promise<void> {
     const crowd = this.#crowd;
     const { line } = crowd;
     const { after } = this.#ports;

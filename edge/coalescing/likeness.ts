@@ -33,11 +33,11 @@ const WITH_DIRECTIVES = [...CONDITIONS, "cache-control", "pragma"];
  * other: its response is its own, or it may be a part of what it would wait for (RFC 8586).
  */
 export function questionOf(request: CopyRequest): string | undefined {
-  const { admitted, method, fields, upload, sharing, changed } = request.serving;
+  const { admitted, method, fields, upload, sharing, replaced } = request.serving;
   const { route, config, demanded } = admitted;
   if (method !== "GET" || sharing?.referable !== true) return undefined;
   // The boundary between several ranges has the request's id.
-  if (upload !== undefined || changed !== undefined || fields.get("range")?.includes(",")) return undefined;
+  if (upload !== undefined || replaced !== undefined || fields.get("range")?.includes(",")) return undefined;
   if (loopOf(fields.get("cdn-loop")) > 0) return undefined;
   // Every other fact about a visitor must be equal. Cookies' names are checked by `mayTake`.
   const { url: _url, cookies: _cookies, clientFields: _ofRoute, parameters, ...visitor } = request.visitor;

@@ -32,9 +32,9 @@ export interface CopyRequest extends CacheKey {
 }
 
 /** Whether a copy could answer a request. An edge may be anywhere, so nothing under `residency` is copied. */
-export function mayUseCopies({ passage, route }: Admitted): boolean {
+export function mayUseCopies({ handling, route }: Admitted): boolean {
   // mutant: copies-under-residency
-  return passage === "cached" && route.edgeCache === "auto" && route.residency === undefined;
+  return handling === "lookup" && route.edgeCache === "auto" && route.residency === undefined;
 }
 
 export function copyOf(

@@ -25,7 +25,7 @@ import type { CopyGrant, ResponseFacts, SegmentSet } from "../tier/wire.ts";
 import { copiedBody, sentBody } from "./copied-body.ts";
 import { type Copy, type CopyRequest, copyOf, variantOf } from "./copy.ts";
 import { EdgeLease } from "./edge-lease.ts";
-import { deleteShared, readShared, segmentsName, writeShared } from "./stored-copies.ts";
+import { deleteStoredCopy, readStoredCopy, segmentsName, writeStoredCopy } from "./stored-copies.ts";
 
 /** What one request may use besides the isolate's memory. */
 export interface CopyPorts {
@@ -80,12 +80,12 @@ export class EdgeCache {
     const askedAt = this.#now();
     const isUnstored = (this.#unstored.get(hash32(request.url)) ?? 0) > askedAt;
     if (ports.store === undefined || isUnstored || isOwnPage(request.visitor)) return undefined;
-    const copy = await readShared(ports.store, request, this.#now);
+    const copy = await readStoredCopy(ports.store, request, this.#now);
     if (copy === undefined || !this.#fits(copy, request, ports)) return undefined;
     return this.#remember(copy, request, askedAt) ? { copy, from: "store" } : undefined;
   }
 
-  /** The response from a copy that was found in this turn of the event loop; undefined if its shard has to be asked. */
+  /** The response from a copy that was found in this task of the event loop; undefined if its shard has to be asked. */
   answer({ copy, from }: FoundCopy, request: CopyRequest, ports: CopyPorts): UpstreamAnswer | undefined {
     const { serving, region, key } = request;
     const { demanded, route } = serving.admitted;
@@ -215,7 +215,7 @@ export class EdgeCache {
   }
 
   #share(copy: Copy, request: CopyRequest, { store, waitUntil }: CopyPorts): void {
-    if (store !== undefined) waitUntil(writeShared(store, request, copy, this.#now()));
+    if (store !== undefined) waitUntil(writeStoredCopy(store, request, copy, this.#now()));
   }
 
   /** Drops a copy from memory and, with `ports`, from the store. */
@@ -223,7 +223,7 @@ export class EdgeCache {
     this.#copies.delete(request.region, request.key, variantOf(request, copy.vary));
     if (ports?.store === undefined) return;
     this.#avoidStore(request.url, EDGE_LIMITS.unstoredMillis);
-    ports.waitUntil(deleteShared(ports.store, request, copy));
+    ports.waitUntil(deleteStoredCopy(ports.store, request, copy));
   }
 
   #avoidStore(url: string, duration: number): void {

@@ -27,7 +27,7 @@ type RecordHead =
 const BY_CODING = ["accept-encoding"];
 
 /** The copy that the store has for a request, however old. */
-export async function readShared(
+export async function readStoredCopy(
   store: DataCentreStore,
   request: CopyRequest,
   now: () => EpochMillis,
@@ -37,20 +37,20 @@ export async function readShared(
   const record = await store.get(nameOf(request, vary));
   if (record === undefined) return undefined;
   const head = JSON.parse(record.head) as RecordHead;
-  if (head.kind === "variants") return readShared(store, request, now, head.vary);
+  if (head.kind === "variants") return readStoredCopy(store, request, now, head.vary);
   const { status, fields, grant, segments } = head;
   return copyOf(request.url, { status, fields: Fields.from(fields), body: record.body, segments }, grant, now());
 }
 
 /** Lets the data centre's other isolates have a copy, unless it is personal. */
-export async function writeShared(
+export async function writeStoredCopy(
   store: DataCentreStore,
   request: CopyRequest,
   { id, vary, response, body, segments, seen, changes }: Copy,
   now: EpochMillis,
 ): Promise<void> {
   const { status, fields, terms } = response;
-  if (!mayBeShared(request, vary, fields)) return;
+  if (!mayBeStored(request, vary, fields)) return;
   const keptFor = millis(Math.min(ttlOf(terms, now), EDGE_LIMITS.copyStoredMillis));
   const put = (names: readonly string[], head: RecordHead, bytes: Uint8Array): Promise<boolean> =>
     store.put(nameOf(request, names), { head: JSON.stringify(head), body: bytes }, keptFor);
@@ -62,13 +62,13 @@ export async function writeShared(
 
 /** The name under which the store may have the segments of a head; undefined if they are personal. */
 export const segmentsName = (request: CopyRequest, { id, vary, response }: Copy): string | undefined =>
-  mayBeShared(request, vary, response.fields) ? `${id}\n${nameOf(request, vary)}` : undefined;
+  mayBeStored(request, vary, response.fields) ? `${id}\n${nameOf(request, vary)}` : undefined;
 
-const mayBeShared = (request: CopyRequest, vary: readonly string[], fields: Fields): boolean =>
+const mayBeStored = (request: CopyRequest, vary: readonly string[], fields: Fields): boolean =>
   !isPersonal(request, vary) && !fields.has("set-cookie");
 
 /** Asks the store to drop a copy that a newer response has replaced. */
-export const deleteShared = (store: DataCentreStore, request: CopyRequest, { vary }: Copy): Promise<void> =>
+export const deleteStoredCopy = (store: DataCentreStore, request: CopyRequest, { vary }: Copy): Promise<void> =>
   store.delete(nameOf(request, vary.every((name) => BY_CODING.includes(name)) ? BY_CODING : vary));
 
 /** Another version of the configuration may forbid a copy, or may have missed changes of it. */

@@ -80,7 +80,7 @@ export class KnownRegions {
   shardFor({ admitted, method, requestId }: AdmittedRequest, region: RegionId, key: string): ChosenShard {
     const ring = this.rings.of(admitted.config, region);
     const owner = ring.owner(key);
-    const maySpread = admitted.passage === "cached" && isSafe(method);
+    const maySpread = admitted.handling === "lookup" && isSafe(method);
     const shard = maySpread ? this.#spreadKeys.shardFor(region, ring, key, requestId, this.#now()) : owner;
     return { region, shard, ring, askedAs: shard === owner ? undefined : "replica" };
   }

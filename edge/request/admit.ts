@@ -24,12 +24,12 @@ import { isLoggedInPage } from "./cookies.ts";
 import { selectsByTooMuch } from "./keyed-fields.ts";
 
 /**
- * How a request is handled. `cached`: by the route's cache. `by-content`: the same if its content allows that, which
- * the edge has to read (request-content.worker.ts). `direct`: no cache takes part, so it goes from the edge straight to
- * the origin and occupies no node. `passed`: the same, but through the tiers, because the route needs them.
- * `connection`: a WebSocket, which goes straight to the origin too.
+ * Whether a cache takes part in a request, which admission decides. The words are Varnish's. `lookup`: the route's
+ * cache handles it. `lookup-by-content`: the same if its content allows that (request-content.worker.ts).
+ * `pass-at-edge`: it goes from the edge straight to the origin, and occupies no node. `pass-at-shard`: it goes through
+ * the tiers without their caches, because the route needs them. `pipe`: a WebSocket, from the edge to the origin.
  */
-export type Passage = "cached" | "by-content" | "direct" | "passed" | "connection";
+export type Handling = "lookup" | "lookup-by-content" | "pass-at-edge" | "pass-at-shard" | "pipe";
 
 export interface Admitted {
   readonly kind: "admitted";
@@ -44,7 +44,7 @@ export interface Admitted {
   readonly place: Place;
   /** Purges that the response must cover (Meridian-Min-Purge). */
   readonly demanded: Vector;
-  readonly passage: Passage;
+  readonly handling: Handling;
   /** See `RequestContext`. */
   readonly content?: KeyedContent;
   readonly unkeyed?: string;
@@ -63,7 +63,7 @@ export interface AdmittedRequest {
   /** See `RequestContext`. */
   readonly sharing?: Pick<RequestContext, "fill" | "referable" | "cacheable">;
   /** See `RequestContext`. */
-  readonly changed?: number;
+  readonly replaced?: number;
   readonly requestId: string;
   readonly arrivedAt: EpochMillis;
 }
@@ -175,9 +175,9 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     return refused(400, "bad-min-purge", "Meridian-Min-Purge takes the id of a purge's receipt.");
   }
   const demanded = dot === undefined ? EMPTY_VECTOR : { [dot.hub]: dot.counter };
-  const { passage, privateBy } = passageOf(arrival, url, route);
+  const { handling, privateBy } = handlingOf(arrival, url, route);
   const alias = url === normal.url ? undefined : partsOfUrl(normal.url).host;
-  return { kind: "admitted", config, url, host, alias, route, client, place, demanded, passage, privateBy };
+  return { kind: "admitted", config, url, host, alias, route, client, place, demanded, handling, privateBy };
 }
 
 /** The size in HTTP/1.1. Non-ASCII characters take up to three times as many bytes. */
@@ -194,22 +194,22 @@ function sizeOf(fields: Fields): number {
 const isHandshake = (method: string, fields: Fields): boolean =>
   method === "GET" && fields.get("upgrade")?.trim().toLowerCase() === "websocket" && fields.has("sec-websocket-key");
 
-function passageOf({ method, fields }: Arrival, url: string, route: Route): Pick<Admitted, "passage" | "privateBy"> {
+function handlingOf({ method, fields }: Arrival, url: string, route: Route): Pick<Admitted, "handling" | "privateBy"> {
   const allowsSockets = route.websocket ?? route.residency === undefined;
-  if (allowsSockets && isHandshake(method, fields)) return { passage: "connection" };
+  if (allowsSockets && isHandshake(method, fields)) return { handling: "pipe" };
   const isRead = method === "GET" || method === "HEAD";
-  const passage = passageWithoutCache(method, route);
-  if (route.mode !== "cache" || !(isRead || isCachedByContent(method, route))) return { passage };
-  if (isLoggedInPage(url, fields, route)) return { passage, privateBy: "bypass-cookie" };
-  if (selectsByTooMuch(fields, route)) return { passage, privateBy: "selecting-value-too-long" };
-  return { passage: isRead ? "cached" : "by-content" };
+  const handling = handlingWithoutCache(method, route);
+  if (route.mode !== "cache" || !(isRead || isCachedByContent(method, route))) return { handling };
+  if (isLoggedInPage(url, fields, route)) return { handling, privateBy: "bypass-cookie" };
+  if (selectsByTooMuch(fields, route)) return { handling, privateBy: "selecting-value-too-long" };
+  return { handling: isRead ? "lookup" : "lookup-by-content" };
 }
 
 /** How a request is forwarded in which no cache takes part. */
-export function passageWithoutCache(method: string, route: Route): Passage {
+export function handlingWithoutCache(method: string, route: Route): Handling {
   // Only shards are bound to a region, and only they store the response to a POST.
   const needsShard = route.residency !== undefined || (method === "POST" && route.storePost === "explicit");
-  return needsShard ? "passed" : "direct";
+  return needsShard ? "pass-at-shard" : "pass-at-edge";
 }
 
 /** A refusal; `proxyError` is its type in `Proxy-Status` (RFC 9209 section 2.3). */

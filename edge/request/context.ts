@@ -6,7 +6,7 @@ import type { AdmittedRequest } from "./admit.ts";
 
 /** What a tier is told about an admitted request. */
 export function contextOf(
-  { admitted, requestId, sharing, changed }: AdmittedRequest,
+  { admitted, requestId, sharing, replaced }: AdmittedRequest,
   ring: string,
   budgetMillis: Millis,
 ): RequestContext {
@@ -17,13 +17,13 @@ export function contextOf(
     tier: "shard",
     url: admitted.url,
     route: admitted.route.name,
-    passes: admitted.passage !== "cached",
+    passes: admitted.handling !== "lookup",
     content: admitted.content,
     unkeyed: admitted.unkeyed,
     privateBy: admitted.privateBy,
     ...sharing,
     takesHead: "shard",
-    changed,
+    changed: replaced,
     ring,
     vector: admitted.demanded,
     client: { scheme, host: admitted.host, address, country },

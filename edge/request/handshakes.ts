@@ -22,7 +22,7 @@ export interface Handshake {
 }
 
 /** `send` it to the origin and report the result, `wait` and ask again, or serve it as an `ordinary` request. */
-export type HandshakeTurn = "send" | "wait" | "ordinary";
+export type HandshakeVerdict = "send" | "wait" | "ordinary";
 
 interface HandshakeTrial {
   readonly handshake: Handshake;
@@ -60,7 +60,7 @@ export class Handshakes {
   readonly #keys = new Map<string, KeyState>();
   #waiting: Bucket | undefined;
 
-  /** Whether one more handshake may wait for its turn. */
+  /** Whether one more handshake may wait for a trial. */
   mayWait(now: EpochMillis): boolean {
     const { kind, bucket } = takeFrom(this.#waiting, EDGE_LIMITS.waitingHandshakes, now);
     this.#waiting = bucket;
@@ -68,7 +68,7 @@ export class Handshakes {
   }
 
   /** What to do with a handshake at this moment. */
-  turn(handshake: Handshake, now: EpochMillis): HandshakeTurn {
+  decide(handshake: Handshake, now: EpochMillis): HandshakeVerdict {
     const known = this.#stateOf(handshake, now);
     const pages = known.trials.filter(({ state }) => state === "page");
     if (now < known.socketUntil)

@@ -13,7 +13,7 @@ import { EDGE_LIMITS } from "../limits.ts";
 import {
   type Admitted,
   CONTENT_OF_GET,
-  passageWithoutCache,
+  handlingWithoutCache,
   type RefusedRequest,
   type SettledRequest,
 } from "./admit.ts";
@@ -40,13 +40,13 @@ export class RequestContent {
     const request = this.#request;
     const { method } = request;
     const asked = { admitted, method, fields };
-    if (admitted.passage === "by-content") {
+    if (admitted.handling === "lookup-by-content") {
       this.#read ??= await this.#begin();
       return byContent(asked, this.#read);
     }
     // Content of a GET has no meaning (RFC 9110 section 9.3.1), and `fetch` cannot forward it.
     const isBodiless = method === "GET" || method === "HEAD";
-    if (isBodiless && admitted.passage === "connection") return asked;
+    if (isBodiless && admitted.handling === "pipe") return asked;
     const upload = await this.#upload(isBodiless ? GET_PATIENCE : UPLOAD_PATIENCE);
     if (upload === null) return asked;
     return isBodiless ? CONTENT_OF_GET : { ...asked, upload };
@@ -87,7 +87,7 @@ export async function byContent(
 ): Promise<SettledRequest> {
   const { route } = admitted;
   const forwarded = (unkeyed: string, upload: ReadableStream | null): SettledRequest => ({
-    admitted: { ...admitted, passage: passageWithoutCache(method, route), unkeyed },
+    admitted: { ...admitted, handling: handlingWithoutCache(method, route), unkeyed },
     method,
     fields,
     upload: upload ?? undefined,
@@ -98,7 +98,7 @@ export async function byContent(
   const digest = hex(await crypto.subtle.digest("SHA-256", keyedBytes(fields, bytes) as BufferSource));
   const keyed = { method: method === "QUERY" ? "QUERY" : "POST", digest, length: bytes.byteLength } as const;
   return {
-    admitted: { ...admitted, passage: "cached", content: keyed },
+    admitted: { ...admitted, handling: "lookup", content: keyed },
     method: "GET",
     fields: fieldsWithContent(method, route, fields),
     content: bytes,

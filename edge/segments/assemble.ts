@@ -17,11 +17,11 @@ import type { ServedBytes } from "./stored-share.ts";
  */
 export const SEGMENTS_AHEAD = 4;
 
-/** Why a segment is unavailable: the object has changed, or something failed. */
+/** Why a segment is unavailable: the object has been replaced, or something failed. */
 export class SegmentError extends Error {
-  readonly reason: "changed" | UpstreamFailure;
-  constructor(reason: "changed" | UpstreamFailure) {
-    super(reason === "changed" ? "the object changed while it was being sent" : reason.detail);
+  readonly reason: "replaced" | UpstreamFailure;
+  constructor(reason: "replaced" | UpstreamFailure) {
+    super(reason === "replaced" ? "the object changed while it was being sent" : reason.detail);
     this.reason = reason;
   }
 }
@@ -121,7 +121,7 @@ export function assemble(
    * connection. Giving up would waste everything already sent.
    */
   const retry = (index: number, cause: unknown): Promise<void> => {
-    if (isClosed || (cause instanceof SegmentError && cause.reason === "changed")) throw cause;
+    if (isClosed || (cause instanceof SegmentError && cause.reason === "replaced")) throw cause;
     width = 1;
     return begin(index, open(index, "now"), true);
   };

@@ -17,7 +17,7 @@ import { contentOf, type HeadAnswer } from "../tier/reply.ts";
 import type { TierRequest, Upstream, UpstreamResult } from "../tier/tier.ts";
 import type { RequestContext, SegmentAsked } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, SegmentError } from "./assemble.ts";
-import { isSegment, SEGMENT_CHANGED } from "./segments.ts";
+import { isSegment, SEGMENT_REPLACED } from "./segments.ts";
 
 /** Whether the sender of a request can use a head without its body. Senders of earlier releases cannot. */
 export const takesHead = ({ takesHead, askedAs, tier }: RequestContext): boolean =>
@@ -65,7 +65,7 @@ export function segmentIn(result: UpstreamResult, asked: SegmentAsked): OpenedSe
     return { source: sourceOf(result.body), isStored: result.facts?.answered.outcome === "hit" };
   }
   discard(result.body);
-  throw new SegmentError(result.status === SEGMENT_CHANGED ? "changed" : SEGMENT_FAILURES.unavailable);
+  throw new SegmentError(result.status === SEGMENT_REPLACED ? "replaced" : SEGMENT_FAILURES.unavailable);
 }
 
 /**

@@ -21,7 +21,7 @@ import type { ResponseFacts } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, SegmentError } from "./assemble.ts";
 import { segmentIn, segmentRequest, withContent } from "./head.ts";
 import type { NearSegments } from "./near-segments.ts";
-import { SEGMENT_CHANGED } from "./segments.ts";
+import { SEGMENT_REPLACED } from "./segments.ts";
 import { bytesWanted, type ServedBytes, segmentsWith, shareOf } from "./stored-share.ts";
 
 /** The way to the owners of one object's segments. */
@@ -45,13 +45,13 @@ interface BegunResponse {
   readonly first: UpstreamAnswer | "near" | undefined;
 }
 
-type Start = BegunResponse | { readonly kind: "changed" } | UpstreamFailure;
+type Start = BegunResponse | { readonly kind: "replaced" } | UpstreamFailure;
 
-/** The head must be requested from its shard: the object has changed or has been purged, or its bytes are not near. */
-export type AskAgain = "changed" | "not-near";
+/** The head must be requested from its shard: the object has been replaced or purged, or its bytes are not near. */
+export type AskAgain = "replaced" | "not-near";
 
 /** How much of a response is stored, or that the rest is no longer available. */
-type Survey = { readonly kind: "surveyed"; readonly share: ServedBytes | undefined } | { readonly kind: "changed" };
+type Survey = { readonly kind: "surveyed"; readonly share: ServedBytes | undefined } | { readonly kind: "replaced" };
 
 /** Where a segment came from. */
 type SegmentFacts = Pick<ResponseFacts, "answered" | "cacheStatus">;
@@ -78,13 +78,13 @@ export class LargeResponse {
   /** The response, or an error in its place. */
   async begin(): Promise<UpstreamAnswer | AskAgain> {
     if (this.#isEdgeHit) return this.#beginNear();
-    // Both may find a change, and the owner invalidates the URL before it answers. The next fill must begin after that,
+    // Both may find it replaced, and its owner invalidates it before answering. The next fill must begin after that,
     // or it would not be stored.
     const [started, survey] = await Promise.all([this.#start(), this.#survey()]);
     if (started.kind !== "begun") return this.#instead(started);
     if (survey.kind === "surveyed" && !this.#isOutlived(started)) return this.#released(started, started, survey.share);
     discard(started.answer.body);
-    if (survey.kind === "changed") return this.#instead(survey);
+    if (survey.kind === "replaced") return this.#instead(survey);
     // 1. The first segment is sent under a lease.
     // 2. The lease expires during the survey, or before the first bytes arrive. A purge may be complete by now.
     // 3. The segment's owner is asked once more. It has the bytes by now, so this costs only the round trip.
@@ -132,7 +132,7 @@ export class LargeResponse {
       const result = await segment(segmentRequest(this.#request, this.#head, asked, need));
       const opened = segmentIn(result, { ...segments, index });
       if (result.kind === "answer") first ??= result;
-      const source = near?.passing(index, opened.source) ?? opened.source;
+      const source = near?.storing(index, opened.source) ?? opened.source;
       return { source, isStored: opened.isStored && !this.#fetchedEarly.has(index) };
     };
     const answer = withContent(this.#request, this.#head, (range: ByteRange) => {
@@ -150,7 +150,7 @@ export class LargeResponse {
     } catch (cause) {
       source.cancel();
       if (!(cause instanceof SegmentError)) return SEGMENT_FAILURES.broken;
-      return cause.reason === "changed" ? { kind: "changed" } : cause.reason;
+      return cause.reason === "replaced" ? { kind: "replaced" } : cause.reason;
     }
     const rest: ByteSource = { read: async () => taken.shift() ?? source.read(), cancel: () => source.cancel() };
     const length = Number(answer.fields.get("content-length"));
@@ -170,8 +170,8 @@ export class LargeResponse {
     const held = more.length === 0 ? new Set(indexes) : await this.#held(question, indexes);
     // Downloads that were given up leave first segments, so the last one is the most likely to come from the origin.
     const missing = isPlayed(this.#request) ? undefined : more.findLast((one) => !held.has(one));
-    if (missing !== undefined && missing > arrivingUpTo && (await this.#hasChanged(missing)))
-      return { kind: "changed" };
+    if (missing !== undefined && missing > arrivingUpTo && (await this.#isReplaced(missing)))
+      return { kind: "replaced" };
     return { kind: "surveyed", share: shareOf(segments, ranges, held) };
   }
 
@@ -184,17 +184,17 @@ export class LargeResponse {
   }
 
   /**
-   * Fetches a missing segment early, which its owner stores for the reader. A failure or a delay proves no change: the
+   * Fetches a missing segment early, which its owner stores for the reader. A failure or a delay proves nothing: the
    * reader requests the segment again.
    */
-  async #hasChanged(index: number): Promise<boolean> {
+  async #isReplaced(index: number): Promise<boolean> {
     const { after, segment } = this.#ports;
     this.#fetchedEarly.add(index);
     const status = segment(segmentRequest(this.#request, this.#head, { index }, "now")).then((result) => {
       if (result.kind === "answer") discard(result.body);
       return result.status;
     });
-    return (await waitFor(status, millis(SHARD_LIMITS.versionCheckMillis), after)) === SEGMENT_CHANGED;
+    return (await waitFor(status, millis(SHARD_LIMITS.versionCheckMillis), after)) === SEGMENT_REPLACED;
   }
 
   /**
@@ -244,9 +244,9 @@ export class LargeResponse {
   }
 
   /** What the client gets instead of a response that could not begin. */
-  #instead(reason: Exclude<Start, BegunResponse>): UpstreamAnswer | "changed" {
-    if (reason.kind === "changed" && !this.#isLast) return "changed";
-    const failure = reason.kind === "changed" ? FAILURES.alwaysPurged : reason;
+  #instead(reason: Exclude<Start, BegunResponse>): UpstreamAnswer | "replaced" {
+    if (reason.kind === "replaced" && !this.#isLast) return "replaced";
+    const failure = reason.kind === "replaced" ? FAILURES.alwaysPurged : reason;
     const { vector = EMPTY_VECTOR, drained = [], timings } = this.#head.facts;
     const outcome = { kind: "failed", detail: failure.code } as const;
     const failed = releaseFailure(this.#request, failure, { outcome, vector, drained, timings });

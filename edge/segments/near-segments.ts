@@ -75,7 +75,7 @@ export class NearSegments {
   }
 
   /** A segment from its owner, which is put into the store if that lacked it. */
-  passing(index: number, source: ByteSource): ByteSource {
+  storing(index: number, source: ByteSource): ByteSource {
     const { store, now } = this.#ports;
     const byteLength = this.#lengthOf(index);
     if (this.#seen.get(index) !== false || !bodyLoans.hasRoom({ byteLength }, now())) return source;

@@ -28,8 +28,8 @@ export const SEGMENT_TAG_CHARACTERS = 4 * KiB;
 /** A well-formed strong entity tag: If-Range requires one, and servers differ in how they read any other form. */
 const STRONG_TAG = /^"[\x21\x23-\x7e\x80-\xff]*"$/;
 
-/** An owner's status when the object has changed, or a purge has invalidated its head. */
-export const SEGMENT_CHANGED = 412;
+/** An owner's status when the object has been replaced, or a purge has invalidated its head. */
+export const SEGMENT_REPLACED = 412;
 /** A shard's status when it does not have the segment, and was not to fetch it. */
 export const SEGMENT_ABSENT = 416;
 
@@ -108,24 +108,26 @@ export function isSegment(answer: AnswerHead, asked: SegmentAsked): boolean {
 }
 
 /**
- * Why a response is not the requested segment: the object has changed, or it is unchanged and the origin sent other
+ * Why a response is not the requested segment: the object was replaced, or it is the same and the origin sent other
  * bytes than requested, as it may (RFC 9110 sections 14.2, 15.3.7).
  */
-export function mismatchOf({ status, fields }: AnswerHead, { etag, total }: SegmentSet): "changed" | "unranged" {
+export function mismatchOf({ status, fields }: AnswerHead, { etag, total }: SegmentSet): "replaced" | "unranged" {
   const contentRange = fields.get("content-range");
   switch (status) {
     case 200:
-      return fields.get("etag") === etag && matchesLength(fields.get("content-length"), total) ? "unranged" : "changed";
+      return fields.get("etag") === etag && matchesLength(fields.get("content-length"), total)
+        ? "unranged"
+        : "replaced";
     case 206: {
       const given = readContentRange(contentRange);
       const isSame = fields.get("etag") === etag && (given === undefined || given.total === total);
-      return isSame ? "unranged" : "changed";
+      return isSame ? "unranged" : "replaced";
     }
     // The requested range lies within the object, so a server that answers 416 does not support ranges.
     case 416:
-      return matchesLength(/^bytes \*\/(\d+)$/i.exec(contentRange ?? "")?.[1], total) ? "unranged" : "changed";
+      return matchesLength(/^bytes \*\/(\d+)$/i.exec(contentRange ?? "")?.[1], total) ? "unranged" : "replaced";
     default:
-      return "changed";
+      return "replaced";
   }
 }
 

@@ -1,7 +1,7 @@
 // Connects a WebSocket from the edge directly to the origin. It belongs to one client, no cache takes part, and a
 // Durable Object in between would be billed for its whole duration. The handshake is sent like any other request that
 // no cache can answer (direct.ts): with the same fields, gate and breaker, and to another origin of the site if
-// the first one fails. A handshake for a URL that may be a stored page first waits for its turn
+// the first one fails. A handshake for a URL that may be a stored page first waits for a trial
 // (request/handshakes.ts). Open connections are not counted: the platform carries them without this code, and the
 // origin, which accepts each one, has its own limit.
 
@@ -11,7 +11,7 @@ import type { Fields } from "../http/fields.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { type AdmittedRequest, type RefusedRequest, refused } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
-import { type Handshake, type HandshakeTurn, handshakeOf } from "../request/handshakes.ts";
+import { type Handshake, type HandshakeVerdict, handshakeOf } from "../request/handshakes.ts";
 import type { ClientAnswer } from "./deliver.ts";
 import { directRequestOf } from "./direct.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
@@ -41,27 +41,27 @@ export async function connect(
   const { route, url, client } = admitted;
   if (route.websocket === true || route.mode === "bypass") return send(serving, edge, ports);
   const handshake = handshakeOf(keyOfAdmitted(admitted, fields).key, url, fields, client.address);
-  const turn = await awaitTurn(handshake, edge, ports);
-  if (turn !== "send") return turn === "wait" ? TOO_MANY_HANDSHAKES : turn;
+  const verdict = await awaitVerdict(handshake, edge, ports);
+  if (verdict !== "send") return verdict === "wait" ? TOO_MANY_HANDSHAKES : verdict;
   const answer = await send(serving, edge, ports);
   edge.handshakes.answered(handshake, answer.status, edge.now());
   return answer;
 }
 
 /** "wait" if the handshake may not wait any longer. */
-async function awaitTurn(
+async function awaitVerdict(
   handshake: Handshake,
   { handshakes, now }: EdgeIsolate,
   { after }: EdgePorts,
-): Promise<HandshakeTurn> {
-  let turn = handshakes.turn(handshake, now());
-  if (turn !== "wait" || !handshakes.mayWait(now())) return turn;
+): Promise<HandshakeVerdict> {
+  let verdict = handshakes.decide(handshake, now());
+  if (verdict !== "wait" || !handshakes.mayWait(now())) return verdict;
   const pause = millis(EDGE_LIMITS.handshakePollMillis);
-  for (let waited = 0; turn === "wait" && waited < EDGE_LIMITS.handshakeWaitMillis; waited += pause) {
+  for (let waited = 0; verdict === "wait" && waited < EDGE_LIMITS.handshakeWaitMillis; waited += pause) {
     await new Promise<void>((resolve) => after(pause, resolve));
-    turn = handshakes.turn(handshake, now());
+    verdict = handshakes.decide(handshake, now());
   }
-  return turn;
+  return verdict;
 }
 
 async function send(serving: AdmittedRequest, edge: EdgeIsolate, ports: EdgePorts): Promise<HandshakeAnswer> {

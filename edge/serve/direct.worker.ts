@@ -28,7 +28,7 @@ export function clientFor(
 ): WorkerOriginClient {
   if (origin === undefined) throw new Error(`origin ${name} is not configured`);
   const known = clients.get(name);
-  // The platform may end an invocation in the middle of the code, which then never returns its turn or settles its
+  // The platform may end an invocation in the middle of the code, which then never returns its slot or settles its
   // probe.
   if (known?.origin === origin && now() - known.madeAt < EDGE_LIMITS.directClientMillis) return known.client;
   // No share refuses a request below the bound. Beyond it, a reserve remains for other pages and clients.

@@ -139,8 +139,8 @@ export class EdgeRequest {
   }
 
   /**
-   * The reply to a request that is no client's, such as a prefetch. It goes from `region` to `reply`, so it uses no copy
-   * and waits for no other request. `only` selects the region.
+   * The reply to a request that is no client's, such as a prefetch. It goes from `region` to `reply`, so it uses no
+   * copy and waits for no other request. `only` selects the region.
    */
   static async ask(
     edge: EdgeIsolate,
@@ -218,7 +218,7 @@ export class EdgeRequest {
     if (admitted.kind === "refused") return this.#ifStillUnder(config, ending(admitted));
     // A shard checks the version of a cached request. Any other is sent only once, so its version is confirmed first.
     const act = { at: "act", admitted } as const;
-    return admitted.passage === "cached" ? act : this.#ifStillUnder(config, act);
+    return admitted.handling === "lookup" ? act : this.#ifStillUnder(config, act);
   }
 
   /** `next`, which no shard checks, unless the configuration has another version by now. */
@@ -250,7 +250,7 @@ export class EdgeRequest {
 
   #settle(admitted: Admitted, fields: Fields): Next {
     // Such a request is a GET or HEAD, whose content has no meaning.
-    if (admitted.passage === "cached")
+    if (admitted.handling === "lookup")
       return this.#forward({ admitted, method: this.#arrived.received.method, fields });
     return this.#ports
       .settle(admitted, fields)
@@ -260,7 +260,7 @@ export class EdgeRequest {
   #forward(settled: SettledRequest): State {
     const { requestId, arrivedAt } = this.#arrived;
     const { admitted, method, upload } = settled;
-    if (admitted.passage === "connection") return { at: "origin", serving: { ...settled, requestId, arrivedAt } };
+    if (admitted.handling === "pipe") return { at: "origin", serving: { ...settled, requestId, arrivedAt } };
     const kept = this.#kept;
     if (kept !== undefined && kept.destination === destinationOf(settled)) {
       this.#kept = undefined;
@@ -276,11 +276,11 @@ export class EdgeRequest {
   #toRegions(serving: AdmittedRequest, mustConfirm = false): State {
     const { admitted, fields } = serving;
     const own = this.#own;
-    if (admitted.passage === "direct" && own === undefined) return { at: "origin", serving };
+    if (admitted.handling === "pass-at-edge" && own === undefined) return { at: "origin", serving };
     const regions = own?.only ? [own.only] : this.#edge.regions.choicesFor(admitted).map(({ region }) => region);
     const [region] = regions;
     const keyed = keyOfAdmitted(admitted, fields);
-    if (region === undefined || own !== undefined || admitted.passage !== "cached") {
+    if (region === undefined || own !== undefined || admitted.handling !== "lookup") {
       // A change must not be lost with a client that disconnects.
       if (!isSafe(serving.method)) this.#keepRunning();
       const query = { serving, keyed, regions, leads: 0 };
@@ -420,7 +420,7 @@ export class EdgeRequest {
       case "response": {
         const { drained, version } = reply.answer.facts ?? {};
         this.#edge.regions.learnDrained(drained);
-        const mayRepeat = version !== undefined && serving.admitted.passage === "cached";
+        const mayRepeat = version !== undefined && serving.admitted.handling === "lookup";
         return mayRepeat ? this.#underVersion(version, serving, reply) : this.#accept(serving, reply);
       }
     }
@@ -430,18 +430,23 @@ export class EdgeRequest {
   async #join(query: Query, head: RegionsReply & { readonly kind: "head" }): Promise<State> {
     const { serving } = query;
     const { region } = head;
-    const changed = serving.changed ?? 0;
+    const replaced = serving.replaced ?? 0;
     const ring = this.#edge.regions.rings.of(serving.admitted.config, region).version;
-    const answer = await joinSegments(serving, head, { ring, isLast: changed + 1 >= MOST.objectVersions }, this.#ports);
+    const answer = await joinSegments(
+      serving,
+      head,
+      { ring, isLast: replaced + 1 >= MOST.objectVersions },
+      this.#ports,
+    );
     if (typeof answer !== "string") return { at: "reply", query, reply: { ...head, kind: "response", answer } };
-    return this.#toRegions(answer === "changed" ? { ...serving, changed: changed + 1 } : serving, true);
+    return this.#toRegions(answer === "replaced" ? { ...serving, replaced: replaced + 1 } : serving, true);
   }
 
   /** A shard has named another version. The first client after it must not get what the version before says. */
   async #underVersion(version: string, serving: AdmittedRequest, reply: Accepted): Promise<State> {
     // mutant: served-under-the-old-version
-    const isReplaced = await this.#edge.version.isReplaced(serving.admitted.config, version, this.#ports);
-    if (!isReplaced) return this.#accept(serving, reply);
+    const isSuperseded = await this.#edge.version.isSuperseded(serving.admitted.config, version, this.#ports);
+    if (!isSuperseded) return this.#accept(serving, reply);
     // The new version decides whether the client gets its own response. A second request would spoil a one-time link.
     const isOwn = reply.isOwn && reply.answer.facts?.answered.by === "origin";
     // mutant: own-response-fetched-again
@@ -471,7 +476,7 @@ export class EdgeRequest {
     if (failure.code === REGION_FAILURES["other-release"].code && serving.upload === undefined) {
       if (await this.#edge.version.renew(this.#ports)) return ADMIT;
       // No cache takes part then, so the origin gets the whole request.
-      const admitted = { ...serving.admitted, passage: "direct" } as const;
+      const admitted = { ...serving.admitted, handling: "pass-at-edge" } as const;
       if (admitted.route.residency === undefined) return { at: "origin", serving: { ...serving, admitted } };
     }
     return ending(this.#signal(serving.method)?.aborted ? { kind: "gone" } : failure);
@@ -479,14 +484,14 @@ export class EdgeRequest {
 
   /** Sends the request straight to the origin: no cache takes part, and a shard in between would only add its distance. */
   async #origin(serving: AdmittedRequest): Promise<State> {
-    if (serving.admitted.passage === "connection") {
+    if (serving.admitted.handling === "pipe") {
       const outcome = await connect(serving, this.#edge, this.#ports);
       if (outcome !== "ordinary") return ending(outcome);
       const { received } = this.#arrived;
       this.#arrived = { ...this.#arrived, received: { ...received, fields: withoutHandshake(received.fields) } };
       return ADMIT;
     }
-    // Neither a turn at the gate nor a change must be lost with a client that disconnects.
+    // Neither a slot at the gate nor a change must be lost with a client that disconnects.
     this.#keepRunning();
     const signal = this.#signal(serving.method);
     const answer = await askDirectly(serving, signal, this.#edge, this.#ports);

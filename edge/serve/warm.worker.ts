@@ -68,7 +68,7 @@ async function warmVariant(
   if (query.region !== undefined && residency !== undefined && !residency.includes(query.region)) {
     return { kind: "passed-over", reason: "residency" };
   }
-  if (asked.passage !== "cached" && query.keep === undefined) return { kind: "passed-over", reason: "not-cached" };
+  if (asked.handling !== "lookup" && query.keep === undefined) return { kind: "passed-over", reason: "not-cached" };
   const removed = asked.route.actions?.request?.remove ?? [];
   const served = await EdgeRequest.ask(
     ports.edge,

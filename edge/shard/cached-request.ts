@@ -109,8 +109,8 @@ export class CachedRequest {
   #vary: readonly string[] = [];
   /** The last instant at which an arriving request would have found the same entry, or joined the same flight. */
   #joinableAt: EpochMillis;
-  /** How often a large object changed during this request. */
-  readonly #changed: number;
+  /** How often a large object was replaced during this request. */
+  readonly #replaced: number;
   #attemptsLeft: number = SHARD_LIMITS.fillAttempts;
   /** Where the lookup before the lease found the response, which has been in memory since. */
   #foundIn: Hit["from"] | undefined;
@@ -123,7 +123,7 @@ export class CachedRequest {
     this.#request = shardRequest;
     this.#signal = signal;
     this.#joinableAt = shardRequest.arrivedAt;
-    this.#changed = shardRequest.request.context.changed ?? 0;
+    this.#replaced = shardRequest.request.context.changed ?? 0;
   }
 
   async answer(): Promise<TierResponse> {
@@ -220,7 +220,9 @@ export class CachedRequest {
       // The response to a HEAD shows nothing that others could wait for.
       return as(this.#scoutsLeft < 0 || shardRequest.request.method === "HEAD" ? "own-request" : "scout");
     }
-    return as(this.#nextKind === "own-fill" || shardRequest.personal || this.#changed > 1 ? "own-fill" : "shared-fill");
+    return as(
+      this.#nextKind === "own-fill" || shardRequest.personal || this.#replaced > 1 ? "own-fill" : "shared-fill",
+    );
   }
 
   /** Joins a fill, or begins one, and waits for the header of its response. */
@@ -243,7 +245,7 @@ export class CachedRequest {
       confirm: judge.entryToConfirm(shardRequest, found),
       flightKind,
       learned: this.#learned,
-      how: howToFill(shardRequest, found, flightKind === "shared-fill" ? "shared-fill" : "own-fill", this.#changed),
+      how: howToFill(shardRequest, found, flightKind === "shared-fill" ? "shared-fill" : "own-fill", this.#replaced),
     });
     if (joined === undefined) return this.#staleOrFail(found, joinFailure(shardRequest));
     const mayLeaveEarly = joined.flight.shared && left > STALE_AFTER_MILLIS && this.#mayServeStale(found);
@@ -264,7 +266,7 @@ export class CachedRequest {
     // 2. While this request renews its lease, the body ends and the spool releases the bytes.
     // 3. The result still has them, even if the store has evicted the entry.
     const result = waitedFor && withWholeBody(waitedFor);
-    // Must run in this turn of the event loop: a body that has ended may no longer be readable in the next.
+    // Must run in this task of the event loop: a body that has ended may no longer be readable in the next.
     return this.#conclude({ found, joined, result });
   }
 

@@ -4,14 +4,14 @@
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { policyOf, type StoredResponse } from "../http/terms.ts";
-import { type AdmittedRequest, passageWithoutCache } from "../request/admit.ts";
+import { type AdmittedRequest, handlingWithoutCache } from "../request/admit.ts";
 import { lessonOf, outlineOf } from "./decision.ts";
 import { visitorOf } from "./visitor.ts";
 
 /** The request as it is forwarded after a referral. */
 export function referred(serving: AdmittedRequest, privateBy: string): AdmittedRequest {
   const { admitted, method } = serving;
-  return { ...serving, admitted: { ...admitted, passage: passageWithoutCache(method, admitted.route), privateBy } };
+  return { ...serving, admitted: { ...admitted, handling: handlingWithoutCache(method, admitted.route), privateBy } };
 }
 
 /** The report for the shard that referred `serving`; undefined if the origin's response was private, as predicted. */

@@ -74,12 +74,12 @@ let localRecords: LRUCache<string, number> | undefined;
  * The store for one request, which must not pass it to another. Undefined if the script does not know its version,
  * because it could then take the records of another deployment for its own.
  */
-export function dataCentreStore(env: Environment, place: StorePlace, shared = isolate): DataCentreStore | undefined {
+export function dataCentreStore(env: Environment, place: StorePlace, state = isolate): DataCentreStore | undefined {
   const deployment = env.VERSION?.id || env.MERIDIAN_STARTED_AT;
-  return deployment === undefined ? undefined : new CacheApiStore(env, deployment, place, shared);
+  return deployment === undefined ? undefined : new CacheApiStore(env, deployment, place, state);
 }
 
-/** Calls of one request that take turns. */
+/** Calls of one request that run one after another. */
 class Lane {
   #last: Promise<unknown> = Promise.resolve();
   #isStuck = false;
@@ -110,11 +110,11 @@ class CacheApiStore implements DataCentreStore {
   #writes: Lane | undefined;
   #calls = 0;
 
-  constructor(env: Environment, deployment: string, place: StorePlace, shared: StoreIsolate) {
+  constructor(env: Environment, deployment: string, place: StorePlace, state: StoreIsolate) {
     this.#env = env;
     this.#deployment = deployment;
     this.#place = place;
-    this.#isolate = shared;
+    this.#isolate = state;
   }
 
   async get(name: string): Promise<StoreRecord | undefined> {

@@ -168,7 +168,7 @@ export async function arriving(body: Body, after: After): Promise<Body> {
 
 /**
  * Reads a stream in large chunks if it supports that. Otherwise workerd delivers data from a connection in chunks of 4
- * KiB, and each costs a turn of the event loop. Streams made by scripts keep their own chunks.
+ * KiB, and each costs a task of the event loop. Streams made by scripts keep their own chunks.
  */
 function sourceOf(stream: ReadableStream<Uint8Array>, length: number | undefined): ByteSource {
   const bytesReader = bytesReaderOf(stream);

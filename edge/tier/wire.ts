@@ -117,7 +117,7 @@ export interface RequestContext {
    * copy the context, but the role then differs.
    */
   readonly takesHead?: "shard" | "shield" | "earlier-owner";
-  /** How often the large object has changed before a response to this request could begin. */
+  /** How often the large object has been replaced before a response to this request could begin. */
   readonly changed?: number;
   /** Requests one segment of a large object from the segment's owner. */
   readonly segment?: SegmentAsked;

@@ -1,6 +1,6 @@
 // The version of the configuration by which this isolate's edge handles requests: that of the nearest region. It is one
 // object in memory, which is replaced as a whole, and each request keeps the one with which it began. Every shard that
-// answers confirms it or names another one, so the edge learns of a change without messages of its own. What no shard
+// answers confirms it or names another one, so the edge needs no messages to learn of a new one. What no shard
 // checks, such as a redirect or an upload, needs a confirmation of the last seconds. If there is none, the edge first
 // asks a shard. So a hub knows when no edge uses an earlier version any more.
 
@@ -56,9 +56,9 @@ export class EdgeVersion {
   }
 
   /**
-   * Whether the edge uses another version than `config`. Call it before doing something that no shard checks. While such
-   * requests come often, none of them waits: the version is confirmed in the background, at half of the time for which
-   * it may be used.
+   * Whether the edge uses another version than `config`. Call it before doing something that no shard checks. While
+   * such requests come often, none of them waits: the version is confirmed in the background, at half of the time for
+   * which it may be used.
    */
   async isOutdated(config: Config, ports: VersionPorts): Promise<boolean> {
     const age = Math.abs(this.#now() - this.#confirmedAt);
@@ -79,8 +79,8 @@ export class EdgeVersion {
     return isSame;
   }
 
-  /** Whether the edge has replaced `config`, because a shard has `named` another version. It may have to ask for that. */
-  async isReplaced(config: Config, named: VersionId, ports: VersionPorts): Promise<boolean> {
+  /** Whether the edge has left `config`, because a shard has `named` another version. It may have to ask for that. */
+  async isSuperseded(config: Config, named: VersionId, ports: VersionPorts): Promise<boolean> {
     // Another request may have taken it over meanwhile.
     return !ports.isUnusable(named) && (this.#differsFrom(config, ports) || this.renew(ports));
   }

@@ -1,5 +1,5 @@
 // The versions of the configuration that an isolate knows, as whole configurations in memory. A request uses one of
-// them from its admission to its end, so a change swaps one object. Purged URLs are spelt by the key rules of every
+// them from its admission to its end, so a rollout swaps one object. Purged URLs are spelt by the key rules of every
 // version here.
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
@@ -26,12 +26,12 @@ export class KnownVersions {
   readonly #compiled: Config;
   /** The least recently used first: a version in use must stay, or purges miss what is stored by its key rules. */
   readonly #versions = new Map<VersionId, WholeVersion>();
-  readonly #changed: () => void;
+  readonly #onSpelling: () => void;
 
-  /** `changed` is called when the rules have changed by which purged URLs are spelt. */
-  constructor(compiled: Config, changed: () => void = () => undefined) {
+  /** `onSpelling` is called when the rules have changed by which purged URLs are spelt. */
+  constructor(compiled: Config, onSpelling: () => void = () => undefined) {
     this.#compiled = compiled;
-    this.#changed = changed;
+    this.#onSpelling = onSpelling;
   }
 
   get(id: VersionId): WholeVersion | undefined {
@@ -43,7 +43,7 @@ export class KnownVersions {
 
   add(id: VersionId, version: WholeVersion): void {
     setLatest(this.#versions, id, version, EDGE_LIMITS.versionsKnown);
-    this.#changed();
+    this.#onSpelling();
   }
 
   /** The canonical URLs of entries that a purged URL matches, under any known version. */

@@ -11,7 +11,7 @@ import { RateTable } from "../../action/rate-limit.ts";
 export const countingNobody = (ports: BeforePorts): BeforePorts => ({
   ...ports,
   rates: new RateTable(1),
-  mayPass: async () => true,
+  isWithinRate: async () => true,
   room: (route, rule) => ({ ...ports.room(route, rule), turn: async () => ({ turn: epochMillis(0) }) }),
 });
 

@@ -18,7 +18,7 @@ const NOT_COPIED: Readonly<Record<NotCopied, string>> = {
 };
 
 /** `report`: that of the client's first region, if it was asked. */
-export function edgeTier(admitted: Pick<Admitted, "passage" | "route">, report?: InspectedRegion): EdgeTier {
+export function edgeTier(admitted: Pick<Admitted, "handling" | "route">, report?: InspectedRegion): EdgeTier {
   const because = whyNotCopied(admitted, report);
   if (because !== undefined) return { copies: false, because, text: `No copy, because ${NOT_COPIED[because]}.` };
   const leaseSeconds = admitted.route.edgeLeaseSeconds;
@@ -34,10 +34,10 @@ export function edgeTier(admitted: Pick<Admitted, "passage" | "route">, report?:
 }
 
 function whyNotCopied(
-  { passage, route }: Pick<Admitted, "passage" | "route">,
+  { handling, route }: Pick<Admitted, "handling" | "route">,
   report: InspectedRegion | undefined,
 ): NotCopied | undefined {
-  if (passage !== "cached") return "uncached";
+  if (handling !== "lookup") return "uncached";
   if (route.residency !== undefined) return "residency";
   if (route.edgeCache === "never") return "route";
   if (typeof report !== "object") return undefined;

@@ -68,7 +68,7 @@ export async function explain(
   }
   const { edgeAnswer, ...request } = await act(ports, arrived, query, sent);
   const content = { kind: "whole", bytes: new TextEncoder().encode(query.content) } as const;
-  const settled = arrived.passage === "by-content" ? await byContent(request, content) : request;
+  const settled = arrived.handling === "lookup-by-content" ? await byContent(request, content) : request;
   const { admitted, fields } = settled;
   const { route, place } = admitted;
   const own = config.origins[route.origin];
@@ -82,14 +82,14 @@ export async function explain(
   const [shield] = shieldRegions(own, config, route.residency);
   const [state] = await Promise.all([first && states.get(first.region), shield && states.get(shield)]);
   const earlier = first && state?.ring?.before && ringWith(first.region, state.ring.before).owner(key);
-  const cached = admitted.passage === "cached";
+  const cached = admitted.handling === "lookup";
   const origins = cached ? originOrder(route.origin, config, key) : originGroup(route.origin, config);
   const [origin = { name: route.origin, url: own.url }, ...otherOrigins] = origins.map((name) => ({
     name,
     url: config.origins[name]?.url ?? "",
   }));
   const ownerIn = (region: RegionId) => ({ region, index: regions.rings.of(config, region).owner(key) });
-  const isDirect = admitted.passage === "direct" || admitted.passage === "connection";
+  const isDirect = admitted.handling === "pass-at-edge" || admitted.handling === "pipe";
   const path = admitted.url.slice(pathStart(admitted.url));
   const rewritten = originPath(route, path);
   const serving = { ...settled, requestId: newRequestId(), arrivedAt: now() };

@@ -39,7 +39,7 @@ export async function storedInRegions(
     }),
   );
   const atShield = reports.find(({ region }) => region === shield)?.report;
-  const isCached = serving.admitted.passage === "cached";
+  const isCached = serving.admitted.handling === "lookup";
   const isAtShield = typeof atShield === "object" && (atShield.lookup === "fresh" || atShield.isInAnyCoding);
   const wholeAtShield = typeof atShield === "object" ? atShield.wholeBy : undefined;
   const beyond = { edgeAnswer, isCached, shield, isAtShield, wholeAtShield };

@@ -151,7 +151,7 @@ export class Negotiation {
       end();
       return answer.kind === "plain" ? this.#inCoding(wanted, answer) : answer;
     }
-    // By the next turn the encoded response is stored, and later requests find it there.
+    // By the next task the encoded response is stored, and later requests find it there.
     const endSoon = (): unknown => this.#ports.after(millis(0), end);
     inFlight.tags = tagsOf(answer.answer.fields);
     const { body } = answer;
@@ -187,7 +187,7 @@ export class Negotiation {
     known.followers += 1;
     const shared = await known.head;
     if (shared === undefined || shared.spool?.joinable === false) {
-      // By the next turn the response may be stored: revalidated, or completely received.
+      // By the next task the response may be stored: revalidated, or completely received.
       await new Promise<void>((resolve) => this.#ports.after(millis(0), resolve));
       return answerFromSibling(this.#ports, wanted) ?? this.#alone(wanted);
     }

@@ -51,7 +51,7 @@ export interface Fill extends SentFor, CacheKey, Pick<ShardRequest, "whole" | "v
   readonly flight: Pick<Flight, "invalidated"> & { spool: Spool | undefined };
   /** The range it asks for, if not the whole object. */
   readonly part?: PartWanted | undefined;
-  /** The object keeps changing: relay it as one answer, or store it whole. */
+  /** The object is replaced again and again: relay it as one answer, or store it whole. */
   readonly unsegmented?: true | undefined;
   /** See `HowToFill`. */
   readonly isReload?: true | undefined;

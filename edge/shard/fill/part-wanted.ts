@@ -28,21 +28,21 @@ export interface HowToFill {
 }
 
 /**
- * What a request with this lookup result requests from the next tier; `changed` counts how often the object changed
+ * What a request with this lookup result asks of the next tier; `replaced` counts how often the object was replaced
  * during the request.
  */
 export function howToFill(
   { request, route, visitor }: Pick<ShardRequest, "request" | "route" | "visitor">,
   found: Found,
   flightKind: "shared-fill" | "own-fill",
-  changed: number,
+  replaced: number,
 ): HowToFill {
   if (found.kind === "entry") {
     if (found.reuse.kind !== "revalidate") return { part: restToAsk(found.entry) };
     return found.reuse.reason === "request" && !visitor.isFill ? { isReload: true } : {};
   }
   const part = partToAsk(request, flightKind === "own-fill" ? "all" : route.forward);
-  return changed > 1 ? { part, unsegmented: true } : { part };
+  return replaced > 1 ? { part, unsegmented: true } : { part };
 }
 
 /**

@@ -93,7 +93,7 @@ export class LargeObjects {
     const isRefused = this.#judge.trust(await this.#judge.withLease(asked)) === "refuse";
     if (!isRefused && this.#ports.knowledge.purges.verdict(wanted.target, headSeen) !== "hard") return answer;
     discard(answer.body);
-    return isRefused ? { kind: "failed", failure: FAILURES.cutOff } : { kind: "changed" };
+    return isRefused ? { kind: "failed", failure: FAILURES.cutOff } : { kind: "replaced" };
   }
 
   /** Which of these segments of an object are stored here; `segment` is any of them. */

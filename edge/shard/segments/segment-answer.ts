@@ -7,7 +7,7 @@ import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Body } from "../../body/source.ts";
 import type { Outcome } from "../../http/cache-status.ts";
 import { Fields } from "../../http/fields.ts";
-import { rangeOf, SEGMENT_ABSENT, SEGMENT_CHANGED } from "../../segments/segments.ts";
+import { rangeOf, SEGMENT_ABSENT, SEGMENT_REPLACED } from "../../segments/segments.ts";
 import type { Entry } from "../../store/entry.ts";
 import { factsOf, type ReleaseFacts, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
@@ -27,7 +27,7 @@ export type SegmentAnswer =
 
 export type NoSegment =
   /** The URL now returns another version. */
-  | { readonly kind: "changed" }
+  | { readonly kind: "replaced" }
   /** The shard does not have the segment, and was not to fetch it. */
   | { readonly kind: "absent" }
   | { readonly kind: "failed"; readonly failure: UpstreamFailure };
@@ -70,11 +70,11 @@ export function segmentResponse(
   switch (answer.kind) {
     case "failed":
       return releaseFailure(request, answer.failure, releasing({ kind: "failed", detail: answer.failure.code }));
-    case "changed":
+    case "replaced":
     case "absent": {
       const facts = factsOf(tier, releasing({ kind: "failed", detail: answer.kind }));
       return {
-        status: answer.kind === "changed" ? SEGMENT_CHANGED : SEGMENT_ABSENT,
+        status: answer.kind === "replaced" ? SEGMENT_REPLACED : SEGMENT_ABSENT,
         fields: new Fields(),
         body: { kind: "none" },
         facts: { ...facts, personal: true },

@@ -1,7 +1,7 @@
 // The shard that owns a segment. It answers from its store, or gets these bytes once for all requests that wait: from a
 // whole body that streams through the shard with the head, or else as a range from the next tier. It accepts only bytes
 // of the requested version (`If-Range`, and the response is checked). Any other version means that the object has
-// changed, and the owner then invalidates it in its region.
+// been replaced, and the owner then invalidates it in its region.
 
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import { InFlight, waitFor } from "../../body/in-flight.ts";
@@ -110,7 +110,7 @@ export class SegmentOwner {
     if (answer.kind === "failure" || answer.body.kind !== "stream" || !isUsable(wanted, answer)) {
       const refusal = refusalOf(answer);
       // The next request then starts with the current version.
-      if (refusal.kind === "changed") await this.#ports.invalidate(changeTo(url));
+      if (refusal.kind === "replaced") await this.#ports.invalidate(changeTo(url));
       finished();
       return refusal;
     }
@@ -138,7 +138,7 @@ export class SegmentOwner {
     const { selecting = [] } = segment;
     const answer = await this.#ports.upstream({ ...request, keyed: wanted, fields, vector, selecting });
     if (answer.kind === "failure" || isSegment(answer, segment)) return answer;
-    if (!mayBeStored(wanted, answer) || mismatchOf(answer, segment) === "changed") return answer;
+    if (!mayBeStored(wanted, answer) || mismatchOf(answer, segment) === "replaced") return answer;
     discard(answer.body);
     return (await this.#askHead(wanted, vector, "any")) ?? SEGMENT_FAILURES.unavailable;
   }
@@ -174,5 +174,5 @@ function refusalOf(answer: UpstreamResult): NoSegment {
   discard(answer.body);
   return isOriginError(answer.status)
     ? { kind: "failed", failure: segmentOriginFailed(answer.status) }
-    : { kind: "changed" };
+    : { kind: "replaced" };
 }

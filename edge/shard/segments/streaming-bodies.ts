@@ -179,7 +179,7 @@ export class StreamingBodies {
       }
       discard(answer.body);
       if (isOriginError(answer.status)) return failed(segmentOriginFailed(answer.status));
-      if (!mayBeStored(wanted, answer) || mismatchOf(answer, segment) === "changed") return { kind: "changed" };
+      if (!mayBeStored(wanted, answer) || mismatchOf(answer, segment) === "replaced") return { kind: "replaced" };
     }
     return failed(SEGMENT_FAILURES.refused);
   }

@@ -1,4 +1,4 @@
-// A shelf in the SQLite database of a shard's Durable Object. The platform carries out what one turn of the event loop
+// A shelf in the SQLite database of a shard's Durable Object. The platform carries out what one task of the event loop
 // writes as one transaction, and holds back responses until it is durable. If that fails, because a disk is full, it
 // resets the object and its responses fail. So a batch is written in the next pause between responses, and nothing for
 // a while after a failure. A shard without pauses writes once a second, and a full batch is written at once. No timer

@@ -53,7 +53,7 @@ function world(actions: object) {
       client: { address: "192.0.2.1", scheme: "https" },
       place: { coordinates: { latitude: 0, longitude: 0 }, country, source: "database" },
       demanded: {},
-      passage: "cached",
+      handling: "lookup",
     };
     const before = await actBefore(
       actionsFor(route),
@@ -72,7 +72,7 @@ function world(actions: object) {
           isSigned: async () => false,
           turn: async () => ({ turn: epochMillis(0) }),
         }),
-        mayPass: async (binding) => binding !== "FULL",
+        isWithinRate: async (binding) => binding !== "FULL",
         checkToken: async (token) => {
           if (token === "no-keys") return { kind: "no-keys" };
           return token.startsWith("{") ? { kind: "valid", claims: JSON.parse(token) } : { kind: "invalid", detail: "" };

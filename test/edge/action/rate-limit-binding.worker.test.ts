@@ -10,5 +10,5 @@ test.each<[string, () => Promise<RateLimitOutcome>, boolean]>([
   ["that fails lets a request pass", () => Promise.reject(new Error("internal error")), true],
 ])("a binding %s", async (_, limit, expected) => {
   const environment = { LOGIN_RATE: { limit } } as unknown as Environment;
-  expect(await new WorkerPorts(environment).actions().mayPass("LOGIN_RATE", "login 192.0.2.1")).toBe(expected);
+  expect(await new WorkerPorts(environment).actions().isWithinRate("LOGIN_RATE", "login 192.0.2.1")).toBe(expected);
 });

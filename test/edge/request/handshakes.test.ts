@@ -13,7 +13,7 @@ const CROWD = Array.from({ length: 100 }, (_, client) => from(client));
 
 /** The handshakes that are sent if all arrive at once. Without a status, the origin never answers. */
 function arrive(table: Handshakes, handshakes: readonly Handshake[], status?: number): Handshake[] {
-  const sent = handshakes.filter((handshake) => table.turn(handshake, NOW) === "send");
+  const sent = handshakes.filter((handshake) => table.decide(handshake, NOW) === "send");
   if (status !== undefined) for (const handshake of sent) table.answered(handshake, status, NOW);
   return sent;
 }
@@ -23,8 +23,8 @@ test.each([200, 301, 404])(
   (status) => {
     const table = new Handshakes();
     expect(arrive(table, CROWD, status)).toHaveLength(EDGE_LIMITS.handshakeTrials);
-    expect(table.turn(from(200), epochMillis(EDGE_LIMITS.handshakePageMillis - 1))).toBe("ordinary");
-    expect(table.turn(from(200), epochMillis(EDGE_LIMITS.handshakePageMillis))).toBe("send");
+    expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakePageMillis - 1))).toBe("ordinary");
+    expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakePageMillis))).toBe("send");
   },
 );
 
@@ -32,31 +32,31 @@ test("once a connection has opened, no handshake waits, and pages lock nobody el
   const table = new Handshakes();
   arrive(table, [from(200)], 101);
   expect(arrive(table, CROWD, 200)).toEqual(CROWD);
-  expect([table.turn(from(0), NOW), table.turn(from(201), NOW)]).toEqual(["ordinary", "send"]);
+  expect([table.decide(from(0), NOW), table.decide(from(201), NOW)]).toEqual(["ordinary", "send"]);
 });
 
 test.each([200, undefined])("one client's wrong handshakes, answered with %s, leave trials for others", (status) => {
   const table = new Handshakes();
   const wrong = CROWD.map((_, index) => from(1, `wrong-${index}`));
   expect(arrive(table, wrong, status)).toHaveLength(EDGE_LIMITS.clientHandshakeTrials);
-  expect(table.turn(from(2), NOW)).toBe("send");
+  expect(table.decide(from(2), NOW)).toBe("send");
 });
 
 test.each([302, 400, 401, 502])("status %d does not mark a URL as a page", (status) => {
   const table = new Handshakes();
   arrive(table, CROWD, status);
-  expect(table.turn(from(0), NOW)).toBe("send");
+  expect(table.decide(from(0), NOW)).toBe("send");
 });
 
 test("trials that are never answered expire", () => {
   const table = new Handshakes();
   arrive(table, CROWD);
-  expect(table.turn(from(200), epochMillis(EDGE_LIMITS.handshakeTrialMillis - 1))).toBe("wait");
-  expect(table.turn(from(200), epochMillis(EDGE_LIMITS.handshakeTrialMillis))).toBe("send");
+  expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakeTrialMillis - 1))).toBe("wait");
+  expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakeTrialMillis))).toBe("send");
 });
 
 test("the least recently used key is forgotten", () => {
   const table = new Handshakes();
   for (let key = 0; key <= EDGE_LIMITS.handshakeKeys; key += 1) arrive(table, [from(1, "chat", `${key}`)], 200);
-  expect(["1", "0"].map((key) => table.turn(from(1, "chat", key), NOW))).toEqual(["ordinary", "send"]);
+  expect(["1", "0"].map((key) => table.decide(from(1, "chat", key), NOW))).toEqual(["ordinary", "send"]);
 });

@@ -6,8 +6,8 @@ import type { Admitted } from "../../../../edge/request/admit.ts";
 import { edgeTier } from "../../../../edge/serve/explain/edge-tier.ts";
 import type { Inspection } from "../../../../edge/shard/inspect.ts";
 
-const on = (settings: object = {}, passage: Admitted["passage"] = "cached") => ({
-  passage,
+const on = (settings: object = {}, handling: Admitted["handling"] = "lookup") => ({
+  handling,
   route: routeSchema.parse({ name: "all", origin: "site", ...settings }) as Admitted["route"],
 });
 const report = (over: Partial<Inspection> = {}): Inspection => ({
@@ -21,7 +21,7 @@ const report = (over: Partial<Inspection> = {}): Inspection => ({
 });
 
 test.each([
-  ["uncached", on({}, "direct"), undefined],
+  ["uncached", on({}, "pass-at-edge"), undefined],
   ["route", on({ edgeCache: "never" }), undefined],
   ["residency", on({ residency: ["weur"] }), report()],
   ["private", on(), report({ lookup: "unshared" })],

@@ -18,12 +18,15 @@ test("pages of a route are stored even if the route's first request was for a se
   expect(statusOf(await world.send("/page"))).toMatch(/hit/);
 });
 
-test.each([503, 429])("an origin's %i for a segment does not mean that the object has changed", async (status) => {
-  const world = new ShardWorld();
-  const segment = world.raw("/big.mp4", {}, { segment: SEGMENT });
-  (await world.only()).answer(status, {}, "later");
-  expect(await segment).toMatchObject({ status: 502 });
-});
+test.each([503, 429])(
+  "an origin's %i for a segment does not mean that the object has been replaced",
+  async (status) => {
+    const world = new ShardWorld();
+    const segment = world.raw("/big.mp4", {}, { segment: SEGMENT });
+    (await world.only()).answer(status, {}, "later");
+    expect(await segment).toMatchObject({ status: 502 });
+  },
+);
 
 const FORWARDING = { ...CONFIG, routes: [{ name: "pages", origin: "shop", forward: "all" as const }] };
 
