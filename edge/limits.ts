@@ -1,78 +1,26 @@
-// Limits of the edge and of shards, each with its unit and reason.
+// Limits of the edge and of shards that several files read, or that tests replace. Any other stands in its reader.
 
 import { LIMITS } from "../config/limits.ts";
 import { KiB, MiB } from "../config/runtime/units.ts";
 
 /** Limits for requests to regions and tiers, and for what an isolate keeps in addition to its shards' entries. */
 export const EDGE_LIMITS = {
-  /** Emulated data centres with an edge in one process of the local run: as many as `meridian latency` has places. */
-  emulatedDataCentres: 64,
   // --- versions of the configuration
   /**
    * Those that an isolate keeps in memory, besides the compiled one: two are in use during a rollout, and slow edges
    * name earlier ones.
    */
   versionsKnown: 4,
-  /** The pause between two questions for a version that an answer has announced. */
-  versionAskedMillis: 1_000,
 
   // --- WebSocket handshakes for URLs that may be stored pages
-  /** Handshakes that an isolate tries for one cache key until a connection opens. Each may cost the origin a page. */
-  handshakeTrials: 6,
-  /** Those of one client, which must not use up the trials of the others. */
-  clientHandshakeTrials: 3,
   /** An unanswered trial makes room for another after this time: some servers never answer a wrong handshake. */
   handshakeTrialMillis: 2_000,
   /** How long a trial counts that the origin answered with a page. A socket that is deployed there waits this long. */
   handshakePageMillis: 10_000,
-  /** How long after a connection has opened the handshakes for its key need no trial. */
-  knownSocketMillis: 600_000,
-  /** Cache keys whose trials an isolate remembers, each in up to 2 KiB. */
-  handshakeKeys: 256,
-  /** How often a waiting handshake checks whether it may go: requests of a Worker cannot notify each other. */
-  handshakePollMillis: 50,
-  /** How long it waits in all. Client libraries give up at about this time. */
+  /** How long a handshake waits for a trial. Client libraries give up at about this time. */
   handshakeWaitMillis: 20_000,
-  /** Handshakes that may begin to wait in an isolate. With the time above, this limits their number. */
-  waitingHandshakes: { burst: 1_024, perSecond: 100 },
-
-  // --- a request on its way
-  /**
-   * The content of a request that is cached by it: larger than GraphQL queries and searches are. It travels to the
-   * shard with every such request, even if that is a hit. More is forwarded without the cache.
-   */
-  keyedContentBytes: 64 * KiB,
-  /** How long it may take to arrive, once its request has been admitted. Slower content is forwarded as it arrives. */
-  keyedContentMillis: 5_000,
-  /** All such contents of an isolate, within the flights' share: a thousand of 8 KiB. */
-  keyedContentsBytes: 8 * MiB,
-  /** After this time a request has been answered, or the platform has ended it. */
-  keyedContentHeldMillis: LIMITS.requestBudgetMillis,
-  /** A request's field lines: more than browsers and common origins accept, and less than our tiers can forward. */
-  requestFieldBytes: 64 * KiB,
-  /** How often a request may have passed through CDNs, Meridian included; more is a loop (RFC 8586). */
-  cdnLoop: 2,
-  /** The longest chain of calls that the doctor's probes try, and its objects. None has more than five calls open. */
-  probeDepth: 40,
-  probeObjects: 8,
-  /** The time for one probe, of which three follow each other, and for one of its requests to an origin. */
-  probeMillis: 15_000,
-  probeOriginMillis: 5_000,
-  /** A call of a probe that has not arrived this long after the one before is waiting for a connection. */
-  probeQuietMillis: 2_000,
 
   // --- requests that go straight to the origin
-  /**
-   * Such requests of one isolate that may wait for an origin's header at once, even if all are polls of one page: far
-   * more than an isolate gets on the platform, and what one process can take in the local run. A third as many again
-   * are reserved for other pages and clients.
-   */
-  directRequests: 3_072,
-  /**
-   * After this time an isolate's gate and breaker for an origin start anew. A request that the platform ends never
-   * returns its slot, and only few can end like that within a minute.
-   */
-  directClientMillis: 60_000,
   /**
    * How long a region may take to invalidate what a request changed, while the client waits for the response. It
    * includes the region's other shards and, if the change is sent everywhere, its hub.
@@ -89,34 +37,12 @@ export const EDGE_LIMITS = {
   // --- requests of an edge that wait for each other
   /** Requests for one object that go to its shard at once if its hits are not copied. Others wait for the next. */
   leadersOfHits: 16,
-  /** The same if each needs its own response: an eighth of the requests that a shard has memory for. */
-  leadersOfOwn: 256,
-  /** A leader renews its place at this interval. One that has not for the second time has vanished. */
+  /** A leader renews its place at this interval. */
   placeRenewedMillis: 1_000,
-  placeLapsesMillis: 3_000,
   /** How often a request leads if its responses are late while others wait. */
   leaderAttempts: 3,
-  /** The longest pause between a follower's checks for that, in a long line. */
+  /** The longest pause between a follower's checks for vanished leaders, in a long line. */
   lineCheckedMillis: 10_000,
-  /** How long a leader without a client keeps its place. The platform ends it after 30 s; another must be waiting. */
-  leadsWithoutClientMillis: 20_000,
-  /** Followers that are answered before the isolate does other work: they take it about 50 ms. */
-  calledTogether: 256,
-  /** What a follower keeps in the heap, besides the text of its URL and fields, and what the runtime needs for it. */
-  followerBytes: 4 * KiB,
-  /** Followers leave so much of the flights' memory to fills and bodies. Further requests get 503. */
-  leftByFollowersBytes: 6 * MiB,
-  /** The longest body that followers get from their edge. By default, longer ones are stored in segments. */
-  sharedBodyBytes: 2 * MiB,
-  /** How long a leader waits for the end of a body that is stored, and of one that the origin is still sending. */
-  storedBodyMillis: 400,
-  arrivingBodyMillis: 50,
-  /** How long a request that reads a slower or longer body from the shard keeps its place. */
-  streamKeepsPlaceMillis: 1_000,
-  /** Objects of which an isolate remembers, by hash, how many leaders they need, and what they vary by. */
-  crowdHints: 2_048,
-  /** An edge's clock measures at least this part of a time that a shard's clock has measured: each may be 3 % off. */
-  slowestClock: 0.94,
 
   // --- regions that fail
   /** How long a failed or slow region is asked last, until one request tries it. */
@@ -128,28 +54,14 @@ export const EDGE_LIMITS = {
   suspectPatienceMillis: 500,
   /** A response that spends less than this on the way is never slow. */
   slowFromMillis: 300,
-  /** How long they must remain so: longer than shedding needs. */
-  verySlowForMillis: 5_000,
-  /**
-   * How often living regions or shields may abort a request before its client gets an error. One may have crashed or
-   * restarted. If it is aborted twice, the request or the origin's response is the likely cause, and each attempt
-   * reaches the origin.
-   */
-  brokenOff: 2,
   /** Regions that one client's request tries. */
   regionAttempts: 3,
+
+  // --- copies
   /** The largest body that an edge copies. */
   copyBytes: 2 * MiB,
-  /** Up to this size, it is read whole before it is forwarded. Most pages are smaller. */
-  copyReadBytes: 128 * KiB,
   /** The longest that a data centre's store keeps a copy. */
   copyStoredMillis: 86_400_000,
-  /** After a response that could not be copied, requests for its URL do not wait for the store for this time. */
-  unstoredMillis: 10_000,
-  /** The same after a change through this isolate: until no lease from before it is left. */
-  changedUnstoredMillis: 300_000,
-  /** URLs that are remembered for either. */
-  unstoredUrls: 4_096,
   /** All copies in one isolate: their share of its memory. */
   copiesBytes: LIMITS.memoryFixed.copies,
 
@@ -163,14 +75,6 @@ export const EDGE_LIMITS = {
   storeWriteMillis: 5_000,
   /** How long an isolate does without a store that keeps failing. */
   storePauseMillis: 10_000,
-  /** Large bodies that an edge holds for its clients, within the flights' share. Others stream from their shards. */
-  bodyLoansBytes: 12 * MiB,
-  /** A client that reads nothing for this long loses its part of that, as it would lose a web server's connection. */
-  bodyLoanMillis: 60_000,
-
-  // --- round trips to regions
-  /** The least time over which they are collected: an overload has ended by then. */
-  tripMeasuredMillis: 60_000,
 
   // --- what is requested most
   /** URLs, tags and routes that an isolate counts between two reports: each takes about 300 bytes. */
@@ -182,11 +86,10 @@ export const EDGE_LIMITS = {
   /** The least time between an isolate's comparisons of stored responses with their origins. */
   originCheckMillis: 300_000,
 
-  // --- actions of a route
+  // --- bodies and keys
   /** Chunk size for reading another node's body: sixteen times the runtime's default, for an eighth of the work. */
   bodyReadBytes: 64 * KiB,
 
-  // --- a shard
   /** The largest object that is stored whole. A larger one without segments is forwarded and not stored. */
   entryBytes: 8 * MiB,
   /**
@@ -215,19 +118,15 @@ export const SHARD_LIMITS = {
   /** A fill found dead at release is fetched again this often before the client gets a 503. */
   fillAttempts: 3,
 
-  // --- a shard
+  // --- fills and large objects
   /** How long a whole body waits for the request for its next segment: a client at 1 Mbit/s needs almost as long. */
   bodyLingersMillis: 10_000,
   /** Segments whose owners are asked, before an answer begins, whether they hold them: a region's default disks. */
   heldAsked: 4_096,
   /** How long an answer that could begin waits to hear of that: a round trip to the furthest region. */
   heldTimeoutMillis: 500,
-  /** How long it then waits for a missing segment, which shows whether the object has changed. */
-  versionCheckMillis: 2_000,
   /** Flights under way in one shard; beyond it requests are refused with 503. */
   flights: 4_096,
-  /** How long a flight goes on without anybody who waits for its head: a client that tries again at once finds it. */
-  abandonedAfterMillis: 1_000,
 
   // --- what memory is worth keeping
   /** How much size counts against frequency. At 1 only small items would stay, at 0 size would not matter. */
@@ -267,12 +166,6 @@ export const SHARD_LIMITS = {
    * A URL that was changed by an unsafe method is not copied for this time, so the next change need not wait for edges.
    */
   changedUncopiedMillis: 60_000,
-  /** Versions of the configuration that an isolate remembers as unusable. */
-  unusableVersions: 16,
   /** How long a shard waits for its hub before it goes on with what it knows (the route says how). */
   syncTimeoutMillis: 1_500,
-
-  // --- compression
-  /** Timeout for telling the meter that responses have tags, and the pause between attempts. The meter may be cold. */
-  tagReportMillis: 5_000,
 } as const;

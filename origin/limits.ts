@@ -1,4 +1,4 @@
-// Limits of requests to an origin.
+// Limits of requests to an origin that several files read.
 
 export const ORIGIN_LIMITS = {
   /** How long a request for an origin's `checkPath` may take: longer than a new connection across the world. */
@@ -9,6 +9,4 @@ export const ORIGIN_LIMITS = {
   latencyRoundMillis: 250,
   /** Response headers that the platform may let a Durable Object wait for at once. */
   platformConnections: 6,
-  /** The precision of a body's timeouts at an edge. A silent event stream wakes its isolate this often. */
-  directTickMillis: 400,
 } as const;

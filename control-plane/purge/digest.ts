@@ -1,14 +1,19 @@
-// The latest purges of a purge set, small enough to travel with a response. Scopes become hashes, soft purges count like
-// hard ones, and older purges like a purge of everything. So a digest may match more than was purged, never less.
+// The latest purges of a purge set, small enough to travel with a response. Scopes become hashes, soft purges count
+// like hard ones, and older purges like a purge of everything. So a digest may match more than was purged, never less.
 // That costs an edge only a confirmation by the shard, which has the whole set.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import type { Scope } from "./event.ts";
-import { PURGE_LIMITS } from "./limits.ts";
 import type { PurgeSet } from "./purge-set.ts";
 import { type PurgeTarget, probesOf } from "./purge-target.ts";
 import { coversAll, EMPTY_VECTOR, type HubId, join, type Vector } from "./vector.ts";
 import type { PurgeRecord } from "./wire.ts";
+
+/**
+ * Scopes in the digest that an edge judges its copies by: more than an hour of a purge each ten seconds, in 8 KB. A
+ * copy that is older than these needs a confirmation.
+ */
+export const DIGEST_SCOPES = 512;
 
 export interface PurgeDigest {
   /** It has all purges up to here. */
@@ -44,7 +49,7 @@ export class DigestWriter {
   #digest: PurgeDigest = { vector: EMPTY_VECTOR, floor: EMPTY_VECTOR, dots: {} };
 
   /** `canonicalUrls`: as for a `PurgeSet`. `most`: how many scopes it lists. */
-  constructor(canonicalUrls: (url: string) => readonly string[], most: number = PURGE_LIMITS.digestScopes) {
+  constructor(canonicalUrls: (url: string) => readonly string[], most: number = DIGEST_SCOPES) {
     this.#canonicalUrls = canonicalUrls;
     this.#most = most;
   }

@@ -3,11 +3,6 @@
 import { LIMITS } from "../../config/limits.ts";
 
 export const PURGE_LIMITS = {
-  /**
-   * Scopes in the digest that an edge judges its copies by: more than an hour of a purge each ten seconds, in 8 KB. A
-   * copy that is older than these needs a confirmation.
-   */
-  digestScopes: 512,
   /** By what share of a time two clocks may drift apart (docs/consistency.md). */
   driftMargin: 0.03,
   /** Settle times of one scope, per hub. They differ by condition, and more of them within minutes is a mistake. */

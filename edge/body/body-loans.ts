@@ -3,10 +3,15 @@
 // limited. The platform ends a request whose client has gone without running its code. So a loan that is not used
 // expires, and the value that it keeps is reachable only through the loan.
 
-import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import { type EpochMillis, MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { flightMemory, type Hold } from "./flight-memory.ts";
 import type { ByteSource } from "./source.ts";
+
+/** Large bodies that an edge holds for its clients, within the flights' share. Others stream from their shards. */
+export const BODY_LOANS_BYTES = 12 * MiB;
+/** A client that reads nothing for this long loses its part of that, as it would lose a web server's connection. */
+export const BODY_LOAN_MILLIS = 60_000;
 
 /** Memory for `Value`. */
 export interface Loan<Value> {
@@ -120,11 +125,7 @@ export class BodyLoans {
 }
 
 /** This isolate's loans for large responses. Without one, a body streams from its shard instead. */
-export const bodyLoans = new BodyLoans(
-  EDGE_LIMITS.bodyLoansBytes,
-  millis(EDGE_LIMITS.bodyLoanMillis),
-  flightMemory.hold,
-);
+export const bodyLoans = new BodyLoans(BODY_LOANS_BYTES, millis(BODY_LOAN_MILLIS), flightMemory.hold);
 
 /** Bytes on their way to a client: the `rest` of a chunk, and then those of `source`. */
 export interface Sending {

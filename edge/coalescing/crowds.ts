@@ -4,7 +4,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { hash32 } from "../../config/runtime/hash.ts";
-import { addMillis, type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
+import { addMillis, type EpochMillis, epochMillis, KiB, MiB, millis } from "../../config/runtime/units.ts";
 import { type FlightMemory, flightMemory } from "../body/flight-memory.ts";
 import { hasRoomFor } from "../copies/copied-body.ts";
 import { type CopyRequest, variantOf } from "../copies/copy.ts";
@@ -23,6 +23,11 @@ import {
 import { Lead } from "./lead.ts";
 import { collapsed, mayTake, questionOf } from "./likeness.ts";
 import { Line } from "./line.ts";
+
+/** What a follower keeps in the heap, besides the text of its URL and fields, and what the runtime needs for it. */
+export const FOLLOWER_BYTES = 4 * KiB;
+/** Followers leave so much of the flights' memory to fills and bodies. Further requests get 503. */
+export const LEFT_BY_FOLLOWERS_BYTES = 6 * MiB;
 
 /** What a member does next. */
 export type Joined =
@@ -56,7 +61,7 @@ export class Crowds {
     if (question === undefined) return undefined;
     this.#sweep();
     const { arrivedAt, fields, admitted } = request.serving;
-    let bytes = EDGE_LIMITS.followerBytes + admitted.url.length;
+    let bytes = FOLLOWER_BYTES + admitted.url.length;
     for (const [name, value] of fields) bytes += name.length + value.length;
     const number = ++this.#memory.requests;
     const deadline = addMillis(arrivedAt, millis(LIMITS.requestBudgetMillis));
@@ -71,7 +76,7 @@ export class Crowds {
     if (place !== undefined)
       return { kind: "lead", lead: new Lead(crowd, place, member, this.#memory, ports), hasWaited: false };
     // The fill that they wait for needs memory, too.
-    if (this.#flights.free < member.bytes + EDGE_LIMITS.leftByFollowersBytes)
+    if (this.#flights.free < member.bytes + LEFT_BY_FOLLOWERS_BYTES)
       return { kind: "gone", failure: { ...REGION_FAILURES.crowded, region: member.request.region } };
     return crowd.line.wait(member, ports.after, ports.signal()).then((call): Joined => {
       switch (call.kind) {

@@ -1,5 +1,5 @@
-// A request that asks the region for its crowd. It outlives its own client for as long as followers wait, and passes its
-// reply on to them.
+// A request that asks the region for its crowd. It outlives its own client for as long as followers wait, and passes
+// its reply on to them.
 //
 // Waiting must not delay requests that gain nothing from it. So the last response decides how many leaders ask at once:
 //
@@ -7,14 +7,15 @@
 // |------------------------------------------------|-----------------|------------------------------------------------|
 // | late, a scout's, a fill, or a hit with a copy  | 1               | the next one serves all, or its copy does      |
 // | a hit without a copy                           | `leadersOfHits` | it cannot serve a request that arrives later   |
-// | a client's own, a referral, or a lost region   | `leadersOfOwn`  | each request needs its own                     |
-// | with a slow or long body                       | as many a second| each reader takes memory at the shard          |
+// | a client's own, a referral, or a lost region   | `LEADERS_OF_OWN`  | each request needs its own
+// | | with a slow or long body                       | as many a second| each reader takes memory at the shard
+// |
 //
 // These are hints. A wrong one costs time or requests, and never lets a response reach the wrong client.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
-import { type EpochMillis, millis } from "../../config/runtime/units.ts";
+import { type EpochMillis, MiB, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { bodyLoans, type Loan } from "../body/body-loans.ts";
 import { Cancellation } from "../body/in-flight.ts";
@@ -31,6 +32,20 @@ import type { UpstreamAnswer } from "../tier/tier.ts";
 import { type Crowd, type CrowdMemory, type CrowdPorts, inPieces, type Member, usualWidth } from "./crowd.ts";
 import { arrivedInTime, releasableUntil, type SharedAnswer } from "./likeness.ts";
 import type { Place } from "./line.ts";
+
+/** Leaders of a crowd if each request needs its own response: an eighth of what a shard has memory for. */
+export const LEADERS_OF_OWN = 256;
+/** How long a leader without a client keeps its place. The platform ends it after 30 s; another must be waiting. */
+export const LEADS_WITHOUT_CLIENT_MILLIS = 20_000;
+/** The longest body that followers get from their edge. By default, longer ones are stored in segments. */
+const SHARED_BODY_BYTES = 2 * MiB;
+/** How long a leader waits for the end of a body that is stored, and of one that the origin is still sending. */
+const STORED_BODY_MILLIS = 400;
+export const ARRIVING_BODY_MILLIS = 50;
+/** How long a request that reads a slower or longer body from the shard keeps its place. */
+export const STREAM_KEEPS_PLACE_MILLIS = 1_000;
+/** Objects of which an isolate remembers, by hash, how many leaders they need, and what they vary by. */
+const CROWD_HINTS = 2_048;
 
 type Replied = Exclude<RegionsReply, RegionFailure>;
 
@@ -84,13 +99,13 @@ export class Lead {
     if (share === undefined || facts === undefined || body.kind !== "stream") return reply;
     // A body that is still arriving at the shard gets one try. After that, only a stored one is worth the wait.
     if (crowd.isStreaming ? !isStored(answer) : crowd.line.followers === 0) return reply;
-    const most = body.length ?? EDGE_LIMITS.sharedBodyBytes;
+    const most = body.length ?? SHARED_BODY_BYTES;
     const size = { byteLength: most };
-    crowd.isStreaming = most > EDGE_LIMITS.sharedBodyBytes || !bodyLoans.hasRoom(size, now());
+    crowd.isStreaming = most > SHARED_BODY_BYTES || !bodyLoans.hasRoom(size, now());
     if (crowd.isStreaming) return reply;
     const borrower = { now, waitUntil: this.#ports.waitUntil };
     const reading = bodyLoans.lend(size, undefined, borrower);
-    const usual = isStored(answer) ? EDGE_LIMITS.storedBodyMillis : EDGE_LIMITS.arrivingBodyMillis;
+    const usual = isStored(answer) ? STORED_BODY_MILLIS : ARRIVING_BODY_MILLIS;
     // The leader's own client must get the response while its lease lasts.
     const leaseLeft = releasableUntil({ answer: { ...answer, facts } }) - now();
     const whole = await gathered(body, most, millis(Math.max(0, Math.min(usual, leaseLeft / 2))), this.#ports.after);
@@ -132,7 +147,7 @@ export class Lead {
     const { line } = this.#crowd;
     line.renew(this.#place);
     const leftFor = this.#leftAt === undefined ? 0 : this.#memory.now() - this.#leftAt;
-    if (leftFor >= EDGE_LIMITS.leadsWithoutClientMillis) line.leave(this.#place);
+    if (leftFor >= LEADS_WITHOUT_CLIENT_MILLIS) line.leave(this.#place);
     else this.#stopTimer = this.#ports.after(millis(EDGE_LIMITS.placeRenewedMillis), this.#renew);
   };
 
@@ -154,7 +169,7 @@ export class Lead {
       if (reply.code === REGION_FAILURES.late.code) crowd.lateLeaders += 1;
       // If the regions are lost or too far, each follower finds that out without waiting for those before it.
       const mayEnd = isFromLoad(reply) && crowd.lateLeaders <= EDGE_LIMITS.leaderAttempts;
-      line.width = mayEnd ? 1 : EDGE_LIMITS.leadersOfOwn;
+      line.width = mayEnd ? 1 : LEADERS_OF_OWN;
       return;
     }
     crowd.lateLeaders = 0;
@@ -163,7 +178,7 @@ export class Lead {
     const isCopied = reply.copy !== undefined || facts?.answered.by === "edge";
     const names = this.#learnNames(reply);
     const isStreamed = grant !== undefined && answer.body.kind === "stream" && crowd.isStreaming;
-    if (isStreamed) line.width = EDGE_LIMITS.leadersOfOwn;
+    if (isStreamed) line.width = LEADERS_OF_OWN;
     else this.#learnWidth(reply, isCopied);
     let shared: SharedAnswer | undefined;
     if (facts !== undefined && grant !== undefined && answer.body.kind !== "stream") {
@@ -181,7 +196,7 @@ export class Lead {
     }, after);
     if (!isStreamed) return;
     line.advance();
-    await new Promise<void>((resolve) => after(millis(EDGE_LIMITS.streamKeepsPlaceMillis), resolve));
+    await new Promise<void>((resolve) => after(millis(STREAM_KEEPS_PLACE_MILLIS), resolve));
   }
 
   /** Remembers which fields select variants, so that each variant has its own leader. Even a scout's response shows them. */
@@ -191,7 +206,7 @@ export class Lead {
     const named = share?.vary ?? (vary.kind === "fields" ? vary.names : []);
     const names = named.length === 0 ? named : learnable(serving.admitted.route, named);
     if (names.length > 0 && names.join().length <= EDGE_LIMITS.preferenceCharacters)
-      setLatest(this.#memory.names, hash32(key), names, EDGE_LIMITS.crowdHints);
+      setLatest(this.#memory.names, hash32(key), names, CROWD_HINTS);
     return names;
   }
 
@@ -199,7 +214,7 @@ export class Lead {
     const crowd = this.#crowd;
     const { widths } = this.#memory;
     const usual = usualWidth(this.#member);
-    let width: number = EDGE_LIMITS.leadersOfOwn;
+    let width: number = LEADERS_OF_OWN;
     if (isCopied) width = usual;
     else if (reply.share !== undefined) width = isStored(reply.answer) ? EDGE_LIMITS.leadersOfHits : usual;
     else if (!crowd.hadScout && this.#isScouts(reply)) {
@@ -209,7 +224,7 @@ export class Lead {
     // The data centre's store may answer requests for which the memory has no copy.
     crowd.line.width = reply.answer.facts?.answered.by === "edge" ? EDGE_LIMITS.leadersOfHits : width;
     if (width === usual) widths.delete(hash32(crowd.key));
-    else setLatest(widths, hash32(crowd.key), width, EDGE_LIMITS.crowdHints);
+    else setLatest(widths, hash32(crowd.key), width, CROWD_HINTS);
   }
 
   /** Whether a response is one client's own only because its request was whole, so that a fill follows. */

@@ -6,15 +6,19 @@
 
 import { type EpochMillis, epochMillis, millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { type CopyRequest, selectingFields } from "../copies/copy.ts";
 import { COLLAPSED_AT_EDGE } from "../http/cache-status.ts";
 import { loopOf } from "../http/forwardable.ts";
 import { candidateNames, variantKey } from "../http/vary.ts";
-import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
+import { SHARD_LIMITS } from "../limits.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 import { type Mismatch, mayAnswer } from "../sharing/recipient.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import { lastOf, type ResponseFacts, type ShareGrant } from "../tier/wire.ts";
+
+/** An edge's clock measures at least this part of a time that a shard's clock has measured: each may drift. */
+const SLOWEST_CLOCK = 1 - 2 * PURGE_LIMITS.driftMargin;
 
 /** A response that waiting requests may take. It is plain data, because a stream belongs to the request that has it. */
 export interface SharedAnswer {
@@ -55,7 +59,7 @@ export function questionOf(request: CopyRequest): string | undefined {
  * change by an unsafe method that the response lacks.
  */
 export const arrivedInTime = ({ answer, grant }: SharedAnswer, arrivedAt: EpochMillis): boolean =>
-  arrivedAt - answer.requestAt < Math.floor(grant.joinableFor * EDGE_LIMITS.slowestClock) - 1;
+  arrivedAt - answer.requestAt < Math.floor(grant.joinableFor * SLOWEST_CLOCK) - 1;
 
 /**
  * Until when the response may be released: rule 2 in docs/consistency.md. One that needs no lease is not kept for

@@ -11,6 +11,11 @@ import type { CancelSignal } from "../../origin/ports.ts";
 import type { Hold } from "../body/flight-memory.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
+/** A leader that has not renewed its place for this long has vanished: it has missed two renewals. */
+export const PLACE_LAPSES_MILLIS = 3_000;
+/** Followers that are answered before the isolate does other work: they take it about 50 ms. */
+export const CALLED_TOGETHER = 256;
+
 /** The right to ask the region. */
 export interface Place {
   lapsesAt: EpochMillis;
@@ -67,7 +72,7 @@ export class Line<Follower extends Waiting, News> {
   }
 
   renew(place: Place): void {
-    place.lapsesAt = addMillis(this.#now(), millis(EDGE_LIMITS.placeLapsesMillis));
+    place.lapsesAt = addMillis(this.#now(), millis(PLACE_LAPSES_MILLIS));
   }
 
   /** Returns a place, and gives the free ones to the followers that have waited longest. */
@@ -127,7 +132,7 @@ export class Line<Follower extends Waiting, News> {
       if (news === undefined) continue;
       this.#call(follower, { kind: "news", news });
       called += 1;
-      if (called % EDGE_LIMITS.calledTogether === 0) await new Promise<void>((go) => after(millis(1), go));
+      if (called % CALLED_TOGETHER === 0) await new Promise<void>((go) => after(millis(1), go));
     }
   }
 

@@ -2,17 +2,21 @@
 // collected while its client reads it, so that its first byte does not wait for its last. Longer ones need a loan in
 // both directions (body/body-loans.ts): a slow client would otherwise keep a copy in memory long after its eviction.
 
+import { KiB } from "../../config/runtime/units.ts";
 import { readAhead } from "../../origin/read-ahead.ts";
 import { type Borrower, bodyLoans, collecting, type Loan, type Sending, sending } from "../body/body-loans.ts";
 import { lengthOf, sourceOf } from "../body/body-parts.ts";
 import type { Body } from "../body/source.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
+/** Up to this size, a body that is copied is read whole before it is forwarded. Most pages are smaller. */
+export const COPY_READ_BYTES = 128 * KiB;
+
 type Keep = (bytes: Uint8Array) => void;
 
 const NO_BYTES = new Uint8Array();
 
-const isShort = (byteLength: number): boolean => byteLength <= EDGE_LIMITS.copyReadBytes;
+const isShort = (byteLength: number): boolean => byteLength <= COPY_READ_BYTES;
 
 /**
  * The body for the client. `keep` gets its bytes once all have arrived, which never happens if its length is unknown or

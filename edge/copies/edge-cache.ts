@@ -1,6 +1,6 @@
-// What an edge answers by itself: copies of shards' hits, in this isolate's memory and in its data centre's store. A copy
-// answers while this isolate has a lease from its region (edge-lease.ts), no purge or change may have invalidated it,
-// and it is fresh. Otherwise its shard is asked to confirm it. The shard decides what may be copied
+// What an edge answers by itself: copies of shards' hits, in this isolate's memory and in its data centre's store. A
+// copy answers while this isolate has a lease from its region (edge-lease.ts), no purge or change may have invalidated
+// it, and it is fresh. Otherwise its shard is asked to confirm it. The shard decides what may be copied
 // (shard/answer/copy-grant.ts); the HTTP code of all tiers decides whether a copy answers a request.
 
 import { hash32 } from "../../config/runtime/hash.ts";
@@ -26,6 +26,13 @@ import { copiedBody, sentBody } from "./copied-body.ts";
 import { type Copy, type CopyRequest, copyOf, variantOf } from "./copy.ts";
 import { EdgeLease } from "./edge-lease.ts";
 import { deleteStoredCopy, readStoredCopy, segmentsName, writeStoredCopy } from "./stored-copies.ts";
+
+/** After a response that could not be copied, requests for its URL do not wait for the store for this time. */
+const UNSTORED_MILLIS = 10_000;
+/** The same after a change through this isolate: until no lease from before it is left. */
+export const CHANGED_UNSTORED_MILLIS = 300_000;
+/** URLs that are remembered for either. */
+const UNSTORED_URLS = 4_096;
 
 /** What one request may use besides the isolate's memory. */
 export interface CopyPorts {
@@ -114,8 +121,8 @@ export class EdgeCache {
   }
 
   /**
-   * Takes over what a shard's reply brings, and puts the copy in place of a confirmation. `held`: the copy that the shard
-   * was asked to confirm. Undefined if the body failed.
+   * Takes over what a shard's reply brings, and puts the copy in place of a confirmation. `held`: the copy that the
+   * shard was asked to confirm. Undefined if the body failed.
    */
   async take(
     reply: Reply,
@@ -134,7 +141,7 @@ export class EdgeCache {
       return held && contentOf({ ...answer, ...this.#contentOf(held, request, ports) });
     }
     const isShared = facts?.seen !== undefined && !reply.isOwn;
-    if (grant === undefined && held === undefined) this.#avoidStore(request.url, EDGE_LIMITS.unstoredMillis);
+    if (grant === undefined && held === undefined) this.#avoidStore(request.url, UNSTORED_MILLIS);
     else if (held !== undefined && isShared) this.#drop(held, request, grant === undefined ? ports : undefined);
     if (grant === undefined) return reply;
     const keep = (body: Uint8Array, segments?: SegmentSet): Copy => {
@@ -159,8 +166,8 @@ export class EdgeCache {
   /** After an unsafe request, stops using copies of a URL, so that its sender sees the change under any lease. */
   changed(region: RegionId, url: string): void {
     this.#copies.deleteUrl(region, url);
-    this.#avoidStore(url, EDGE_LIMITS.changedUnstoredMillis);
-    setLatest(this.#changedAt, hash32(url), this.#now(), EDGE_LIMITS.unstoredUrls);
+    this.#avoidStore(url, CHANGED_UNSTORED_MILLIS);
+    setLatest(this.#changedAt, hash32(url), this.#now(), UNSTORED_URLS);
   }
 
   /**
@@ -222,13 +229,13 @@ export class EdgeCache {
   #drop(copy: Copy, request: CopyRequest, ports: CopyPorts | undefined): void {
     this.#copies.delete(request.region, request.key, variantOf(request, copy.vary));
     if (ports?.store === undefined) return;
-    this.#avoidStore(request.url, EDGE_LIMITS.unstoredMillis);
+    this.#avoidStore(request.url, UNSTORED_MILLIS);
     ports.waitUntil(deleteStoredCopy(ports.store, request, copy));
   }
 
   #avoidStore(url: string, duration: number): void {
     const hash = hash32(url);
     const until = Math.max(this.#unstored.get(hash) ?? 0, this.#now() + duration);
-    setLatest(this.#unstored, hash, until, EDGE_LIMITS.unstoredUrls);
+    setLatest(this.#unstored, hash, until, UNSTORED_URLS);
   }
 }

@@ -5,6 +5,9 @@
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
+/** Emulated data centres with an edge in one process of the local run: as many as `meridian latency` has places. */
+export const EMULATED_DATA_CENTRES = 64;
+
 /** The edges of one process, by the code of their data centre. */
 export class RunningEdges<Edge> {
   /** The one that was idle longest comes first. */
@@ -22,7 +25,7 @@ export class RunningEdges<Edge> {
    */
   use(code: string, start: () => Edge): Edge {
     const edge = this.#edges.get(code) ?? start();
-    setLatest(this.#edges, code, edge, EDGE_LIMITS.emulatedDataCentres);
+    setLatest(this.#edges, code, edge, EMULATED_DATA_CENTRES);
     let others = -this.#bytesOf(edge);
     for (const each of this.#edges.values()) others += this.#bytesOf(each);
     for (const [idlest, each] of this.#edges) {

@@ -7,12 +7,12 @@ import { hasControl } from "../../config/runtime/field-value.ts";
 import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
 import { normaliseUrl, partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { KiB } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
 import { EMPTY_VECTOR, parseDot, type Vector } from "../../control-plane/purge/vector.ts";
 import type { Fields } from "../http/fields.ts";
 import { loopOf } from "../http/forwardable.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import { locate } from "../route/geo/locate.ts";
 import type { Place } from "../route/geo/place.ts";
 import { chooseRoute } from "../route/protected-route.ts";
@@ -22,6 +22,11 @@ import { meets } from "./conditions.ts";
 import { isCachedByContent } from "./content.ts";
 import { isLoggedInPage } from "./cookies.ts";
 import { selectsByTooMuch } from "./keyed-fields.ts";
+
+/** A request's field lines: more than browsers and common origins accept, and less than our tiers can forward. */
+export const REQUEST_FIELD_BYTES = 64 * KiB;
+/** How often a request may have passed through CDNs, Meridian included; more is a loop (RFC 8586). */
+const MOST_CDN_LOOPS = 2;
 
 /**
  * Whether a cache takes part in a request, which admission decides. The words are Varnish's. `lookup`: the route's
@@ -108,8 +113,8 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
   if (arrival.url.length > LIMITS.urlCharacters) {
     return refused(414, "url-too-long", `URLs may have ${LIMITS.urlCharacters} characters.`);
   }
-  if (sizeOf(fields) > EDGE_LIMITS.requestFieldBytes) {
-    const detail = `Fields may have ${EDGE_LIMITS.requestFieldBytes} bytes together.`;
+  if (sizeOf(fields) > REQUEST_FIELD_BYTES) {
+    const detail = `Fields may have ${REQUEST_FIELD_BYTES} bytes together.`;
     return refused(431, "fields-too-large", detail);
   }
   const normal = normaliseUrl(arrival.url);
@@ -131,7 +136,7 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     // An origin that supports TRACE returns the request, including the secret by which the origin recognises Meridian.
     return refused(405, "method-not-here", `${arrival.method} is not passed on.`);
   }
-  if (loopOf(fields.get("cdn-loop")) >= EDGE_LIMITS.cdnLoop) {
+  if (loopOf(fields.get("cdn-loop")) >= MOST_CDN_LOOPS) {
     const detail =
       "This request has passed through Meridian before (CDN-Loop): an origin's url or host leads back to it.";
     return refused(508, "loop", detail, "proxy_loop_detected");

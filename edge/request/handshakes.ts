@@ -13,6 +13,17 @@ import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
 import type { Fields } from "../http/fields.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
+/** Handshakes that an isolate tries for one cache key until a connection opens. Each may cost the origin a page. */
+export const HANDSHAKE_TRIALS = 6;
+/** Those of one client, which must not use up the trials of the others. */
+export const CLIENT_HANDSHAKE_TRIALS = 3;
+/** How long after a connection has opened the handshakes for its key need no trial. */
+const KNOWN_SOCKET_MILLIS = 600_000;
+/** Cache keys whose trials an isolate remembers, each in up to 2 KiB. */
+export const HANDSHAKE_KEYS = 256;
+/** Handshakes that may begin to wait in an isolate. With `handshakeWaitMillis`, this limits their number. */
+const WAITING_HANDSHAKES = { burst: 1_024, perSecond: 100 };
+
 export interface Handshake {
   /** A hash of the cache key. */
   readonly key: string;
@@ -51,8 +62,8 @@ const isPage = (status: number): boolean => (status >= 200 && status < 300) || [
 
 /** Whether these trials leave none for the handshake. */
 const leaveNone = (trials: readonly HandshakeTrial[], { client, form }: Handshake): boolean =>
-  trials.length >= EDGE_LIMITS.handshakeTrials ||
-  trials.filter(({ handshake }) => handshake.client === client).length >= EDGE_LIMITS.clientHandshakeTrials ||
+  trials.length >= HANDSHAKE_TRIALS ||
+  trials.filter(({ handshake }) => handshake.client === client).length >= CLIENT_HANDSHAKE_TRIALS ||
   trials.some(({ handshake }) => handshake.form === form);
 
 /** What one isolate knows about the handshakes for its most recently used keys. */
@@ -62,7 +73,7 @@ export class Handshakes {
 
   /** Whether one more handshake may wait for a trial. */
   mayWait(now: EpochMillis): boolean {
-    const { kind, bucket } = takeFrom(this.#waiting, EDGE_LIMITS.waitingHandshakes, now);
+    const { kind, bucket } = takeFrom(this.#waiting, WAITING_HANDSHAKES, now);
     this.#waiting = bucket;
     return kind !== "refused";
   }
@@ -86,13 +97,13 @@ export class Handshakes {
     const pages = others.filter(({ state }) => state === "page");
     const page: HandshakeTrial = { handshake, state: "page", expiresAt: now + EDGE_LIMITS.handshakePageMillis };
     known.trials = isPage(status) && !leaveNone(pages, handshake) ? [...others, page] : others;
-    if (status === 101) known.socketUntil = now + EDGE_LIMITS.knownSocketMillis;
+    if (status === 101) known.socketUntil = now + KNOWN_SOCKET_MILLIS;
   }
 
   #stateOf({ key }: Handshake, now: EpochMillis): KeyState {
     const known = this.#keys.get(key) ?? { socketUntil: 0, trials: [] };
     known.trials = known.trials.filter(({ expiresAt }) => now < expiresAt);
-    setLatest(this.#keys, key, known, EDGE_LIMITS.handshakeKeys);
+    setLatest(this.#keys, key, known, HANDSHAKE_KEYS);
     return known;
   }
 }

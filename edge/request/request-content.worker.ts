@@ -3,13 +3,13 @@
 // it cannot, the request is forwarded like any other upload. An edge that learns of another version of the
 // configuration serves a request once more, so it reads the content once and keeps it.
 
+import { LIMITS } from "../../config/limits.ts";
 import { hex } from "../../config/runtime/digest.worker.ts";
 import { now } from "../../config/runtime/node/timers.worker.ts";
-import { type Millis, millis } from "../../config/runtime/units.ts";
+import { KiB, MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import { BodyLoans, type Reservation } from "../body/body-loans.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import type { Fields } from "../http/fields.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import {
   type Admitted,
   CONTENT_OF_GET,
@@ -20,7 +20,19 @@ import {
 import { fieldsWithContent, keyedBytes, onlyReads } from "./content.ts";
 import { contentOf, GET_PATIENCE, type ReadContent, UPLOAD_PATIENCE, wholeContentOf } from "./content.worker.ts";
 
-const memory = new BodyLoans(EDGE_LIMITS.keyedContentsBytes, millis(EDGE_LIMITS.keyedContentHeldMillis), (size) =>
+/**
+ * The content of a request that is cached by it: larger than GraphQL queries and searches are. It travels to the
+ * shard with every such request, even if that is a hit. More is forwarded without the cache.
+ */
+export const KEYED_CONTENT_BYTES = 64 * KiB;
+/** How long it may take to arrive, once its request has been admitted. Slower content is forwarded as it arrives. */
+export const KEYED_CONTENT_MILLIS = 5_000;
+/** All such contents of an isolate, within the flights' share: a thousand of 8 KiB. */
+const KEYED_CONTENTS_BYTES = 8 * MiB;
+/** After this time a request has been answered, or the platform has ended it. */
+const KEYED_CONTENT_HELD_MILLIS = LIMITS.requestBudgetMillis;
+
+const memory = new BodyLoans(KEYED_CONTENTS_BYTES, millis(KEYED_CONTENT_HELD_MILLIS), (size) =>
   flightMemory.hold(size),
 );
 
@@ -67,14 +79,14 @@ export class RequestContent {
   }
 
   async #begin(): Promise<ReadContent> {
-    const most = EDGE_LIMITS.keyedContentBytes;
+    const most = KEYED_CONTENT_BYTES;
     const { body, headers } = this.#request;
     const size = Number(headers.get("content-length") ?? most);
     if (body !== null && size <= most) {
       this.#memory = memory.reserve(size, now());
       if (this.#memory === undefined) return { kind: "contents-full", body };
     }
-    const read = await wholeContentOf(this.#request, most, millis(EDGE_LIMITS.keyedContentMillis));
+    const read = await wholeContentOf(this.#request, most, millis(KEYED_CONTENT_MILLIS));
     if (read.kind === "whole") this.#memory?.shrink(read.bytes.byteLength);
     return read;
   }

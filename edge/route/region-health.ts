@@ -13,6 +13,8 @@ import { addMillis, between, type EpochMillis, type Millis, millis } from "../..
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
+/** How long a region's responses must remain very slow until it is left: longer than shedding needs. */
+export const VERY_SLOW_FOR_MILLIS = 5_000;
 /** The longest that a region is avoided after repeated failures: how late an isolate may notice that it is back. */
 export const REGION_AVOIDED_MAX_MILLIS = 30_000;
 /** How long a region stays suspect after a failure or a slow response. It exceeds the longest pause. */
@@ -108,7 +110,7 @@ export class RegionHealth {
     else known.verySlowSince ??= at;
     // A sudden overload delays responses, too, but only until shedding has shortened the queue
     // (edge/upstream/shedding.ts).
-    const isSlowForLong = between(known.verySlowSince ?? at, at) >= EDGE_LIMITS.verySlowForMillis;
+    const isSlowForLong = between(known.verySlowSince ?? at, at) >= VERY_SLOW_FOR_MILLIS;
     if (isSlowForLong || known.pause?.because === "slow") this.#avoid(known, "slow", at);
   }
 

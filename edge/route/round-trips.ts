@@ -1,17 +1,18 @@
-// Ranks the regions by their round trips from a data centre: the expected ones (config/runtime/world/expected-trip.ts), refined
-// by the responses that this isolate receives. The ranking has hysteresis: a region overtakes another only if it is
-// clearly faster. Each region has its own cache, so a client that changed regions after every slow response would miss
-// each time. **Decided: what counts is the fastest response of a minute, not the average.** A queue before a busy shard
-// only adds to the way, and a region that clients leave for that is not measured again: a burst of one second would
-// send them far away for half an hour. TCP BBR measures paths alike. Distance would rank worse: the nearest region on
-// the map may be farther by cable, and objects do not always run where their hint says.
+// Ranks the regions by their round trips from a data centre: the expected ones (config/runtime/world/expected-trip.ts),
+// refined by the responses that this isolate receives. The ranking has hysteresis: a region overtakes another only if
+// it is clearly faster. Each region has its own cache, so a client that changed regions after every slow response would
+// miss each time. **Decided: what counts is the fastest response of a minute, not the average.** A queue before a busy
+// shard only adds to the way, and a region that clients leave for that is not measured again: a burst of one second
+// would send them far away for half an hour. TCP BBR measures paths alike. Distance would rank worse: the nearest
+// region on the map may be farther by cable, and objects do not always run where their hint says.
 
 import { between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { DataCentre } from "../../config/runtime/world/data-centres.ts";
 import { expectedTrip, type Trip } from "../../config/runtime/world/expected-trip.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 
+/** The least time over which a region's round trip is measured: an overload has ended by then. */
+export const TRIP_MEASURED_MILLIS = 60_000;
 /** A region's round trip is that of the fastest among so many responses: an overload delays some of them less. */
 const TRIP_RESPONSES = 8;
 /** A measured round trip is dropped after this time without a response: most network trouble is over by then. */
@@ -68,7 +69,7 @@ export class RoundTrips {
 function measured(trip: KnownTrip, { roundTrip, at }: TripSample): KnownTrip {
   const { since = at, responses = 0, fastest = roundTrip } = trip.round ?? {};
   const round = { since, responses: responses + 1, fastest: millis(Math.min(fastest, roundTrip)) };
-  const isOver = round.responses >= TRIP_RESPONSES && between(since, at) >= EDGE_LIMITS.tripMeasuredMillis;
+  const isOver = round.responses >= TRIP_RESPONSES && between(since, at) >= TRIP_MEASURED_MILLIS;
   const { region } = trip;
   if (isOver) return { region, roundTrip: round.fastest, source: "measured", measuredAt: at };
   return roundTrip < trip.roundTrip

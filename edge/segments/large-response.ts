@@ -24,6 +24,9 @@ import type { NearSegments } from "./near-segments.ts";
 import { SEGMENT_REPLACED } from "./segments.ts";
 import { bytesWanted, type ServedBytes, segmentsWith, shareOf } from "./stored-share.ts";
 
+/** How long an answer waits for a missing segment, which shows whether the object has been replaced. */
+export const VERSION_CHECK_MILLIS = 2_000;
+
 /** The way to the owners of one object's segments. */
 export interface EdgeSegmentPorts {
   readonly now: () => EpochMillis;
@@ -194,7 +197,7 @@ export class LargeResponse {
       if (result.kind === "answer") discard(result.body);
       return result.status;
     });
-    return (await waitFor(status, millis(SHARD_LIMITS.versionCheckMillis), after)) === SEGMENT_REPLACED;
+    return (await waitFor(status, millis(VERSION_CHECK_MILLIS), after)) === SEGMENT_REPLACED;
   }
 
   /**

@@ -17,6 +17,9 @@ import { directRequestOf } from "./direct.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
 import type { EdgePorts } from "./edge-ports.ts";
 
+/** How often a waiting handshake checks whether it may go: requests of a Worker cannot notify each other. */
+const HANDSHAKE_POLL_MILLIS = 50;
+
 const NO_CONNECTION = refused(502, "no-connection", "The origin did not accept the connection.", "connection_refused");
 const TOO_MANY_HANDSHAKES = refused(
   503,
@@ -56,7 +59,7 @@ async function awaitVerdict(
 ): Promise<HandshakeVerdict> {
   let verdict = handshakes.decide(handshake, now());
   if (verdict !== "wait" || !handshakes.mayWait(now())) return verdict;
-  const pause = millis(EDGE_LIMITS.handshakePollMillis);
+  const pause = millis(HANDSHAKE_POLL_MILLIS);
   for (let waited = 0; verdict === "wait" && waited < EDGE_LIMITS.handshakeWaitMillis; waited += pause) {
     await new Promise<void>((resolve) => after(pause, resolve));
     verdict = handshakes.decide(handshake, now());

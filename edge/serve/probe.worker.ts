@@ -29,10 +29,18 @@ import type { Origin } from "../../config/schema/schema.ts";
 import { originSender } from "../../origin/fetch.worker.ts";
 import { withKnownHost } from "../../origin/own-host.worker.ts";
 import { resolveOrigin } from "../../origin/resolve-origin.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import { CHECK_FIELDS } from "../upstream/ask-origin.worker.ts";
 import { probeClock } from "./clock-probe.worker.ts";
 import { WorkerPorts } from "./ports.worker.ts";
+
+/** The longest chain of calls that the doctor's probes try, and its objects. None has more than five calls open. */
+const PROBE_DEPTH = 40;
+const PROBE_OBJECTS = 8;
+/** The time for one probe, of which three follow each other, and for one of its requests to an origin. */
+const PROBE_MILLIS = 15_000;
+const PROBE_ORIGIN_MILLIS = 5_000;
+/** A call of a probe that has not arrived this long after the one before is waiting for a connection. */
+const PROBE_QUIET_MILLIS = 2_000;
 
 /** A URL with the settings of its origin. */
 type ProbeTarget = ProbedUrl & { readonly settings: Origin };
@@ -46,7 +54,7 @@ const callsOf =
     askNode(probeObject(env, region, index, run), {
       path,
       message,
-      timeoutMillis: EDGE_LIMITS.probeMillis,
+      timeoutMillis: PROBE_MILLIS,
       after: timers,
     });
 
@@ -123,7 +131,7 @@ class Meeting {
     open.arrived += 1;
     open.cancelTimer?.();
     if (open.arrived === this.#expected) end();
-    else open.cancelTimer = this.#after(millis(EDGE_LIMITS.probeQuietMillis), end);
+    else open.cancelTimer = this.#after(millis(PROBE_QUIET_MILLIS), end);
     return open.over.promise;
   }
 }
@@ -190,8 +198,8 @@ export class ProbeObject {
 
   /** Each call occupies a connection until the chain ends, so several objects share them. */
   async #chain(reached: number): Promise<ProbedCalls> {
-    if (reached >= EDGE_LIMITS.probeDepth) return { reached };
-    const next = this.#call<ProbedCalls>((reached - 1) % EDGE_LIMITS.probeObjects, "/chain", reached + 1);
+    if (reached >= PROBE_DEPTH) return { reached };
+    const next = this.#call<ProbedCalls>((reached - 1) % PROBE_OBJECTS, "/chain", reached + 1);
     return next.catch((error) => ({ reached, error: textOf(error) }));
   }
 
@@ -203,7 +211,7 @@ export class ProbeObject {
     const releases: (() => void)[] = [];
     let reached = 0;
     try {
-      for (; reached < EDGE_LIMITS.probeDepth / 2; reached += 1) {
+      for (; reached < PROBE_DEPTH / 2; reached += 1) {
         const [returned, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
         releases.push(released.resolve);
         this.#takeReturn = () => {
@@ -261,7 +269,7 @@ export class ProbeObject {
     const all = [...CHECK_FIELDS, ...Object.entries({ ...fields, ...request.fields })];
     const send = originSender(this.#env, origin, settings, this.#after);
     const sending = send({ method: request.method, path, fields: all, clientHost });
-    const cancelTimer = this.#after(millis(EDGE_LIMITS.probeOriginMillis), sending.cancel);
+    const cancelTimer = this.#after(millis(PROBE_ORIGIN_MILLIS), sending.cancel);
     const reply = await sending.reply;
     cancelTimer();
     if (reply.kind === "error") return { fault: reply.error === "cancelled" ? "no response in time" : reply.error };

@@ -15,6 +15,9 @@ import { COMPILED, type HandledUnder, type VersionContent, type VersionId } from
 import { EDGE_LIMITS } from "../limits.ts";
 import type { VersionAsked, VersionTold } from "../tier/wire.ts";
 
+/** The pause between two questions for a version that an answer has announced. */
+const VERSION_ASKED_MILLIS = 1_000;
+
 export type EdgeConfig = Config & { readonly handledUnder: HandledUnder };
 
 /** The deployment, and the messages of the request that needs a version. */
@@ -87,7 +90,7 @@ export class EdgeVersion {
 
   /** Asks for the version in the background, unless that has just been done. */
   renewSoon(ports: VersionPorts): void {
-    if (Math.abs(this.#now() - this.#askedAt) >= EDGE_LIMITS.versionAskedMillis) ports.waitUntil(this.renew(ports));
+    if (Math.abs(this.#now() - this.#askedAt) >= VERSION_ASKED_MILLIS) ports.waitUntil(this.renew(ports));
   }
 
   /** Asks shards for the version that this edge should use. Returns whether it is another one. Never rejects. */

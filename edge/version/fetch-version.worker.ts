@@ -12,6 +12,9 @@ import { type VersionContent, type VersionId, versionContent } from "../../confi
 import { SHARD_LIMITS } from "../limits.ts";
 import type { WholeVersion } from "./known-versions.ts";
 
+/** Versions of the configuration that an isolate remembers as unusable. */
+const UNUSABLE_VERSIONS = 16;
+
 /** Versions that this isolate's release cannot use. */
 const unusable = new Set<VersionId>();
 
@@ -65,6 +68,6 @@ export async function readVersion(
   const { errors } = result;
   const error = errors.map(({ path, detail }) => `${path} ${detail}`.trim())[0];
   if (!unusable.has(id)) log("error", "a node cannot use a version of the configuration", { id, error, errors });
-  if (unusable.size < SHARD_LIMITS.unusableVersions) unusable.add(id);
+  if (unusable.size < UNUSABLE_VERSIONS) unusable.add(id);
   return undefined;
 }

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { createServer, get, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { EDGE_LIMITS } from "../../edge/limits.ts";
+import { CLIENT_HANDSHAKE_TRIALS } from "../../edge/request/handshakes.ts";
 import { echoWebSocket } from "../../origin/example/websocket.node.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 
@@ -68,7 +68,7 @@ test("a crowd with the fields of a handshake gets the stored page", async () => 
   await cdn.prime("/page");
   pages = 0;
   expect(await crowd(200, (index) => shake("/page", `other-${index}`))).toEqual(["a page"]);
-  expect(pages).toBe(EDGE_LIMITS.clientHandshakeTrials);
+  expect(pages).toBe(CLIENT_HANDSHAKE_TRIALS);
 });
 
 test("a wrong handshake, however often it is repeated, does not lock a right one out", async () => {

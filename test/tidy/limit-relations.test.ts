@@ -13,7 +13,10 @@ import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { PURGE_RECORDS } from "../../control-plane/purge/room.ts";
 import { DOOR_REQUEST_HEAD_BYTES } from "../../control-plane/tools/local/door/door.node.ts";
 import { LOCAL_LIMITS } from "../../control-plane/tools/local/limits.ts";
+import { PLACE_LAPSES_MILLIS } from "../../edge/coalescing/line.ts";
+import { CHANGED_UNSTORED_MILLIS } from "../../edge/copies/edge-cache.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
+import { REQUEST_FIELD_BYTES } from "../../edge/request/admit.ts";
 import {
   REGION_AVOIDED_MAX_MILLIS,
   REGION_SUSPECT_MILLIS,
@@ -56,7 +59,7 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
   [
     "an edge avoids the store after a change until every earlier lease has ended",
     LIMITS.edgeLeaseSeconds.most * 1_000,
-    EDGE_LIMITS.changedUnstoredMillis,
+    CHANGED_UNSTORED_MILLIS,
   ],
   ["a hub hears other hubs while the shard still waits", HUB_LIMITS.hearTimeoutMillis, SHARD_LIMITS.syncTimeoutMillis],
   [
@@ -79,7 +82,7 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
     SHARD_LIMITS.forgetTimeoutMillis,
     JUST_READ_MILLIS,
   ],
-  ["a leader may miss one renewal of its place", 2 * EDGE_LIMITS.placeRenewedMillis, EDGE_LIMITS.placeLapsesMillis],
+  ["a leader may miss one renewal of its place", 2 * EDGE_LIMITS.placeRenewedMillis, PLACE_LAPSES_MILLIS],
   ["a region is suspect for as long as it is avoided", REGION_AVOIDED_MAX_MILLIS, REGION_SUSPECT_MILLIS],
   ["a region that sheds load is not left as very slow", EDGE_LIMITS.queuedMillis, VERY_SLOW_FROM_MILLIS],
   ["a shard that waits for an origin does not count as gone", LIMITS.requestBudgetMillis, SILENT_INSTANCE_MILLIS],
@@ -102,7 +105,7 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
   ["every flight may wait for a connection", SHARD_LIMITS.flights, CONNECTION_QUEUE],
   [
     "the edge refuses a large request before the local door does",
-    EDGE_LIMITS.requestFieldBytes + LIMITS.urlCharacters,
+    REQUEST_FIELD_BYTES + LIMITS.urlCharacters,
     DOOR_REQUEST_HEAD_BYTES,
   ],
   ["the local door accepts the largest fields of an origin", ORIGIN_HEADER_BYTES, LOCAL_LIMITS.doorAnswerHeadBytes],

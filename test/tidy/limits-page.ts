@@ -50,6 +50,7 @@ import { DOOR_CONNECTIONS } from "../../control-plane/tools/local/door/door.node
 import { RESTARTS_IN_A_ROW } from "../../control-plane/tools/local/supervision/restart-policy.ts";
 import { LONGEST_TURN_MILLIS } from "../../edge/action/turns.ts";
 import { STALLED_READER_MILLIS } from "../../edge/body/pump.ts";
+import { FOLLOWER_BYTES } from "../../edge/coalescing/crowds.ts";
 import { COMPRESS_TO_BYTES } from "../../edge/http/compression.ts";
 import { INVALIDATED_GROUPS } from "../../edge/http/invalidate.ts";
 import { MOST_RANGES } from "../../edge/http/range.ts";
@@ -57,6 +58,8 @@ import { MOST_TAGS } from "../../edge/http/tags.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
 import { EXPORT_CHARACTERS } from "../../edge/observe/exporter.worker.ts";
 import { CLIENT_TRACES_BURST, CLIENT_TRACES_PER_SECOND } from "../../edge/observe/sampler.ts";
+import { REQUEST_FIELD_BYTES } from "../../edge/request/admit.ts";
+import { KEYED_CONTENT_BYTES, KEYED_CONTENT_MILLIS } from "../../edge/request/request-content.worker.ts";
 import { DETECTED_FIELDS } from "../../edge/request/withheld.ts";
 import { MOST_FOLLOWERS } from "../../edge/shard/fill/flights.ts";
 import { SHELF_BODY_BYTES, SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND } from "../../edge/shard/shelf/shelf.ts";
@@ -97,7 +100,7 @@ type Row = readonly [what: string, limit: string, beyond: string];
 const TOPICS: Readonly<Record<string, readonly Row[]>> = {
   Requests: [
     ["URL", characters(LIMITS.urlCharacters), "414"],
-    ["Header fields together", size(EDGE_LIMITS.requestFieldBytes), "431"],
+    ["Header fields together", size(REQUEST_FIELD_BYTES), "431"],
     ["Wait for a response's header, with all retries", duration(LIMITS.requestBudgetMillis), "The request fails."],
     [
       "Beginning of an upload",
@@ -111,7 +114,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
     [
       "Content of a QUERY or a `safePost`",
-      `${size(EDGE_LIMITS.keyedContentBytes)}, within ${duration(EDGE_LIMITS.keyedContentMillis)}`,
+      `${size(KEYED_CONTENT_BYTES)}, within ${duration(KEYED_CONTENT_MILLIS)}`,
       "The request bypasses the cache.",
     ],
     [
@@ -164,7 +167,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ["Fills under way in a shard", count(SHARD_LIMITS.flights), "503"],
     [
       "Memory of a request that waits at an edge, besides its fields",
-      size(EDGE_LIMITS.followerBytes),
+      size(FOLLOWER_BYTES),
       "503 once the flights' memory is full",
     ],
     ["Requests that wait for one fill", count(MOST_FOLLOWERS), "503"],

@@ -1,7 +1,7 @@
 // The fills that a shard has under way. A request joins one where it may, or begins its own, both within limits.
 // Requests may join while the body is still arriving, and a body that will be stored is read to its end even when its
 // last reader has left. **Decided: a flight whose head has not arrived is cancelled once no request has waited for it
-// for `SHARD_LIMITS.abandonedAfterMillis`**, and frees its slot at the origin's gate. Until the head arrives it is
+// for `ABANDONED_AFTER_MILLIS`**, and frees its slot at the origin's gate. Until the head arrives it is
 // unknown whether the answer can be stored, and clients that leave could otherwise occupy the origin at no cost to
 // themselves. During the pause a client that tries again joins the flight. A background refresh goes on though no
 // request waits for it. **Decided: a shared fill gets the full time, whatever its first client has left**, because a
@@ -32,6 +32,8 @@ import { learn } from "./learn.ts";
 import type { HowToFill } from "./part-wanted.ts";
 import { type SentFor, sentFor, withoutUnsent } from "./selection.ts";
 
+/** How long a flight goes on without anybody who waits for its head: a client that tries again at once finds it. */
+export const ABANDONED_AFTER_MILLIS = 1_000;
 /** Requests that wait for the head of one flight; beyond it they are refused with 503. */
 export const MOST_FOLLOWERS = 10_000;
 /** With this many scouts under way, a shard postpones the fills that follow them: so many at most, for so long. */
@@ -154,7 +156,7 @@ export class Flights {
     if (result !== undefined) return result;
     if (isLeader) discardUnread(flight);
     if (flight.waiting > 0) return undefined;
-    this.#ports.after(millis(flight.shared ? SHARD_LIMITS.abandonedAfterMillis : 0), () => {
+    this.#ports.after(millis(flight.shared ? ABANDONED_AFTER_MILLIS : 0), () => {
       if (flight.waiting === 0) flight.abandon();
     });
     return undefined;

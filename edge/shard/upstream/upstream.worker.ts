@@ -38,6 +38,9 @@ import { withBudget } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import { ShieldAsker } from "./ask-shield.ts";
 
+/** Timeout for telling the meter that responses have tags, and the pause between attempts. The meter may be cold. */
+const TAG_REPORT_MILLIS = 5_000;
+
 /** What the shell needs of its shard. */
 interface ShardParts {
   /** The shard's index in its region. */
@@ -225,7 +228,7 @@ const nextReportAt = new Map<RegionId, number>();
 /** Tells the region's meter of a response with tags. If that fails, a later response with tags repeats it. */
 function reportTags({ env, region, after }: Reporter, fields: Fields): void {
   if (Date.now() < (nextReportAt.get(region) ?? 0) || tagsOf(fields).length === 0) return;
-  const timeoutMillis = SHARD_LIMITS.tagReportMillis;
+  const timeoutMillis = TAG_REPORT_MILLIS;
   nextReportAt.set(region, Date.now() + timeoutMillis);
   // An object stays alive until its own requests have been answered.
   void askNode(nodesOf(env).meter(region), { path: "/tags", message: {}, timeoutMillis, after }).then(

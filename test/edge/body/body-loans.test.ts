@@ -2,13 +2,13 @@
 
 import { describe, expect, it } from "vitest";
 import { epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
-import { BodyLoans, collecting, sending } from "../../../edge/body/body-loans.ts";
+import { BODY_LOAN_MILLIS, BODY_LOANS_BYTES, BodyLoans, collecting, sending } from "../../../edge/body/body-loans.ts";
 import type { ByteSource } from "../../../edge/body/source.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 
 function isolate() {
   const state = { time: 0, held: 0, running: 0 };
-  const loans = new BodyLoans(EDGE_LIMITS.bodyLoansBytes, millis(EDGE_LIMITS.bodyLoanMillis), (bytes) => {
+  const loans = new BodyLoans(BODY_LOANS_BYTES, millis(BODY_LOAN_MILLIS), (bytes) => {
     state.held += bytes;
   });
   const now = () => epochMillis(state.time);
@@ -54,7 +54,7 @@ describe("a body that is sent from memory", () => {
     const first = send(popular);
     const others = Array.from({ length: 100 }, () => send(new Uint8Array(MiB))).filter((one) => one !== undefined);
     const later = Array.from({ length: 1_000 }, () => send(popular) as ByteSource);
-    expect([others.length + 1, state.held]).toEqual([EDGE_LIMITS.bodyLoansBytes / MiB, EDGE_LIMITS.bodyLoansBytes]);
+    expect([others.length + 1, state.held]).toEqual([BODY_LOANS_BYTES / MiB, BODY_LOANS_BYTES]);
     for (const source of [first, ...others, ...later]) source?.cancel();
     expect(state.held).toBe(0);
   });
@@ -63,7 +63,7 @@ describe("a body that is sent from memory", () => {
     const { send, state } = isolate();
     const [slow, stalled] = [send(new Uint8Array(MiB)), send(new Uint8Array(MiB))];
     for (let round = 0; round < 4; round++) {
-      state.time += EDGE_LIMITS.bodyLoanMillis - 1;
+      state.time += BODY_LOAN_MILLIS - 1;
       send(new Uint8Array(1))?.cancel();
       await slow?.read();
     }
@@ -98,7 +98,7 @@ describe("a body that is collected", () => {
     const { collect, send, state } = isolate();
     const { read, kept } = collect(2, piecesOf([1], [2]));
     await read();
-    state.time += EDGE_LIMITS.bodyLoanMillis;
+    state.time += BODY_LOAN_MILLIS;
     send(new Uint8Array(1))?.cancel();
     expect([state.held, await read(), kept]).toEqual([0, Uint8Array.of(2), []]);
   });

@@ -10,7 +10,7 @@ import { type ChangeExtent, type ChangeReport, changeOf } from "../../../edge/ch
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { type AdmittedRequest, admit } from "../../../edge/request/admit.ts";
-import { RegionHealth } from "../../../edge/route/region-health.ts";
+import { RegionHealth, VERY_SLOW_FOR_MILLIS } from "../../../edge/route/region-health.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { ResponseFacts } from "../../../edge/tier/wire.ts";
 import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
@@ -209,7 +209,7 @@ test("a slow region is skipped during its pause, and writes do not prolong that"
     edge.health.answered("wnam", { sentAt: edge.now, at: edge.now, onTheWay: millis(onTheWay) });
   answer(10);
   answer(5_000);
-  edge.now = addMillis(edge.now, millis(EDGE_LIMITS.verySlowForMillis));
+  edge.now = addMillis(edge.now, millis(VERY_SLOW_FOR_MILLIS));
   answer(5_000);
   expect([await edge.post("/a"), edge.sent]).toEqual(["invalidation-delayed", "enam apac apac(purge for wnam) | oc"]);
   edge.now = addMillis(edge.now, millis(EDGE_LIMITS.regionAvoidedMillis));

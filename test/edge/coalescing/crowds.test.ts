@@ -6,7 +6,16 @@ import type { After } from "../../../config/runtime/timers.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { Cancellation } from "../../../edge/body/in-flight.ts";
+import { FOLLOWER_BYTES, LEFT_BY_FOLLOWERS_BYTES } from "../../../edge/coalescing/crowds.ts";
+import {
+  ARRIVING_BODY_MILLIS,
+  LEADERS_OF_OWN,
+  LEADS_WITHOUT_CLIENT_MILLIS,
+  STREAM_KEEPS_PLACE_MILLIS,
+} from "../../../edge/coalescing/lead.ts";
+import { CALLED_TOGETHER, PLACE_LAPSES_MILLIS } from "../../../edge/coalescing/line.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
+import { ABANDONED_AFTER_MILLIS } from "../../../edge/shard/fill/flights.ts";
 import { navigationFields, withCookie } from "../../fixtures/browser-fields.ts";
 import type { Served } from "../../fixtures/edge-ports.ts";
 import { EdgeWorld, FRESH, PAGE } from "../../fixtures/edge-world.ts";
@@ -92,7 +101,7 @@ describe("a crowd on a cold page", () => {
     const clients = await arrive(world, 10_000, browser);
     await answer(world, "scout's");
     await answer(world, "page");
-    await pass(world, 10_000 / EDGE_LIMITS.calledTogether + 1, 1);
+    await pass(world, 10_000 / CALLED_TOGETHER + 1, 1);
     expect([world.came, await tally(clients)]).toEqual([2, { "200 scout's": 1, "200 page": 9_999 }]);
     expect(flightMemory.held).toBe(held);
   });
@@ -216,12 +225,12 @@ describe("a follower does not take", () => {
 
   test("a response whose lease has ended before its turn", async () => {
     const world = new EdgeWorld();
-    const clients = await arrive(world, EDGE_LIMITS.calledTogether + 11);
+    const clients = await arrive(world, CALLED_TOGETHER + 11);
     await answer(world, "old");
     world.purge({ kind: "url", url: PAGE });
     await world.pass(LIMITS.leaseMillis + 1);
     await answer(world, "new");
-    expect(await tally(clients)).toEqual({ "200 old": EDGE_LIMITS.calledTogether + 1, "200 new": 10 });
+    expect(await tally(clients)).toEqual({ "200 old": CALLED_TOGETHER + 1, "200 new": 10 });
   });
 
   test("a response whose lease ends before the runtime lets the follower continue", async () => {
@@ -314,16 +323,16 @@ describe("a body", () => {
 
   test("that is slow streams from the shard to a limited number, and the others get it once it is stored", async () => {
     const world = new EdgeWorld();
-    const clients = await arrive(world, 2 * EDGE_LIMITS.leadersOfOwn);
+    const clients = await arrive(world, 2 * LEADERS_OF_OWN);
     const pipe = (await world.only()).stream(200, FRESH);
     pipe.write("head ");
     await world.settle();
-    await world.pass(EDGE_LIMITS.arrivingBodyMillis);
-    expect(clients.filter(({ reply }) => reply !== undefined)).toHaveLength(EDGE_LIMITS.leadersOfOwn);
+    await world.pass(ARRIVING_BODY_MILLIS);
+    expect(clients.filter(({ reply }) => reply !== undefined)).toHaveLength(LEADERS_OF_OWN);
     pipe.write("foot");
     pipe.end();
     await world.settle();
-    await world.pass(EDGE_LIMITS.streamKeepsPlaceMillis);
+    await world.pass(STREAM_KEEPS_PLACE_MILLIS);
     expect(await tally(clients)).toEqual({ "200 head foot": clients.length });
   });
 
@@ -337,7 +346,7 @@ describe("a body", () => {
     await world.pass(SHARD_LIMITS.sentValidMillis - 20);
     way.resolve();
     await world.settle();
-    await pass(world, EDGE_LIMITS.arrivingBodyMillis, 10);
+    await pass(world, ARRIVING_BODY_MILLIS, 10);
     expect(first?.answer.facts?.answered.outcome).toBe("miss");
   });
 
@@ -369,12 +378,12 @@ describe("requests that end", () => {
     const clients = await arrive(world, 3);
     const { request } = await world.only();
     for (const client of clients) {
-      await pass(world, 2 * SHARD_LIMITS.abandonedAfterMillis);
+      await pass(world, 2 * ABANDONED_AFTER_MILLIS);
       expect(request.signal?.aborted).toBe(false);
       client.signal.abort();
       await world.settle();
     }
-    await pass(world, SHARD_LIMITS.abandonedAfterMillis);
+    await pass(world, ABANDONED_AFTER_MILLIS);
     expect(request.signal?.aborted).toBe(true);
   });
 
@@ -382,7 +391,7 @@ describe("requests that end", () => {
     const world = new EdgeWorld();
     const [leader] = await arrive(world, 5);
     leader?.signal.abort();
-    await pass(world, EDGE_LIMITS.leadsWithoutClientMillis + 1_000);
+    await pass(world, LEADS_WITHOUT_CLIENT_MILLIS + 1_000);
     expect(world.came).toBe(2);
   });
 
@@ -393,7 +402,7 @@ describe("requests that end", () => {
     for (const client of clients.slice(0, 8)) client.hasVanished = true;
     await answer(world, "page");
     world.slow = undefined;
-    await pass(world, EDGE_LIMITS.placeLapsesMillis + 2_000);
+    await pass(world, PLACE_LAPSES_MILLIS + 2_000);
     expect(await tally(clients.slice(8))).toEqual({ "200 page": 2 });
   });
 
@@ -420,7 +429,7 @@ describe("the memory for followers", () => {
 
   test("ends before that for their fill does", async () => {
     const world = new EdgeWorld();
-    taken = flightMemory.free - EDGE_LIMITS.leftByFollowersBytes - 10.5 * EDGE_LIMITS.followerBytes;
+    taken = flightMemory.free - LEFT_BY_FOLLOWERS_BYTES - 10.5 * FOLLOWER_BYTES;
     flightMemory.hold(taken);
     const clients = await arrive(world, 21);
     await answer(world, "page");

@@ -4,8 +4,9 @@
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
-import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
+import { DIGEST_SCOPES } from "../../../control-plane/purge/digest.ts";
 import { formatDot } from "../../../control-plane/purge/vector.ts";
+import { COPY_READ_BYTES } from "../../../edge/copies/copied-body.ts";
 import { EdgeLease } from "../../../edge/copies/edge-lease.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
 import type { LeaseGrant } from "../../../edge/tier/wire.ts";
@@ -61,7 +62,7 @@ describe("a shard's hit", () => {
 
   test.each([
     ["edge", 0],
-    ["edge", EDGE_LIMITS.copyReadBytes + 1],
+    ["edge", COPY_READ_BYTES + 1],
     ["shard", EDGE_LIMITS.copyBytes + 1],
   ])("comes from the %s next time if it has %i bytes", async (tier, length) => {
     const world = new EdgeWorld();
@@ -181,21 +182,18 @@ describe("a new isolate", () => {
   }
 
   test("answers from the store with a copy that is older than hundreds of purges", async () => {
-    const world = await afterPurges(PURGE_LIMITS.digestScopes);
+    const world = await afterPurges(DIGEST_SCOPES);
     const reply = await world.reply();
     expect(reply).toMatchObject({ answer: { facts: { cacheStatus: [expect.stringMatching(/edge;hit.*=store$/)] } } });
   });
 
-  test.each([1, PURGE_LIMITS.digestScopes + 1])(
-    "does not answer with one that the first of %i has purged",
-    async (count) => {
-      const world = await afterPurges(count, "Shoes");
-      expect(await world.fetched()).toBe("origin 200 new");
-    },
-  );
+  test.each([1, DIGEST_SCOPES + 1])("does not answer with one that the first of %i has purged", async (count) => {
+    const world = await afterPurges(count, "Shoes");
+    expect(await world.fetched()).toBe("origin 200 new");
+  });
 
   test("has one confirmed that is older than the purges in its lease, and gives the others the new stamp", async () => {
-    const world = await afterPurges(PURGE_LIMITS.digestScopes + 1);
+    const world = await afterPurges(DIGEST_SCOPES + 1);
     expect([await world.visit(), world.sentBytes]).toEqual(["shard 200 old", 0]);
     world.newIsolate();
     await world.leased();

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { RunningEdges } from "../../../edge/local/running-edges.ts";
+import { EMULATED_DATA_CENTRES, RunningEdges } from "../../../edge/local/running-edges.ts";
 
 const SHARE = EDGE_LIMITS.copiesBytes;
 
@@ -14,7 +14,7 @@ function running(): (code: string) => { bytes: number } {
 test("beyond their number, the edge that was idle longest ends", () => {
   const use = running();
   const [busy, idle] = [use("GRU"), use("BOM")];
-  for (let others = 2; others < EDGE_LIMITS.emulatedDataCentres; others += 1) use(`X${others}`);
+  for (let others = 2; others < EMULATED_DATA_CENTRES; others += 1) use(`X${others}`);
   expect(use("GRU")).toBe(busy);
   use("JNB");
   expect(use("GRU")).toBe(busy);

@@ -7,6 +7,7 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { type Admitted, type AdmittedRequest, type Arrival, admit } from "../../../edge/request/admit.ts";
+import { TRIP_MEASURED_MILLIS } from "../../../edge/route/round-trips.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { RegionReply, UpstreamAnswer } from "../../../edge/tier/tier.ts";
 import { askRegions } from "../../fixtures/edge-ports.ts";
@@ -70,7 +71,7 @@ describe("round trips in production", () => {
       return { kind: "answer", answer: { ...answer, facts, timings: {}, requestAt, responseAt: now } };
     };
     const admitted = fromParis();
-    for (let count = 0; count <= EDGE_LIMITS.tripMeasuredMillis / 1_000; count += 1) {
+    for (let count = 0; count <= TRIP_MEASURED_MILLIS / 1_000; count += 1) {
       now = epochMillis(now + 1_000);
       const asked = { admitted, method: "GET", fields: new Fields(), requestId: "r", arrivedAt: now, ...serving };
       expect(await askRegions(edge, asked, { askShard: request })).toMatchObject({ kind: "response" });

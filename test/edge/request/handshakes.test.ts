@@ -4,7 +4,14 @@ import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { type Handshake, Handshakes, handshakeOf } from "../../../edge/request/handshakes.ts";
+import {
+  CLIENT_HANDSHAKE_TRIALS,
+  HANDSHAKE_KEYS,
+  HANDSHAKE_TRIALS,
+  type Handshake,
+  Handshakes,
+  handshakeOf,
+} from "../../../edge/request/handshakes.ts";
 
 const NOW = epochMillis(0);
 const from = (client: number, protocol = "chat", key = "page"): Handshake =>
@@ -22,7 +29,7 @@ test.each([200, 301, 404])(
   "after a few pages with status %d, handshakes are ordinary requests for a while",
   (status) => {
     const table = new Handshakes();
-    expect(arrive(table, CROWD, status)).toHaveLength(EDGE_LIMITS.handshakeTrials);
+    expect(arrive(table, CROWD, status)).toHaveLength(HANDSHAKE_TRIALS);
     expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakePageMillis - 1))).toBe("ordinary");
     expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakePageMillis))).toBe("send");
   },
@@ -38,7 +45,7 @@ test("once a connection has opened, no handshake waits, and pages lock nobody el
 test.each([200, undefined])("one client's wrong handshakes, answered with %s, leave trials for others", (status) => {
   const table = new Handshakes();
   const wrong = CROWD.map((_, index) => from(1, `wrong-${index}`));
-  expect(arrive(table, wrong, status)).toHaveLength(EDGE_LIMITS.clientHandshakeTrials);
+  expect(arrive(table, wrong, status)).toHaveLength(CLIENT_HANDSHAKE_TRIALS);
   expect(table.decide(from(2), NOW)).toBe("send");
 });
 
@@ -57,6 +64,6 @@ test("trials that are never answered expire", () => {
 
 test("the least recently used key is forgotten", () => {
   const table = new Handshakes();
-  for (let key = 0; key <= EDGE_LIMITS.handshakeKeys; key += 1) arrive(table, [from(1, "chat", `${key}`)], 200);
+  for (let key = 0; key <= HANDSHAKE_KEYS; key += 1) arrive(table, [from(1, "chat", `${key}`)], 200);
   expect(["1", "0"].map((key) => table.decide(from(1, "chat", key), NOW))).toEqual(["ordinary", "send"]);
 });

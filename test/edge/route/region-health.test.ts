@@ -10,6 +10,7 @@ import {
   REGION_SUSPECT_MILLIS,
   RegionHealth,
   SLOW_TIMES,
+  VERY_SLOW_FOR_MILLIS,
   VERY_SLOW_FROM_MILLIS,
 } from "../../../edge/route/region-health.ts";
 
@@ -96,7 +97,7 @@ test("a region that leaves requests unanswered is suspect before any of them has
 });
 
 describe("a slow region", () => {
-  const { slowFromMillis: SLOW, verySlowForMillis: FOR } = EDGE_LIMITS;
+  const { slowFromMillis: SLOW } = EDGE_LIMITS;
 
   /**
    * The state after responses that spent these times on the way, each to a request that was sent after the one before.
@@ -116,8 +117,12 @@ describe("a slow region", () => {
   test.each([
     ["one slow response makes it suspect", [20, SLOW + 1], "suspect"],
     ["it has to be slower than any near region ever is", [20, ...times(9, SLOW)], "trusted"],
-    ["very slow ones for a short time do not make it avoided", [20, ...times(FOR / 2_000, 2_000)], "suspect"],
-    ["very slow ones for longer do", [20, ...times(2 + FOR / 2_000, 2_000)], "avoided"],
+    [
+      "very slow ones for a short time do not make it avoided",
+      [20, ...times(VERY_SLOW_FOR_MILLIS / 2_000, 2_000)],
+      "suspect",
+    ],
+    ["very slow ones for longer do", [20, ...times(2 + VERY_SLOW_FOR_MILLIS / 2_000, 2_000)], "avoided"],
     [
       "a better one in between starts the time again",
       [20, 2_000, 2_000, VERY_SLOW_FROM_MILLIS, 2_000, 2_000],
@@ -144,7 +149,7 @@ describe("a slow region", () => {
   test("is avoided further if the request that tries it is answered slowly, and trusted again if not", () => {
     const health = new RegionHealth();
     health.answered("weur", heard(0, 20));
-    const avoidedAt = 2_000 + FOR;
+    const avoidedAt = 2_000 + VERY_SLOW_FOR_MILLIS;
     for (const now of [2_000, 4_000, avoidedAt]) health.answered("weur", heard(now, 1_500));
     health.asked("weur", at(avoidedAt + FIRST));
     const triedAt = avoidedAt + FIRST + 1_500;

@@ -6,8 +6,7 @@ import { epochMillis, type Millis, millis } from "../../../config/runtime/units.
 import { dataCentre } from "../../../config/runtime/world/data-centres.ts";
 import type { Trip } from "../../../config/runtime/world/expected-trip.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
-import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { inOrder, RoundTrips, TRIP_KEPT_MILLIS } from "../../../edge/route/round-trips.ts";
+import { inOrder, RoundTrips, TRIP_KEPT_MILLIS, TRIP_MEASURED_MILLIS } from "../../../edge/route/round-trips.ts";
 
 const LONDON = dataCentre("LHR") ?? expect.unreachable();
 const REGIONS: readonly RegionId[] = ["enam", "weur", "eeur"];
@@ -31,7 +30,7 @@ class Isolate {
   }
 }
 /** The responses after which a slower round trip counts. */
-const MINUTE = 1 + EDGE_LIMITS.tripMeasuredMillis / 1000;
+const MINUTE = 1 + TRIP_MEASURED_MILLIS / 1000;
 const times = (count: number, roundTrip: number): number[] => Array.from({ length: count }, () => roundTrip);
 
 describe("the order of regions", () => {

@@ -2,10 +2,11 @@
 
 import { describe, expect, test } from "vitest";
 import { MiB } from "../../../config/runtime/units.ts";
+import { BODY_LOAN_MILLIS, BODY_LOANS_BYTES } from "../../../edge/body/body-loans.ts";
 import { sourceOf } from "../../../edge/body/body-parts.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { discard } from "../../../edge/body/source.ts";
-import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
+import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
 import { EdgeWorld } from "../../fixtures/edge-world.ts";
 import { bytesOf, LargeOrigin, taken, untilDone } from "../../fixtures/large-origin.ts";
@@ -145,7 +146,7 @@ describe("a large object that a shard has answered", () => {
     const { world, origin, near, begin, download } = site();
     await near();
     const answer = await begin();
-    await world.pass(EDGE_LIMITS.bodyLoanMillis);
+    await world.pass(BODY_LOAN_MILLIS);
     await download();
     const { bytes, broke } = await untilDone(world, origin, taken(answer));
     expect([broke, Buffer.compare(bytes, bytesOf(1, 0, TOTAL - 1))]).toEqual([false, 0]);
@@ -163,7 +164,7 @@ describe("clients that read nothing", () => {
     const stalled: TierResponse[] = [];
     for (const url of urls) stalled.push(await begin(undefined, url));
     const sources = stalled.map(({ body }) => sourceOf(body));
-    expect(flightMemory.held).toBe(EDGE_LIMITS.bodyLoansBytes);
+    expect(flightMemory.held).toBe(BODY_LOANS_BYTES);
     expect(await download(0, total - 1, urls.at(-1))).toMatch(/^meridian-shard;hit/);
     for (const source of sources) source.cancel();
     await world.settle();

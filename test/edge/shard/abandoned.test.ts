@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
 import { Cancellation } from "../../../edge/body/in-flight.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { SHARD_LIMITS } from "../../../edge/limits.ts";
+import { ABANDONED_AFTER_MILLIS } from "../../../edge/shard/fill/flights.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
 import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 
@@ -37,11 +37,11 @@ describe("a fill without a response header yet", () => {
     const [first, second] = [send(world, "/slow"), send(world, "/slow")];
     const { request } = await world.only();
     first.gone.abort();
-    await world.pass(SHARD_LIMITS.abandonedAfterMillis);
+    await world.pass(ABANDONED_AFTER_MILLIS);
     expect(request.signal?.aborted).toBe(false);
     second.gone.abort();
     await world.settle();
-    await world.pass(SHARD_LIMITS.abandonedAfterMillis - 1);
+    await world.pass(ABANDONED_AFTER_MILLIS - 1);
     expect(request.signal?.aborted).toBe(false);
     await world.pass(1);
     expect(request.signal?.aborted).toBe(true);
@@ -52,9 +52,9 @@ describe("a fill without a response header yet", () => {
     const impatient = send(world, "/slow");
     const asked = await world.only();
     impatient.gone.abort();
-    await world.pass(SHARD_LIMITS.abandonedAfterMillis / 2);
+    await world.pass(ABANDONED_AFTER_MILLIS / 2);
     const again = send(world, "/slow");
-    await world.pass(SHARD_LIMITS.abandonedAfterMillis);
+    await world.pass(ABANDONED_AFTER_MILLIS);
     expect(asked.request.signal?.aborted).toBe(false);
     asked.answer(200, FRESH, "late");
     expect(await textOf(await again.answer)).toBe("late");
@@ -64,7 +64,7 @@ describe("a fill without a response header yet", () => {
     const world = new ShardWorld();
     send(world, "/slow").gone.abort();
     await world.only();
-    await world.pass(SHARD_LIMITS.abandonedAfterMillis);
+    await world.pass(ABANDONED_AFTER_MILLIS);
     const next = send(world, "/slow");
     (await world.only()).answer(200, FRESH, "new");
     expect(await textOf(await next.answer)).toBe("new");
@@ -86,7 +86,7 @@ test("a response that has begun is stored even if every client has left", async 
   const asked = await world.only();
   gone.gone.abort();
   const pipe = asked.stream(200, FRESH);
-  await world.pass(SHARD_LIMITS.abandonedAfterMillis);
+  await world.pass(ABANDONED_AFTER_MILLIS);
   pipe.write("whole");
   pipe.end();
   await world.settle();
@@ -110,7 +110,7 @@ test("an unsafe request is carried out even if its client has left", async () =>
   const post = send(world, "/cart", { method: "POST" });
   const asked = await world.only();
   post.gone.abort();
-  await world.pass(SHARD_LIMITS.abandonedAfterMillis);
+  await world.pass(ABANDONED_AFTER_MILLIS);
   expect(asked.request.signal?.aborted ?? false).toBe(false);
 });
 

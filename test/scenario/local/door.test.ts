@@ -12,7 +12,7 @@ import {
   openOn,
 } from "../../../control-plane/tools/local/door/door.node.ts";
 import { LOCAL_LIMITS } from "../../../control-plane/tools/local/limits.ts";
-import { EDGE_LIMITS } from "../../../edge/limits.ts";
+import { REQUEST_FIELD_BYTES } from "../../../edge/request/admit.ts";
 import { ORIGIN_HEADER_BYTES } from "../../../origin/failure.ts";
 
 /** The edge behind the door: it answers as the test says, and records what it receives. */
@@ -148,7 +148,7 @@ const filler = (kibibytes: number): string[] =>
 describe("heads", () => {
   it("pass up to the product's own limits", async () => {
     answerWith(filler(ORIGIN_HEADER_BYTES / 1024));
-    const answer = await exchange(get(filler(EDGE_LIMITS.requestFieldBytes / 1024)));
+    const answer = await exchange(get(filler(REQUEST_FIELD_BYTES / 1024)));
     expect(statusOf(answer)).toBe(200);
     expect(answer).toContain("X-Line-095: ");
     expect(seen).toContain("X-Line-063: ");

@@ -19,7 +19,7 @@ import { requestTarget } from "./request-target.ts";
 /** How long a connection beyond `DOOR_CONNECTIONS` may take to read its refusal. */
 const REFUSED_CONNECTION_MILLIS = 1_000;
 /**
- * A request's line and fields at a door: more than `requestFieldBytes` and a URL, so that the edge rejects excess
+ * A request's line and fields at a door: more than `REQUEST_FIELD_BYTES` and a URL, so that the edge rejects excess
  * itself, and less than the 128 KiB that workerd reads of a head.
  */
 export const DOOR_REQUEST_HEAD_BYTES = 112 * KiB;

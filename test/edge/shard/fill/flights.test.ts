@@ -5,8 +5,12 @@ import { describe, expect, test } from "vitest";
 import { millis } from "../../../../config/runtime/units.ts";
 import { Cancellation } from "../../../../edge/body/in-flight.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
-import { SHARD_LIMITS } from "../../../../edge/limits.ts";
-import { BURST_SCOUTS, Flights, POSTPONED_MILLIS } from "../../../../edge/shard/fill/flights.ts";
+import {
+  ABANDONED_AFTER_MILLIS,
+  BURST_SCOUTS,
+  Flights,
+  POSTPONED_MILLIS,
+} from "../../../../edge/shard/fill/flights.ts";
 import { type ShardRequest, shardRequestOf } from "../../../../edge/shard/request/shard-request.ts";
 import { Predictor } from "../../../../edge/shard/store/predictor.ts";
 import { navigationFields } from "../../../fixtures/browser-fields.ts";
@@ -119,7 +123,7 @@ describe("a flight without a response header yet", () => {
     const waiting = flights.wait(joined, PATIENCE, gone);
     gone.abort();
     expect(await waiting).toBeUndefined();
-    await world.pass(SHARD_LIMITS.abandonedAfterMillis - 1);
+    await world.pass(ABANDONED_AFTER_MILLIS - 1);
     expect(request.signal?.aborted).toBe(false);
     await world.pass(1);
     expect(request.signal?.aborted).toBe(true);
@@ -135,7 +139,7 @@ describe("a flight without a response header yet", () => {
     gone.abort();
     await waiting;
     expect(join(asked("/a")).isLeader).toBe(false);
-    await world.pass(2 * SHARD_LIMITS.abandonedAfterMillis);
+    await world.pass(2 * ABANDONED_AFTER_MILLIS);
     expect(request.signal?.aborted).toBe(false);
   });
 
@@ -143,7 +147,7 @@ describe("a flight without a response header yet", () => {
     const { world, flights, asked } = begin();
     flights.refresh(asked("/a"));
     const { request } = await world.only();
-    await world.pass(10 * SHARD_LIMITS.abandonedAfterMillis);
+    await world.pass(10 * ABANDONED_AFTER_MILLIS);
     expect(request.signal?.aborted).toBe(false);
     expect(flights.size).toBe(1);
   });

@@ -7,7 +7,7 @@ import { LIMITS } from "../../../../config/limits.ts";
 import { sharesOf } from "../../../../config/runtime/memory-budget.ts";
 import { MiB } from "../../../../config/runtime/units.ts";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
-import { SHARD_LIMITS } from "../../../../edge/limits.ts";
+import { VERSION_CHECK_MILLIS } from "../../../../edge/segments/large-response.ts";
 import { SEGMENT_BYTES } from "../../../../edge/segments/segments.ts";
 import { bodyOf, bytesOf, LargeOrigin, taken, untilDone } from "../../../fixtures/large-origin.ts";
 import { CONFIG, ShardWorld, statusOf } from "../../../fixtures/shard-world.ts";
@@ -267,7 +267,7 @@ describe("an object that changes", () => {
 
   test.each([
     ["delays a player not at all", { range: "bytes=0-" }, 0],
-    ["delays a download for a limited time", {}, SHARD_LIMITS.versionCheckMillis],
+    ["delays a download for a limited time", {}, VERSION_CHECK_MILLIS],
   ])("at a silent origin %s", async (_, fields, delay) => {
     const { origin, ask, world } = large();
     await ask("bytes=0-99");
@@ -382,7 +382,7 @@ describe("purges", () => {
     world.asked.length = 0;
     origin.version = 2;
     world.purge(URL_A);
-    await world.pass(Math.max(LIMITS.leaseMillis, SHARD_LIMITS.versionCheckMillis));
+    await world.pass(Math.max(LIMITS.leaseMillis, VERSION_CHECK_MILLIS));
     expect((await untilDone(world, origin, sent)).fields.get("etag")).toBe('"v2"');
   });
 
