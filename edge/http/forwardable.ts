@@ -44,19 +44,14 @@ export const isInternal = (name: string): boolean => name.startsWith(INTERNAL_PR
 export const withoutInternal = (fields: Fields): Fields => fields.only((name) => !isInternal(name));
 
 /** The `Via` value with Meridian appended (RFC 9110 section 7.6.3). */
-export const via = (existing: string | undefined): string => appended(existing, `1.1 ${PSEUDONYM}`);
+export const via = (existing: string | undefined): string =>
+  existing === undefined || existing.trim() === "" ? `1.1 ${PSEUDONYM}` : `${existing}, 1.1 ${PSEUDONYM}`;
 
 /** How often a request has already passed through Meridian, by its `CDN-Loop` (RFC 8586). */
 export function loopOf(cdnLoop: string | undefined): number {
   if (cdnLoop === undefined) return 0;
   return membersOf(cdnLoop).filter((member) => membersOf(member, ";")[0]?.toLowerCase() === PSEUDONYM).length;
 }
-
-/** The `CDN-Loop` value with Meridian appended; existing members stay unchanged, as RFC 8586 requires. */
-export const withLoop = (existing: string | undefined): string => appended(existing, PSEUDONYM);
-
-const appended = (existing: string | undefined, own: string): string =>
-  existing === undefined || existing.trim() === "" ? own : `${existing}, ${own}`;
 
 // Max-Forwards (RFC 9110 section 7.6.2). An intermediary answers an OPTIONS request itself if the value is 0, and
 // otherwise forwards it with one less. With other methods, and if it is not a number, the field is forwarded unchanged.

@@ -84,7 +84,7 @@ export function inspect(
   return {
     v: 1,
     trust: judge.trust(shardRequest),
-    drained: knowledge.drained,
+    drained: knowledge.isolate.drained,
     stored: stored.sort((a, b) => Number(b.matches) - Number(a.matches)),
     lookup: lookup ?? (stored.length > 0 ? "other-variant" : "absent"),
     wholeBy,

@@ -111,11 +111,11 @@ export class ShardVersions<Parts> {
   async for({ context }: TierRequest): Promise<VersionParts<Parts> | undefined> {
     const { knowledge, region } = this.#context;
     if (knowledge.leaseLeft === 0) await this.#consult(context.vector);
-    if (this.#adopted !== knowledge.versions && !(await this.takeOver())) return undefined;
+    if (this.#adopted !== knowledge.isolate.versions && !(await this.takeOver())) return undefined;
     const id = context.handledUnder?.version ?? COMPILED;
     const known = this.#made.get(id);
     if (known !== undefined && this.#inUse.has(id)) return known;
-    const present = await this.#config(versionIn(knowledge.versions, region));
+    const present = await this.#config(versionIn(knowledge.isolate.versions, region));
     if (!this.#inUse.has(id) && (present === undefined || !mayHold(present, region, context.url))) return undefined;
     const config = await this.#config(id);
     return config && this.#partsOf(id, config);
@@ -141,14 +141,14 @@ export class ShardVersions<Parts> {
   /** The version that the edge should use, if it is another one than that of its request. */
   newsFor({ handledUnder }: { readonly handledUnder?: HandledUnder }): VersionId | undefined {
     if (handledUnder === undefined) return undefined;
-    const version = versionIn(this.#context.knowledge.versions, handledUnder.region);
+    const version = versionIn(this.#context.knowledge.isolate.versions, handledUnder.region);
     return version === handledUnder.version ? undefined : version;
   }
 
   /** Takes over which versions are in use. False if this region's cannot be had now. */
   async takeOver(): Promise<boolean> {
     const { compiled, region, storage, clear, knowledge, now } = this.#context;
-    const { versions: active } = knowledge;
+    const { versions: active } = knowledge.isolate;
     if (this.#adopted === active) return true;
     const inUse = versionsInUse(active, compiled);
     const present = await this.#config(versionIn(active, region));
@@ -198,7 +198,7 @@ export class ShardVersions<Parts> {
    */
   async tell({ handledUnder }: VersionAsked): Promise<VersionTold | undefined> {
     await this.#consult({});
-    const version = versionIn(this.#context.knowledge.versions, handledUnder.region);
+    const version = versionIn(this.#context.knowledge.isolate.versions, handledUnder.region);
     if (version === handledUnder.version) return { v: 1, version };
     const whole = await this.#version(version);
     return whole === undefined && this.#context.knowledge.newsAge > LIMITS.leaseMillis

@@ -109,7 +109,7 @@ export class ShardCore {
   async handle(
     request: TierRequest,
     signal?: CancelSignal,
-    known: Pick<Knowledge, "changes"> = this.#ports.knowledge,
+    known: Pick<Knowledge["isolate"], "changes"> = this.#ports.knowledge.isolate,
   ): Promise<TierResponse | BehindResponse> {
     // The beginning of an upload is held while the request waits for a slot at the origin.
     const content = request.upload === undefined ? (request.content?.byteLength ?? 0) : LIMITS.uploadHeadBytes;

@@ -215,7 +215,7 @@ export class Shard extends NodeObject {
   async #leaseEdge(request: EdgeLeaseRequest): Promise<EdgeLeaseResponse> {
     const config = await this.#versions.configOf(request);
     const lease = config && (await this.#versions.any.core.leaseEdge(request, config));
-    const { drained } = this.#knowledge;
+    const { drained } = this.#knowledge.isolate;
     return {
       v: 1,
       lease,
@@ -234,7 +234,7 @@ export class Shard extends NodeObject {
 
   async #answer(request: Request): Promise<Response> {
     // Before anything is awaited: see `ShardRequest.changesAtArrival`.
-    const arrival = { changes: this.#knowledge.changes };
+    const arrival = { changes: this.#knowledge.isolate.changes };
     const read = await this.#read(request);
     if (read === undefined) return ofOtherRelease();
     const { tierRequest, core } = read;
@@ -254,7 +254,7 @@ export class Shard extends NodeObject {
       const { method, context } = tierRequest;
       const { requestId } = context;
       log("error", "a shard failed to answer", { requestId, shard: this.#name, method, fault: cause });
-      const { vector, drained } = this.#knowledge;
+      const { vector, drained } = this.#knowledge.isolate;
       const outcome = { kind: "failed", detail: FAILURES.crashed.code } as const;
       return toNodeResponse(releaseFailure(tierRequest, FAILURES.crashed, { outcome, vector, drained, timings: {} }));
     }
@@ -267,7 +267,7 @@ export class Shard extends NodeObject {
     if (route === undefined) return { v: 1, edges: await this.#forget(change) };
     const failure = await this.#versions.any.core.change(change, route, extent, owed);
     // A shard that only hands the change over has not asked its hub for news.
-    return { v: 1, failure, drained: owed === undefined ? this.#knowledge.drained : undefined };
+    return { v: 1, failure, drained: owed === undefined ? this.#knowledge.isolate.drained : undefined };
   }
 
   /** An earlier owner is asked for what it has at hand, so it gets little time. */

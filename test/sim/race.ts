@@ -303,7 +303,7 @@ class Tier {
       config: CONFIG,
       region,
       now,
-      newsSince: (vector) => this.knowledge.newsSince(vector),
+      newsSince: (vector) => this.knowledge.purges.newsSince(vector),
       isAlive: async () => true,
       request: (_to, request) => world.askShield(request),
       apply: (_to, news) => world.tellShield(news),

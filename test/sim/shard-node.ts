@@ -180,7 +180,7 @@ export class ShardNode {
     return this.#target(async ({ core, versions, knowledge }) => {
       const config = await versions.configOf(message);
       const lease = config && (await core.leaseEdge(message, config));
-      return copy({ v: 1, lease, drained: knowledge.drained, version: versions.newsFor(message) });
+      return copy({ v: 1, lease, drained: knowledge.isolate.drained, version: versions.newsFor(message) });
     });
   }
 
@@ -206,7 +206,7 @@ export class ShardNode {
     const { urls, site, groups, route, extent, owed } = copy(report);
     return this.#target(async ({ core, knowledge }) => {
       const failure = await core.change({ urls, site, groups }, route, extent, owed);
-      return copy({ v: 1, failure, drained: owed === undefined ? knowledge.drained : undefined });
+      return copy({ v: 1, failure, drained: owed === undefined ? knowledge.isolate.drained : undefined });
     });
   }
 
@@ -337,13 +337,13 @@ export class Instance {
       },
       region,
       now,
-      newsSince: (vector) => this.knowledge.newsSince(vector),
+      newsSince: (vector) => this.knowledge.purges.newsSince(vector),
       isAlive: async () => true,
       request: (to, request, patience) => this.#askShield(to, request, patience),
       apply: (to, news) => this.#tell(to, news),
       origin: (request, route) => negotiation.ask(request, route),
     });
-    const ring = new OwnRing({ config, region, shard: index }, () => this.knowledge.ring);
+    const ring = new OwnRing({ config, region, shard: index }, () => this.knowledge.isolate.ring);
     const core = new ShardCore({
       predictor: this.#isolate.predictor,
       store,
@@ -404,7 +404,7 @@ export class Instance {
   }
 
   async handle(request: TierRequest): Promise<ShardAnswer> {
-    const known = { changes: this.knowledge.changes };
+    const known = { changes: this.knowledge.isolate.changes };
     const core = this.#around.version === undefined ? this.core : (await this.versions.for(request))?.parts.core;
     if (core === undefined) return undefined;
     const { releases, fetches } = this.#around;

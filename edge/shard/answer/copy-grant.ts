@@ -38,7 +38,7 @@ export function grantCopy(
   { request, leaseState, key, changesAtArrival }: ShardRequest,
   entry: Entry,
 ): CopyGrant | undefined {
-  const { changes, vector } = knowledge;
+  const { changes, vector } = knowledge.isolate;
   if (!isFromEdge(request.context) || leaseState.kind !== "leased" || changes === undefined) return undefined;
   if (!fitsEdge(entry) || !permits.permit(entry, now())) return undefined;
   // The platform may have replaced this instance while the request waited. Changes since then have reached only its

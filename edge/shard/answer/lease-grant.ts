@@ -27,7 +27,7 @@ export function grantLease(
   { known }: LeaseAsked,
   arrivedAt: EpochMillis,
 ): LeaseGrant | undefined {
-  const { vector, changes } = knowledge;
+  const { vector, changes } = knowledge.isolate;
   const valid = changes && knowledge.send(undefined, ANY_LEASE);
   if (changes === undefined || valid === undefined) return undefined;
   // mutant: provisional-for-every-copy
@@ -40,7 +40,7 @@ export function grantLease(
     validFor: millis(Math.max(0, waited + valid)),
     longFor: knowledge.longLease,
     requires: { vector, changes: { hub: changes.hub, count: changes.count } },
-    purges: known !== undefined && coversAll(known.vector, vector) ? undefined : knowledge.digestUnder(config),
+    purges: known !== undefined && coversAll(known.vector, vector) ? undefined : knowledge.isolate.digestUnder(config),
     changes: known !== undefined && includesChanges(known.changes, changes) ? undefined : changes,
   };
 }

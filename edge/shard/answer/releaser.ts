@@ -108,7 +108,7 @@ export class Releaser {
     const below = lastOf(from?.answer.timings ?? {}, took);
     const own = millis(took - timeSpent(below));
     const timings: Timings = { ...below, [request.context.tier]: own };
-    const { vector, drained } = knowledge;
+    const { vector, drained } = knowledge.isolate;
     const validFor = this.#judge.validFor(arrivedAt, from?.until, route);
     const ring = others?.ring.weightsUnless(request.context.ring);
     return { outcome, vector, drained, ring, upstream: from?.answer.facts, timings, validFor };

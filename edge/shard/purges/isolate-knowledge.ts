@@ -67,6 +67,10 @@ export class IsolateKnowledge {
     this.#digestScopes = digestScopes;
   }
 
+  get vector(): Vector {
+    return this.purges.vector;
+  }
+
   /** How long the lease still lasts; 0 without one, and by a clock that was set back to before it was requested. */
   leaseLeft(now: EpochMillis): Millis {
     // mutant: lease-for-ever, with millis(this.leasedUntil === undefined ? 0 : 2_000)

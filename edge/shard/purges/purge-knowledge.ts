@@ -9,20 +9,11 @@
 import { LIMITS } from "../../../config/limits.ts";
 import { isOverloaded } from "../../../config/runtime/object-fault.ts";
 import { addMillis, between, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
-import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import type { Config, Route } from "../../../config/schema/schema.ts";
+import type { Route } from "../../../config/schema/schema.ts";
 import type { ActiveVersions } from "../../../config/version/version.ts";
-import type { RegionChanges } from "../../../control-plane/purge/changes.ts";
-import type { PurgeDigest } from "../../../control-plane/purge/digest.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { coversAll, EMPTY_VECTOR, join, type Vector } from "../../../control-plane/purge/vector.ts";
-import type {
-  ApplyRequest,
-  PurgeNews,
-  RegionRing,
-  SyncRequest,
-  SyncResponse,
-} from "../../../control-plane/purge/wire.ts";
+import type { ApplyRequest, SyncRequest, SyncResponse } from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import type { IsolateKnowledge } from "./isolate-knowledge.ts";
 
@@ -64,6 +55,8 @@ export type LeaseUse = Pick<Route, "whenCutOff"> | undefined;
 export const ANY_LEASE: LeaseUse = { whenCutOff: "serve" };
 
 export class Knowledge {
+  /** What the region's shards in this isolate know together. It may outlive this object. */
+  readonly isolate: IsolateKnowledge;
   #asking: Promise<void> | undefined;
   /** The question that waits until the hub has heard other hubs. */
   #pending: Promise<void> | undefined;
@@ -71,69 +64,42 @@ export class Knowledge {
   #wanted: Vector = EMPTY_VECTOR;
   readonly #ask: AskHub;
   readonly #now: () => EpochMillis;
-  readonly #isolate: IsolateKnowledge;
 
-  /** `isolate`: what the region's shards in this isolate know together. It may outlive this object. */
   constructor(ask: AskHub, now: () => EpochMillis, isolate: IsolateKnowledge) {
     this.#ask = ask;
     this.#now = now;
-    this.#isolate = isolate;
+    this.isolate = isolate;
   }
 
   get purges(): PurgeSet {
-    return this.#isolate.purges;
+    return this.isolate.purges;
   }
 
   get vector(): Vector {
     return this.purges.vector;
   }
 
-  /** Regions that take no clients, by the hub's last answer. */
-  get drained(): readonly RegionId[] {
-    return this.#isolate.drained;
-  }
-
-  /** How the region's hub last described its ring; undefined if it has not yet. */
-  get ring(): RegionRing | undefined {
-    return this.#isolate.ring;
-  }
-
-  /** Which version of the configuration each region uses; the same object until that changes. */
-  get versions(): ActiveVersions {
-    return this.#isolate.versions;
-  }
-
   /** Until the hub answers for the first time, the versions that a shard has stored count. */
   async recallVersions(stored: () => Promise<ActiveVersions | undefined>): Promise<void> {
-    const versions = this.#isolate.knowsVersions ? undefined : await stored();
-    if (versions !== undefined && !this.#isolate.knowsVersions) this.#isolate.useVersions(versions);
-  }
-
-  /** The changes by unsafe methods that edges must know; undefined if the hub has not said. */
-  get changes(): RegionChanges | undefined {
-    return this.#isolate.changes;
-  }
-
-  /** The purges as edges get them that use this configuration. */
-  digestUnder(config: Config): PurgeDigest {
-    return this.#isolate.digestUnder(config);
+    const versions = this.isolate.knowsVersions ? undefined : await stored();
+    if (versions !== undefined && !this.isolate.knowsVersions) this.isolate.useVersions(versions);
   }
 
   /** How long the lease still lasts; 0 without one. */
   get leaseLeft(): Millis {
-    return this.#isolate.leaseLeft(this.#now());
+    return this.isolate.leaseLeft(this.#now());
   }
 
   /** The same for a route, which may be able to use a provisional lease. */
   leaseLeftFor(route: LeaseUse): Millis {
     // mutant: provisional-for-every-route
     const mayUse = route?.whenCutOff === "serve";
-    return millis(Math.max(this.leaseLeft, mayUse ? this.#isolate.provisionalLeft(this.#now()) : 0));
+    return millis(Math.max(this.leaseLeft, mayUse ? this.isolate.provisionalLeft(this.#now()) : 0));
   }
 
   /** The length of a long lease that an edge may get now; undefined if it may get none. */
   get longLease(): Millis | undefined {
-    return this.#isolate.longLease(this.#now());
+    return this.isolate.longLease(this.#now());
   }
 
   /**
@@ -148,18 +114,18 @@ export class Knowledge {
     const left = leased > 0 ? leased : until === undefined ? undefined : between(now, until);
     if (left === undefined) return undefined;
     const valid = millis(Math.max(0, Math.min(left, SHARD_LIMITS.sentValidMillis)));
-    this.#isolate.sent(addMillis(now, valid));
+    this.isolate.sent(addMillis(now, valid));
     return valid;
   }
 
   /** How long tiers below may still release responses from before the latest purge. */
   get appliesIn(): Millis {
-    return this.#isolate.appliesIn(this.#now());
+    return this.isolate.appliesIn(this.#now());
   }
 
   /** How long ago the hub last answered. */
   get newsAge(): Millis {
-    const { newsAt } = this.#isolate;
+    const { newsAt } = this.isolate;
     return millis(newsAt === undefined ? Number.POSITIVE_INFINITY : this.#now() - newsAt);
   }
 
@@ -211,16 +177,11 @@ export class Knowledge {
   apply(news: ApplyRequest): "whole" | "gap" {
     // A hub that lacks events which are known here may not know the latest decision either.
     const isCurrent = coversAll(news.vector, this.vector);
-    const { gap } = this.#isolate.merge(news, this.#now());
-    if (news.changes !== undefined) this.#isolate.mergeChanges(news.changes);
-    if (news.drained !== undefined) this.#isolate.drained = news.drained;
-    if (news.versions !== undefined && isCurrent) this.#isolate.useVersions(news.versions);
+    const { gap } = this.isolate.merge(news, this.#now());
+    if (news.changes !== undefined) this.isolate.mergeChanges(news.changes);
+    if (news.drained !== undefined) this.isolate.drained = news.drained;
+    if (news.versions !== undefined && isCurrent) this.isolate.useVersions(news.versions);
     return gap ? "gap" : "whole";
-  }
-
-  /** The purges that a node at `vector` lacks. */
-  newsSince(vector: Vector): PurgeNews {
-    return this.purges.newsSince(vector);
   }
 
   /** All purges heard of, joined with those that a caller knows: the stamp of a fill that begins now. */
@@ -229,17 +190,17 @@ export class Knowledge {
   }
 
   #stateFor(route: LeaseUse): LeaseState {
-    return this.leaseLeftFor(route) > 0 ? { kind: "leased" } : { kind: "cut-off", since: this.#isolate.leasedUntil };
+    return this.leaseLeftFor(route) > 0 ? { kind: "leased" } : { kind: "cut-off", since: this.isolate.leasedUntil };
   }
 
   get #wasRefusedLately(): boolean {
-    const { refusedAt } = this.#isolate;
+    const { refusedAt } = this.isolate;
     return refusedAt !== undefined && this.#now() - refusedAt < LEASE_RETRY_MILLIS;
   }
 
   /** False by a clock that was set back to before the refusal. */
   get #isHubOverloaded(): boolean {
-    const { overloadedAt } = this.#isolate;
+    const { overloadedAt } = this.isolate;
     const since = overloadedAt === undefined ? Number.POSITIVE_INFINITY : this.#now() - overloadedAt;
     return since >= 0 && since < LEASE_RETRY_MILLIS;
   }
@@ -275,27 +236,26 @@ export class Knowledge {
     let lease: Millis | undefined;
     try {
       const news = await this.#ask(this.vector, want, when);
-      this.#isolate.describe(news, requestedAt, this.#now());
+      this.isolate.describe(news, requestedAt, this.#now());
       // With a gap, the answer was meant for a node that knew more: its purges are applied, but it gives no lease.
       if (this.apply(news) === "whole") {
-        this.#isolate.heard(requestedAt, this.#now());
+        this.isolate.heard(requestedAt, this.#now());
         if (news.pending !== undefined) return this.#takePending(news.pending, requestedAt);
         lease = news.leaseMillis;
-        if (lease && news.longLeaseMillis) this.#isolate.permitted(news.longLeaseMillis, addMillis(requestedAt, lease));
-        if (lease !== undefined && this.#isolate.isGapLost(heard, this.#now())) this.purges.giveUpGap(this.#now());
+        if (lease && news.longLeaseMillis) this.isolate.permitted(news.longLeaseMillis, addMillis(requestedAt, lease));
+        if (lease !== undefined && this.isolate.isGapLost(heard, this.#now())) this.purges.giveUpGap(this.#now());
       }
     } catch (cause) {
       // An unreachable hub is an expected state, not an error: then there is no lease, and the route decides.
-      if (isOverloaded(cause)) this.#isolate.overloadedAt = this.#now();
+      if (isOverloaded(cause)) this.isolate.overloadedAt = this.#now();
     }
-    if (lease === undefined) this.#isolate.refusedAt = this.#now();
-    else this.#isolate.granted(requestedAt, lease, this.#now());
+    if (lease === undefined) this.isolate.refusedAt = this.#now();
+    else this.isolate.granted(requestedAt, lease, this.#now());
   }
 
   /** The real lease is requested even under a provisional one: a route serves for a minute only after a real one. */
   #takePending({ provisionalMillis }: NonNullable<SyncResponse["pending"]>, requestedAt: EpochMillis): void {
-    if (provisionalMillis !== undefined)
-      this.#isolate.grantedProvisionally(requestedAt, provisionalMillis, this.#now());
+    if (provisionalMillis !== undefined) this.isolate.grantedProvisionally(requestedAt, provisionalMillis, this.#now());
     this.#pending ??= this.#askHub(undefined, {}).finally(() => {
       this.#pending = undefined;
     });

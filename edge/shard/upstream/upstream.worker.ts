@@ -95,7 +95,7 @@ export class UpstreamShell {
         config,
         region,
         now,
-        newsSince: (vector) => knowledge.newsSince(vector),
+        newsSince: (vector) => knowledge.purges.newsSince(vector),
         isAlive: ({ region, shard }, patience) => isAlive(nodesOf(env).shard(region, shard), after, patience),
         request: (to, request, patience) => this.#askShield(to, request, patience),
         apply: (to, news) => this.#sendPurges(to, news),

@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
-import { loopOf, via, withLoop, withoutHopByHop, withoutInternal } from "../../../edge/http/forwardable.ts";
+import { loopOf, via, withoutHopByHop, withoutInternal } from "../../../edge/http/forwardable.ts";
 import { fieldsOf } from "./exchange.ts";
 
 const namesAfter = (fields: Record<string, string | string[]>): string[] =>
@@ -78,11 +78,5 @@ describe("RFC 9110 section 7.6.3 and RFC 8586: our members", () => {
     ["meridian.example, notmeridian", 0],
   ])("CDN-Loop %j names us %d times", (value, expected) => {
     expect(loopOf(value)).toBe(expected);
-  });
-
-  it("each pass adds one", () => {
-    expect(withLoop(undefined)).toBe("meridian");
-    expect(loopOf(withLoop(withLoop("other; a=b")))).toBe(2);
-    expect(withLoop("other; a=b")).toBe("other; a=b, meridian");
   });
 });

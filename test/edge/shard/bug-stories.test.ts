@@ -31,7 +31,7 @@ class TwoTiers {
       config: shard.config,
       region: "weur",
       now: () => shard.now,
-      newsSince: (vector) => shard.knowledge.newsSince(vector),
+      newsSince: (vector) => shard.knowledge.purges.newsSince(vector),
       isAlive: async () => true,
       request: (_to, request) => this.#askShield(request),
       apply: async (_to, news) => (shield.knowledge.apply(news) === "whole" ? "applied" : "failed"),

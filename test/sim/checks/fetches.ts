@@ -78,7 +78,7 @@ export class FetchChecks {
     if (isLate) this.#alone.add(`${anyLanguage} ${requestId}`);
     // A shard drops what it has for a replaced version, flights included, when an edge comes with yet another one.
     const isReplaced =
-      handledUnder && handledUnder.version !== versionIn(instance.knowledge.versions, handledUnder.region);
+      handledUnder && handledUnder.version !== versionIn(instance.knowledge.isolate.versions, handledUnder.region);
     if (!isAlone && !isLate && !isReplaced) {
       for (const other of others) {
         if (other.isAlone || this.#isOutdated(instance, other.vector, fetch.object)) continue;
