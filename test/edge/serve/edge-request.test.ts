@@ -1,0 +1,56 @@
+// The arrows of the edge's state machine that lead past the regions or back to its start. The simulator covers the others.
+
+import { expect, test } from "vitest";
+import { Fields } from "../../../edge/http/fields.ts";
+import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
+import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
+import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
+
+const NO_ORIGIN = {
+  kind: "failure",
+  status: 502,
+  code: "origin-unreachable",
+  detail: "",
+  proxyError: "connection_refused",
+} as const;
+
+/** A visitor asks an edge whose shards all decline, as during a deployment. */
+async function declined(route, more = {}) {
+  const { config, now } = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", ...route }] });
+  const asked = { shards: 0, origin: [] };
+  const ports = edgePorts(config, "weur", {
+    askShard: async () => {
+      asked.shards += 1;
+      return { kind: "other-release" };
+    },
+    askOrigin: async (request) => {
+      asked.origin.push(request);
+      return NO_ORIGIN;
+    },
+    readVersion: async () => config,
+    ...more,
+  });
+  const received = { method: "GET", url: "http://site.test/a", fields: Fields.from([["cookie", "basket=1"]]) };
+  return { served: await serveAt(new EdgeIsolate(() => now), ports, received), asked };
+}
+
+test("a request that no shard can handle yet goes to the origin whole", async () => {
+  const { asked } = await declined({});
+  const sent = asked.origin.map(({ context, fields }) => [context.passes, fields.get("cookie")]);
+  expect(sent).toEqual([[true, "basket=1"]]);
+});
+
+test("on a route with residency it fails instead", async () => {
+  const { served, asked } = await declined({ residency: ["weur"] });
+  expect([served, asked.origin]).toMatchObject([{ kind: "refused", status: 503 }, []]);
+});
+
+test("a request begins again under each new version, but only four times", async () => {
+  let versions = 0;
+  const askVersion = async () => ({ v: 1, version: `version-${++versions}`, content: {} });
+  const { served, asked } = await declined({}, { askVersion });
+  expect([served, asked]).toEqual([
+    { kind: "refused", status: 503, code: "version-unsettled" },
+    { shards: 4, origin: [] },
+  ]);
+});
