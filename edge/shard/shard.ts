@@ -41,7 +41,6 @@ import { termsOfPost } from "./fill/store-post.ts";
 import { type Inspection, inspect } from "./inspect.ts";
 import { Judge } from "./judge.ts";
 import { trustOf } from "./purges/cut-off.ts";
-import type { Knowledge } from "./purges/purge-knowledge.ts";
 import { HotKeys } from "./request/hot-keys.ts";
 import { type ShardRequest, shardRequestOf, timeLeft, withBudget } from "./request/shard-request.ts";
 import { LargeObjects } from "./segments/large-objects.ts";
@@ -68,6 +67,8 @@ export interface ShardPorts
   readonly region?: RegionId;
   /** The other shards of the region; absent if there are none. */
   readonly others?: OtherShards;
+  /** Reads the shard's storage. That throws if the platform has replaced this instance. */
+  readonly touchStorage: () => void;
 }
 
 export class ShardCore {
@@ -104,32 +105,29 @@ export class ShardCore {
 
   /**
    * Answers a request, or reports that this shard knows fewer purges than the caller. After `signal` fires the response
-   * has no reader. `known`: what was known when the request reached this instance, if the caller has waited since.
+   * has no reader.
    */
-  async handle(
-    request: TierRequest,
-    signal?: CancelSignal,
-    known: Pick<Knowledge["isolate"], "changes"> = this.#ports.knowledge.isolate,
-  ): Promise<TierResponse | BehindResponse> {
+  async handle(request: TierRequest, signal?: CancelSignal): Promise<TierResponse | BehindResponse> {
     // The beginning of an upload is held while the request waits for a slot at the origin.
     const content = request.upload === undefined ? (request.content?.byteLength ?? 0) : LIMITS.uploadHeadBytes;
     const held = REQUEST_BYTES + content;
     this.#ports.hold(held);
     const arrivedAt = this.#ports.now();
     try {
-      const answer = await this.#handle(request, signal, known.changes);
-      return "status" in answer ? this.#withLease(request, answer, arrivedAt) : answer;
+      const answer = await this.#handle(request, signal);
+      if (!("status" in answer)) return answer;
+      // A copy and a share also answer clients who came after this request. The platform may have replaced this
+      // instance since then, and their changes have reached only its successor.
+      // mutant: granted-by-a-replaced-instance
+      if (answer.facts.copyable !== undefined || answer.facts.share !== undefined) this.#ports.touchStorage();
+      return this.#withLease(request, answer, arrivedAt);
     } finally {
       if (request.context.askedAs === "earlier-owner") this.#readAt = this.#ports.now();
       this.#ports.hold(-held);
     }
   }
 
-  async #handle(
-    request: TierRequest,
-    signal: CancelSignal | undefined,
-    changesAtArrival: ShardRequest["changesAtArrival"],
-  ): Promise<TierResponse | BehindResponse> {
+  async #handle(request: TierRequest, signal: CancelSignal | undefined): Promise<TierResponse | BehindResponse> {
     const { context } = request;
     const { config, knowledge, now, others } = this.#ports;
     const arrival = { request, arrivedAt: now() };
@@ -147,7 +145,7 @@ export class ShardCore {
     if (trustOf(leaseState, route, context.tier, now()) === "refuse") {
       return this.#releaser.failed(arrival, FAILURES.cutOff);
     }
-    const shardRequest = shardRequestOf(config, { ...arrival, route, leaseState, changesAtArrival });
+    const shardRequest = shardRequestOf(config, { ...arrival, route, leaseState });
     if (context.segment !== undefined) {
       const answer = await this.#large.answer(shardRequest, context.segment);
       return segmentResponse(answer, request, knowledge.purges, (outcome, upstream) =>

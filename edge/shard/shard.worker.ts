@@ -129,6 +129,7 @@ export class Shard extends NodeObject {
       connections: new Connections({ now, after, measure: () => this.#probe.measure() }),
       ask: (...asked) => this.#askOther(...asked),
       notify: (...to) => this.#notify(...to),
+      touchStorage: () => void ctx.storage.kv.get("any"),
     };
     this.#versions = new ShardVersions({
       compiled: config,
@@ -233,14 +234,12 @@ export class Shard extends NodeObject {
   }
 
   async #answer(request: Request): Promise<Response> {
-    // Before anything is awaited: see `ShardRequest.changesAtArrival`.
-    const arrival = { changes: this.#knowledge.isolate.changes };
     const read = await this.#read(request);
     if (read === undefined) return ofOtherRelease();
     const { tierRequest, core } = read;
     addSentAlong(this.#region, request.headers);
     try {
-      const answer = await core.handle(tierRequest, request.signal, arrival);
+      const answer = await core.handle(tierRequest, request.signal);
       this.#shelf?.answered();
       if (this.#knowledge.leaseLeft > 0) this.#recall.resume();
       this.#count();
@@ -382,6 +381,7 @@ interface CommonParts {
   readonly connections: Connections;
   readonly ask: OtherShards["ask"];
   readonly notify: RegionShards["notify"];
+  readonly touchStorage: () => void;
 }
 
 interface VersionHandler {
@@ -391,13 +391,14 @@ interface VersionHandler {
 
 /** The parts for a version. */
 function partsFor(common: CommonParts, config: Config, rules: VersionRules): VersionHandler {
-  const { env, region, ring, after, ask, notify, store, knowledge, permits, hold } = common;
+  const { env, region, ring, after, ask, notify, store, knowledge, permits, hold, touchStorage } = common;
   const upstream = new UpstreamShell(env, region, { ...common, ...rules, config, tally: shardTally(region) });
   const core = new ShardCore({
     store,
     knowledge,
     permits,
     hold,
+    touchStorage,
     config,
     ...rules,
     predictor,

@@ -101,6 +101,7 @@ class LeaseRace implements Case {
       new IsolateKnowledge(this.#purges),
     );
     this.#shard = new ShardCore({
+      touchStorage: () => undefined,
       predictor: new Predictor(),
       config: CONFIG,
       store: new ShardStore("shard:enam:0", this.#entries, knowledge),

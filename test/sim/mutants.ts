@@ -993,10 +993,9 @@ export const MUTANTS: readonly Mutant[] = [
     family: "away-writes",
   },
   {
-    name: "stamp-at-release",
-    breaks:
-      "a replaced instance lets an edge copy a response as if it had survived a change that only its successor got",
-    change: { part: "value" },
+    name: "granted-by-a-replaced-instance",
+    breaks: "a replaced instance lets an edge copy or share a response from before a change that its successor got",
+    change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "replaced-shards",
   },

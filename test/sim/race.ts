@@ -310,6 +310,7 @@ class Tier {
       origin: (request) => world.askOrigin(this.name, request),
     });
     this.core = new ShardCore({
+      touchStorage: () => undefined,
       predictor: new Predictor(),
       config: CONFIG,
       store: new ShardStore(`shard:${region}:0`, this.#entries, this.knowledge),

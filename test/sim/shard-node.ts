@@ -241,6 +241,7 @@ export class Instance {
   readonly #around: ShardSurroundings;
   readonly #isolate: Isolate;
   readonly #recall: CopyRecall;
+  readonly #disk: Disk;
   /** How responses were answered that came from the owners of their keys. */
   readonly #forwarded = new WeakSet<ResponseFacts["answered"]>();
 
@@ -249,6 +250,7 @@ export class Instance {
     const config = around.config();
     this.#site = site;
     this.#around = around;
+    this.#disk = disk;
     this.life = new Life(region, `shard:${region}:${index}`);
     this.#clock = site.clockOf(this.life);
     const { now, after } = this.#clock;
@@ -346,6 +348,7 @@ export class Instance {
     const ring = new OwnRing({ config, region, shard: index }, () => this.knowledge.isolate.ring);
     const core = new ShardCore({
       predictor: this.#isolate.predictor,
+      touchStorage: () => void this.#disk.storage,
       store,
       permits,
       hold: this.memory.hold,
@@ -404,14 +407,13 @@ export class Instance {
   }
 
   async handle(request: TierRequest): Promise<ShardAnswer> {
-    const known = { changes: this.knowledge.isolate.changes };
     const core = this.#around.version === undefined ? this.core : (await this.versions.for(request))?.parts.core;
     if (core === undefined) return undefined;
     const { releases, fetches } = this.#around;
     const arrival = releases.arrived(this, request);
     const object = objectAt(new URL(request.context.url).pathname);
     const left = fetches.waits(this, object, request.context.requestId);
-    const answer = await core.handle(request, undefined, known);
+    const answer = await core.handle(request);
     left();
     if (this.knowledge.leaseLeft > 0) this.#recall.resume();
     if (this.shelf.isDue) this.shelf.write();

@@ -35,18 +35,14 @@ export const fitsEdge = (entry: Entry): boolean =>
 /** What the request's edge must know to keep a fresh entry; undefined if it may not. */
 export function grantCopy(
   { store, knowledge, permits, now }: CopyPorts,
-  { request, leaseState, key, changesAtArrival }: ShardRequest,
+  { request, leaseState, key }: ShardRequest,
   entry: Entry,
 ): CopyGrant | undefined {
   const { changes, vector } = knowledge.isolate;
   if (!isFromEdge(request.context) || leaseState.kind !== "leased" || changes === undefined) return undefined;
   if (!fitsEdge(entry) || !permits.permit(entry, now())) return undefined;
-  // The platform may have replaced this instance while the request waited. Changes since then have reached only its
-  // successor, although a lease has brought their numbers here. So the entry has survived only the earlier ones.
-  // mutant: stamp-at-release, with changes.count
-  const count = changesAtArrival?.hub === changes.hub ? changesAtArrival.count : 0;
   // No purge that is known here invalidates the entry, so the copy may carry all of them (stamp.ts).
-  const stamp = { vector: join(entry.seen, vector), changes: { hub: changes.hub, count } };
+  const stamp = { vector: join(entry.seen, vector), changes: { hub: changes.hub, count: changes.count } };
   return { vary: store.varyOf(key) ?? [], terms: entry.response.terms, id: idOf(entry), stamp };
 }
 

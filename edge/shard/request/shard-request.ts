@@ -2,7 +2,6 @@
 
 import { type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
-import type { ChangeCount } from "../../../control-plane/purge/changes.ts";
 import { Fields } from "../../http/fields.ts";
 import { insistenceOf } from "../../http/reuse.ts";
 import { type Policy, policyOf } from "../../http/terms.ts";
@@ -26,8 +25,6 @@ export interface ShardRequest extends CacheKey {
   readonly personal: boolean;
   readonly leaseState: LeaseState;
   readonly arrivedAt: EpochMillis;
-  /** The changes by unsafe methods that were known when the request reached this instance (answer/copy-grant.ts). */
-  readonly changesAtArrival?: ChangeCount | undefined;
 }
 
 /** How long the client of a request still waits at `now`; 0 if its time is up. */
@@ -47,7 +44,7 @@ export const withBudget = <Sent extends TierRequest>(request: Sent, budgetMillis
 
 export function shardRequestOf(
   config: Config,
-  arrived: Pick<ShardRequest, "request" | "route" | "leaseState" | "arrivedAt" | "changesAtArrival">,
+  arrived: Pick<ShardRequest, "request" | "route" | "leaseState" | "arrivedAt">,
 ): ShardRequest {
   const { request, route } = arrived;
   const policy = policyOf(route, config.maxRetentionSeconds);

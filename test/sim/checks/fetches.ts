@@ -16,6 +16,7 @@ import type { Scheduler } from "../scheduler.ts";
 import type { ObservedShard } from "./observed.ts";
 
 interface UnderWay {
+  readonly instance: Instance;
   readonly fetch: Fetch;
   readonly vector: Vector;
   /** The true time that its shard's clock showed when it began. A clock that is held back makes it look older. */
@@ -81,6 +82,8 @@ export class FetchChecks {
       handledUnder && handledUnder.version !== versionIn(instance.knowledge.isolate.versions, handledUnder.region);
     if (!isAlone && !isLate && !isReplaced) {
       for (const other of others) {
+        // A replaced instance and its successor know nothing of each other.
+        if (other.instance !== instance) continue;
         if (other.isAlone || this.#isOutdated(instance, other.vector, fetch.object)) continue;
         if (this.#isTooOld(instance, other)) continue;
         const changedAt = this.#changedAt.get(anyLanguage) ?? Number.NEGATIVE_INFINITY;
@@ -95,7 +98,7 @@ export class FetchChecks {
       () =>
         `${place}: fetch ${fetch.id} leaves for ${request.context.requestId} as ${fetch.sentAs}${isAlone ? " alone" : ""}, by ${JSON.stringify(request.vector)}`,
     );
-    const own: UnderWay = { fetch, vector: request.vector, datedAt: fetch.startedAt - instance.lag, isAlone };
+    const own: UnderWay = { instance, fetch, vector: request.vector, datedAt: fetch.startedAt - instance.lag, isAlone };
     others.add(own);
     return {
       landed: ({ fields }) => {
