@@ -1001,10 +1001,10 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "acts-under-any-version",
-    breaks: "an edge whose requests bypass the cache never learns that a version caches them, and reports no change",
+    breaks: "an edge whose requests bypass the cache never learns of another version",
     change: { part: "value", to: "false" },
     caughtWithin: 100,
-    family: "versions",
+    family: "first-after-version",
   },
   {
     name: "served-under-the-old-version",

@@ -1,6 +1,7 @@
 // A family in which the configuration changes while clients change objects: some objects bypass the cache under one
 // version and are stored under the next, and back. Shards, isolates and hubs restart meanwhile, and objects are purged.
 
+import { LIMITS } from "../../config/limits.ts";
 import type { Chance } from "./chance.ts";
 import type { Plan, Step } from "./plan.ts";
 import { asks, BEGINS, FAR, inOrder, NEAR, purges, regionOf } from "./steps.ts";
@@ -48,10 +49,12 @@ export function versionChanges(chance: Chance): Partial<Plan> {
 
 /**
  * The family `first-after-version`. No fault occurs, and edges keep no copies. Their first requests after a new version
- * learn of it from a shard, some with a response that the origin has made for their client alone.
+ * learn of it from a shard, some with a response that the origin has made for their client alone. If no
+ * request reaches a shard, the edge must ask for the version when it has held its own for long enough.
  */
 export function firstAfterVersion(chance: Chance): Partial<Plan> {
-  const replacedAt = BEGINS + 300;
+  const bypassesAll = chance.is(0.3);
+  const replacedAt = BEGINS + 300 + (bypassesAll ? LIMITS.versionHeldMillis : 0);
   const visits = Array.from({ length: 6 }, () => ({
     ...asks(replacedAt + chance.between(1, 1_500), chance.pick([NEAR, FAR])),
     object: chance.between(0, OBJECTS - 1),
@@ -61,6 +64,7 @@ export function firstAfterVersion(chance: Chance): Partial<Plan> {
     isCalm: true,
     answersAll: true,
     replacedAt,
+    bypassed: bypassesAll ? [0, 1, 2] : [],
     edgeCache: false,
     objects: ["tagged", "private", "private"],
     steps: inOrder([
