@@ -15,6 +15,8 @@ const untilAsked = (count: number): Promise<void> =>
 
 test("clients get what they wait for, each from its region, and the origin gets each page's request once more", async () => {
   site = await startSite();
+  // The joins of new hubs purge everything, and no request may share a flight from before that. So they come first.
+  expect(await site.purge({ tags: ["none"] })).toMatchObject({ state: "complete" });
   site.answersIn = "held";
   const visits = REGIONS.flatMap((region) =>
     ["/same", "/same", `/of-${region}`, `/also-of-${region}`].map(async (path) => [
