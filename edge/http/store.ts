@@ -25,7 +25,7 @@ import { isHeuristicallyCacheable, type Lifetime, lifetimeOf } from "./freshness
 import { hasTooManyTags } from "./tags.ts";
 import { type Selected, selectDirectives } from "./targeted.ts";
 import type { Policy, Terms } from "./terms.ts";
-import { hasValidator } from "./validate.ts";
+import { canBeConfirmed } from "./validate.ts";
 import { varyOf } from "./vary.ts";
 
 /** Why a response is not stored; these words also appear in `Cache-Status` details. */
@@ -188,7 +188,7 @@ function staleWindows(status: number, directives: Directives, lifetime: Lifetime
 
 /** Whether it could answer any later request: fresh, stale or revalidated. */
 function isUsable(response: StoreResponse, terms: Terms): boolean {
-  if (hasValidator(response.fields)) return true;
+  if (canBeConfirmed(response)) return true;
   if (terms.alwaysRevalidate) return false;
   const lasts = terms.freshFor + Math.max(terms.staleWhileRevalidateFor, terms.staleIfErrorFor);
   return lasts > between(response.bornAt, response.receivedAt);
@@ -205,16 +205,15 @@ function refuse(
 
 /**
  * An origin's error is shared with all waiting requests, so that each does not ask the failing origin again; never a
- * personal one.
+ * personal one. Origins send `no-store` or `no-cache` so that an error does not outlast its cause, and a shared error
+ * is not stored.
  */
 function isShareable(request: StoreRequest, response: StoreResponse, { directives }: Selected): boolean {
   return (
     isOriginError(response.status) &&
     (request.method === "GET" || request.method === "HEAD") &&
     !isPersonal(request) &&
-    !directives.noStore &&
     !directives.private &&
-    !directives.noCache &&
     !response.fields.has("set-cookie") &&
     !isEventStream(response.fields.get("content-type")) &&
     varyOf(response.fields).kind === "fields"

@@ -25,12 +25,19 @@ const OF_THE_BYTES: ReadonlySet<string> = new Set([
   "digest",
 ]);
 
-/** Whether a stored response can be revalidated instead of fetched again. */
-export const hasValidator = (fields: Fields): boolean =>
-  (fields.get("etag") ?? "") !== "" || parseHttpDate(fields.get("last-modified")) !== undefined;
+/** Servers evaluate conditions only where they would otherwise answer 2xx (RFC 9110 section 13.2.1). */
+const isSuccess = (status: number): boolean => status >= 200 && status < 300;
 
-/** The conditions with which the next tier can answer 304 (RFC 9111 section 4.3.1); undefined without a validator. */
-export function conditionsOf(stored: Pick<StoredResponse, "fields">): Fields | undefined {
+/**
+ * Whether a stored response can be revalidated instead of fetched again. Only a success can: a 304 to the validators of
+ * a 404 or a redirect would mean that the page exists now.
+ */
+export const canBeConfirmed = ({ status, fields }: Validated): boolean =>
+  isSuccess(status) && ((fields.get("etag") ?? "") !== "" || parseHttpDate(fields.get("last-modified")) !== undefined);
+
+/** The conditions with which the next tier can answer 304 (RFC 9111 section 4.3.1); undefined if there are none. */
+export function conditionsOf(stored: Validated): Fields | undefined {
+  if (!canBeConfirmed(stored)) return undefined;
   const conditions = new Fields();
   const tag = stored.fields.get("etag");
   if (tag !== undefined && tag !== "") conditions.append("if-none-match", tag);
@@ -38,7 +45,7 @@ export function conditionsOf(stored: Pick<StoredResponse, "fields">): Fields | u
   if (lastModified !== undefined && parseHttpDate(lastModified) !== undefined) {
     conditions.append("if-modified-since", lastModified);
   }
-  return conditions.has("if-none-match") || conditions.has("if-modified-since") ? conditions : undefined;
+  return conditions;
 }
 
 /**
@@ -50,7 +57,7 @@ export function evaluateConditions(
   request: Fields,
   stored: Validated,
 ): "proceed" | "not-modified" | "precondition-failed" {
-  if (stored.status < 200 || stored.status >= 300) return "proceed";
+  if (!isSuccess(stored.status)) return "proceed";
   const tag = stored.fields.get("etag");
   const ifMatch = request.get("if-match");
   if (ifMatch !== undefined) {

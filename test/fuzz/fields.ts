@@ -226,6 +226,7 @@ export const FIELDS: readonly Target[] = [
         headSays({ status: 200, fields: Fields.from([["etag", one]]) }, response);
       }
       const stored = {
+        status: 200,
         fields: Fields.from([
           ["etag", one],
           ["last-modified", other],

@@ -4,7 +4,6 @@
 
 import type { After } from "../../../config/runtime/timers.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
-import { KiB } from "../../../config/runtime/units.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
@@ -31,12 +30,10 @@ import type { ShardRequest } from "../request/shard-request.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
 import type { Predictor } from "../store/predictor.ts";
 import type { ShardStore } from "../store/shard-store.ts";
+import { readErrorBody } from "./error-body.ts";
 import type { FillResult, Flight } from "./flight.ts";
 import type { PartWanted } from "./part-wanted.ts";
 import { errorMadeFor, type SentFor, selection } from "./selection.ts";
-
-/** An origin's error page up to this size is handed to all who waited for it. */
-const SHARED_ERROR_BYTES = 64 * KiB;
 
 /** One fill: for which request, and which stored response it may confirm. */
 export interface Fill extends SentFor, CacheKey, Pick<ShardRequest, "whole" | "visitor"> {
@@ -86,8 +83,8 @@ export interface Fetched {
 }
 
 /**
- * Relays a response without storing it. An origin's error is shared with all waiting requests if it is small; anything
- * else belongs to one client.
+ * Relays a response without storing it. An origin's error is shared with all waiting requests, unless it is too large
+ * or too slow (error-body.ts); anything else belongs to one client.
  */
 export async function relay(
   ports: FillPorts,
@@ -109,7 +106,9 @@ export async function relay(
   if (hasUnlisted && withheld)
     return { kind: "relay", answer, seen, shared: false, reason: "vary-withheld", vary, withheld };
   if (fill.own !== undefined && !isShareable) return { kind: "relay", answer, seen, shared: false, reason, withheld };
-  if (!isShareable) return { kind: "relay", answer, seen, shared: false, reason };
+  // A fill that forwards everything is not anonymous, so `no-store` may protect what its client has sent.
+  const isOfClient = reason === "no-store" && fill.route.forward === "all";
+  if (!isShareable || isOfClient) return { kind: "relay", answer, seen, shared: false, reason };
   const shared = {
     kind: "relay",
     answer,
@@ -119,15 +118,10 @@ export async function relay(
     madeFor: errorMadeFor(fill, answer, vary),
   } as const;
   if (answer.body.kind !== "stream") return shared;
-  const { length } = answer.body;
-  if (length === undefined || length > SHARED_ERROR_BYTES)
-    return { kind: "relay", answer, seen, shared: false, reason };
-  const spool = new Spool("short", ports.hold);
-  await pump(ports.after, sourceOf(ports, fill, answer.body), spool, length);
-  const bytes = spool.whole ? spool.bytes() : undefined;
-  spool.release();
-  if (bytes === undefined) return { kind: "failed", failure: ORIGIN_FAILURES.errorBroken };
-  return { ...shared, answer: { ...answer, body: { kind: "bytes", bytes } } };
+  const body = await readErrorBody(sourceOf(ports, fill, answer.body), answer.body.length, ports);
+  if (body === "broken") return { kind: "failed", failure: ORIGIN_FAILURES.errorBroken };
+  if (body.kind === "stream") return { kind: "relay", answer: { ...answer, body }, seen, shared: false, reason };
+  return { ...shared, answer: { ...answer, body } };
 }
 
 /**

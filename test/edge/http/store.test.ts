@@ -330,8 +330,8 @@ describe("an error that is not stored may still be shared by waiting requests", 
     ["a failure that is personal", [{}, { status: 503, request: { cookie: "a" } }], false],
     ["a failure with a cookie", [{ "set-cookie": "a=b" }, { status: 503 }], false],
     ["a private failure", [{ "cache-control": "private" }, { status: 503 }], false],
-    ["a failure with no-store", [{ "cache-control": "no-store" }, { status: 503 }], false],
-    ["a failure with no-cache", [{ "cache-control": "no-cache" }, { status: 503 }], false],
+    ["a failure with no-store", [{ "cache-control": "no-store" }, { status: 503 }], true],
+    ["a failure with no-cache", [{ "cache-control": "no-cache" }, { status: 503 }], true],
     ["a failure by Vary: *", [{ vary: "*" }, { status: 503 }], false],
     ["an answer to POST", [{}, { status: 503, method: "POST" }], false],
     ["no failure", [{}, { status: 499 }], false],
@@ -427,4 +427,10 @@ describe("properties", () => {
       }),
     );
   });
+});
+
+test("a validator is a reason to store an expired response only if that is a success", () => {
+  const expired = { "cache-control": "max-age=0, must-revalidate", etag: '"a"' };
+  expect(decide(expired)).toMatchObject({ kind: "store" });
+  for (const status of [301, 404, 503]) expect(decide(expired, { status })).toMatchObject({ kind: "refuse" });
 });
