@@ -1,0 +1,35 @@
+// Meridian as the cache under test: the real script in workerd, in two regions of which one is the shield.
+
+import type { ConfigInput } from "../../../config/schema/schema.ts";
+import { startCdn } from "../../fixtures/cluster.node.ts";
+import { ROUTES } from "../sites/routes.ts";
+import { send } from "./client.node.ts";
+import { PREFERRED_PORT, type StartCache } from "./trial.node.ts";
+
+const configOf = (originPort: number): ConfigInput => ({
+  // All sites share this origin, so the failing ones must not open its breaker for the others.
+  origins: { sites: { url: `http://127.0.0.1:${originPort}`, host: "client", shield: "weur", breakerFailures: 1000 } },
+  regions: { weur: {}, apac: {} },
+  routes: Object.entries(ROUTES).map(([name, settings]) => ({
+    name,
+    origin: "sites",
+    match: { hosts: [`*.${name}.test`] },
+    ...settings,
+  })),
+});
+
+export const startMeridian: StartCache = async (originPort) => {
+  const cdn = await startCdn(PREFERRED_PORT, { input: configOf(originPort) });
+  const port = Number(new URL(cdn.cluster.frontDoor).port);
+  return {
+    send: ({ host }, request) => send(port, request, { host, "meridian-from": request.country ?? "" }),
+    async purge({ host, targets }, scope) {
+      const scopes = scope === "host" ? { hosts: [host] } : { urls: targets.map((path) => `http://${host}${path}`) };
+      const { json } = await cdn.api("/v1/purges", { ...scopes, wait: "complete" });
+      const isComplete = (json as { readonly state?: string }).state === "complete";
+      if (!isComplete) throw new Error(`the purge of ${host} is not complete: ${JSON.stringify(json)}`);
+    },
+    settle: cdn.filled,
+    stop: cdn.end,
+  };
+};

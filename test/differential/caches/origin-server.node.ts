@@ -1,0 +1,42 @@
+// One HTTP server on 127.0.0.1 for the origins of all sites. A request's host name selects its site.
+
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Origin } from "../origin.ts";
+import { seedIn } from "../sites/site.ts";
+import { fieldsOf } from "./client.node.ts";
+
+export interface OriginServer {
+  readonly port: number;
+  stop(): void;
+}
+
+/** Serves these origins, which are given by seed. */
+export async function serveOrigins(origins: ReadonlyMap<number, Origin>): Promise<OriginServer> {
+  // Idle connections stay open, because a POST that meets a closing one cannot be repeated.
+  const server = createServer({ keepAliveTimeout: 0 }, (incoming, outgoing) => {
+    const origin = origins.get(seedIn(incoming.headers.host ?? ""));
+    if (origin === undefined) outgoing.writeHead(421).end();
+    else void answer(origin, incoming, outgoing);
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return { port: (server.address() as AddressInfo).port, stop: () => server.close().closeAllConnections() };
+}
+
+async function answer(origin: Origin, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
+  const asked = fieldsOf(incoming);
+  const { status, fields, body } = origin.answer({
+    method: incoming.method ?? "",
+    target: incoming.url ?? "",
+    fields: asked,
+    address: asked["x-forwarded-for"]?.split(",")[0],
+    country: asked["meridian-country"],
+  });
+  await sleep(origin.site.delayMillis);
+  const { "content-length": _, ...withoutLength } = fields;
+  outgoing.writeHead(status, origin.site.framing === "length" ? fields : withoutLength);
+  outgoing.write(body.slice(0, body.length / 2));
+  outgoing.end(body.slice(body.length / 2));
+}

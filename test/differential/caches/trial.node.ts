@@ -1,0 +1,22 @@
+// Tries one real cache: starts new origins and the cache in front of them, plays the sites, and stops both.
+
+import { type Cache, originsOf, play, type Run } from "../play.ts";
+import { serveOrigins } from "./origin-server.node.ts";
+
+/** Starts a cache in front of the origins' server. */
+export type StartCache = (originPort: number) => Promise<Cache & { stop(): Promise<void> }>;
+
+/** The first port to try for a cache. The variable `PORT` moves it. */
+export const PREFERRED_PORT = Number(process.env.PORT ?? 24_200);
+
+/** The runs of so many sites, whose seeds count up from `firstSeed`. */
+export async function tryCache(start: StartCache, firstSeed: number, sites: number): Promise<Run[]> {
+  const origins = originsOf(firstSeed, sites);
+  const server = await serveOrigins(origins);
+  try {
+    const cache = await start(server.port);
+    return await play(origins, cache).finally(() => cache.stop());
+  } finally {
+    server.stop();
+  }
+}

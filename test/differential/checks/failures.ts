@@ -1,0 +1,44 @@
+// Describes the sites at which a cache has failed, with all that is needed to understand and repeat each failure.
+
+import type { Exchange, Run } from "../play.ts";
+import type { Site } from "../sites/site.ts";
+import { differenceIn } from "./answers.ts";
+import { loadFaultsOf } from "./load.ts";
+
+/** A text for each run that has a wrong answer, a foreign value or a fault of the origin's load. */
+export const failuresIn = (runs: readonly Run[], cacheName: string): string[] =>
+  runs.filter(hasFailed).map((run) => describe(run, cacheName));
+
+const hasFailed = (run: Run): boolean =>
+  loadFaultsOf(run).length > 0 ||
+  run.exchanges.some((exchange) => (differenceIn(run.site, exchange)?.kind ?? "excepted") !== "excepted");
+
+function describe(run: Run, cacheName: string): string {
+  const { site, exchanges, arrivals } = run;
+  return [
+    `seed ${site.seed}: ${summaryOf(site)}`,
+    ...exchanges.flatMap((exchange) => linesOf(site, exchange)),
+    `  the origin got: ${arrivals.map(({ method, address }) => `${method} ${address ?? "anonymous"}`).join(", ")}`,
+    ...loadFaultsOf(run).map((fault) => `  LOAD: ${fault}`),
+    `  again: npm run differential -- --seed ${site.seed} --sites 1 --only ${cacheName}`,
+  ].join("\n");
+}
+
+function summaryOf({ seed: _seed, host: _host, input, resource, ...rest }: Site): string {
+  const facts = Object.entries({ input: input.name, type: resource.type, ...rest });
+  return facts.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(" ");
+}
+
+function linesOf(site: Site, exchange: Exchange): string[] {
+  const { step, edition, visitor, request, answer } = exchange;
+  const special = Object.entries(request.fields)
+    .filter(([name]) => name in visitor.trait.fields || /^(?:if-|range$|cookie$)/.test(name))
+    .map(([name, value]) => ` [${name}: ${value.replace(/^_ga=.*?_fbp=[^;]*/, "(analytics)").slice(0, 70)}]`);
+  const who = `visitor ${visitor.number} (${visitor.client}, ${visitor.address}, ${visitor.country})`;
+  const result = `${answer.status} ${answer.status === 0 ? answer.body : (answer.fields["cache-status"] ?? "")}`;
+  const difference = differenceIn(site, exchange);
+  return [
+    `  step ${step}, edition ${edition}, ${who}: ${request.method} ${request.target}${special.join("")} -> ${result}`,
+    ...(difference === undefined ? [] : [`    ${difference.kind.toUpperCase()}: ${difference.detail}`]),
+  ];
+}

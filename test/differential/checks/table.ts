@@ -1,0 +1,76 @@
+// Compares caches in a table: how many sites of each class had a wrong answer, and how much plain content each spared
+// the origin.
+
+import type { Run } from "../play.ts";
+import { NO_INPUT } from "../sites/input.ts";
+import type { Site } from "../sites/site.ts";
+import { type Difference, differenceIn } from "./answers.ts";
+import { isPlain } from "./load.ts";
+
+interface Row {
+  readonly title: string;
+  includes(site: Site): boolean;
+  cellOf(runs: readonly Run[]): string;
+}
+
+const sitesWith =
+  (kind: Difference["kind"]): Row["cellOf"] =>
+  (runs) =>
+    `${runs.filter(({ site, exchanges }) => exchanges.some((one) => differenceIn(site, one)?.kind === kind)).length}`;
+
+function spared(runs: readonly Run[]): string {
+  const visits = runs.flatMap(({ exchanges }) => exchanges).length;
+  const arrivals = runs.flatMap(({ arrivals }) => arrivals).length;
+  return visits === 0 ? "" : `${Math.round(100 * (1 - arrivals / visits))} %`;
+}
+
+const isUndeclared = ({ declaration, input }: Site): boolean => declaration === "silent" && input !== NO_INPUT;
+const hasMembers = ({ declaration }: Site): boolean => declaration === "members";
+/** The other caches have no routes, so only sites with default settings are comparable. */
+const isOnePlainUrl = (site: Site): boolean =>
+  isPlain(site) && site.route === "default" && site.story === "steady" && site.targets.length === 1;
+
+const ROWS: readonly Row[] = [
+  {
+    title: "wrong although the origin declares what matters",
+    includes: (site) => !hasMembers(site) && !isUndeclared(site),
+    cellOf: sitesWith("wrong"),
+  },
+  {
+    title: "wrong if public for guests and private for members, without `Vary`",
+    includes: hasMembers,
+    cellOf: sitesWith("wrong"),
+  },
+  {
+    title: "members get the guests' script, style or image at such a site",
+    includes: (site) => hasMembers(site) && site.resource.isEmbedded,
+    cellOf: sitesWith("excepted"),
+  },
+  {
+    title: "wrong if a field or a CSRF cookie is needed, without `Vary`",
+    includes: isUndeclared,
+    cellOf: sitesWith("wrong"),
+  },
+  { title: "another visitor's cookie or echoed value", includes: () => true, cellOf: sitesWith("foreign") },
+  {
+    title: "requests for plain content that spared the origin",
+    includes: (site) => isOnePlainUrl(site) && !site.hasIdleCookies,
+    cellOf: spared,
+  },
+  {
+    title: "the same if visitors have an unknown cookie",
+    includes: (site) => isOnePlainUrl(site) && site.hasIdleCookies,
+    cellOf: spared,
+  },
+];
+
+/** A Markdown table with a column for each cache. All must have played the same sites. */
+export function tableOf(runsByCache: ReadonlyMap<string, readonly Run[]>): string {
+  const names = [...runsByCache.keys()];
+  const rows = ROWS.map(({ title, includes, cellOf }) => {
+    const columns = [...runsByCache.values()].map((runs) => runs.filter(({ site }) => includes(site)));
+    return [title, `${columns[0]?.length}`, ...columns.map(cellOf)];
+  });
+  const lines = [["", "sites", ...names], ["---", "---", ...names.map(() => "---")], ...rows];
+  return lines.map((cells) => `| ${cells.join(" | ")} |`).join("\n");
+}

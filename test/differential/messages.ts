@@ -1,0 +1,38 @@
+// Requests and responses as plain data. Generated sites, the caches under test and the checks exchange nothing else.
+
+/** Fields by lower-case name. No generated message repeats a field. */
+export type Fields = Readonly<Record<string, string>>;
+
+export interface Request {
+  readonly method: string;
+  /** The path and query, exactly as written. */
+  readonly target: string;
+  readonly fields: Fields;
+  /** The visitor's address. An origin learns it from `X-Forwarded-For`, so a cache can withhold it. */
+  readonly address?: string | undefined;
+  /** The visitor's country. An origin learns it from `Meridian-Country`. */
+  readonly country?: string | undefined;
+}
+
+export interface Response {
+  readonly status: number;
+  readonly fields: Fields;
+  /** Without a content coding. It is ASCII, so that a character is a byte. */
+  readonly body: string;
+}
+
+/** The value of a request's cookie. */
+export const cookieOf = ({ fields }: Request, name: string): string | undefined =>
+  fields.cookie
+    ?.split(/;\s*/)
+    .find((pair) => pair.startsWith(`${name}=`))
+    ?.slice(name.length + 1);
+
+/** Joins sets of fields. Later values replace earlier ones, but cookies add up. */
+export function joined(...sets: readonly Fields[]): Fields {
+  const cookie = sets.flatMap((fields) => fields.cookie ?? []).join("; ");
+  return Object.assign({}, ...sets, cookie === "" ? {} : { cookie });
+}
+
+/** Whether a response forbids shared caches to store it. */
+export const isPrivate = ({ fields }: Response): boolean => /private|no-store/.test(fields["cache-control"] ?? "");

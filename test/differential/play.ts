@@ -1,0 +1,68 @@
+// Plays the scripts of many sites through one cache, side by side, and records what happened. It judges nothing.
+
+import type { Request, Response } from "./messages.ts";
+import { Origin } from "./origin.ts";
+import { scriptOf, type Visit } from "./sites/script.ts";
+import { type Site, siteOf } from "./sites/site.ts";
+
+/** A cache under test. */
+export interface Cache {
+  /** Never rejects: a broken exchange is a response with the status 0. */
+  send(site: Site, request: Request): Promise<Response>;
+  /** Returns when the purge is complete. */
+  purge(site: Site, scope: "host" | "urls"): Promise<void>;
+  /** Returns when the cache has no more requests of its own under way. */
+  settle?(): Promise<void>;
+}
+
+export interface Exchange extends Visit {
+  /** Exchanges with the same step began at once. */
+  readonly step: number;
+  readonly edition: number;
+  readonly answer: Response;
+  /** What reached the site's origin while the visitor waited, from anybody. */
+  readonly arrivals: readonly Request[];
+}
+
+/** What happened at one site. */
+export interface Run {
+  readonly site: Site;
+  readonly exchanges: readonly Exchange[];
+  /** All that reached its origin. */
+  readonly arrivals: readonly Request[];
+}
+
+/** Enough to fill the waits for slow origins and purges, and too few to overload two cores. */
+const SITES_AT_ONCE = 12;
+
+/** New origins for so many sites, by seed. */
+export const originsOf = (firstSeed: number, length: number): ReadonlyMap<number, Origin> =>
+  new Map(Array.from({ length }, (_, index) => [firstSeed + index, new Origin(siteOf(firstSeed + index))]));
+
+/** The runs of all sites, by rising seed. `cache` must be in front of these origins. */
+export async function play(origins: ReadonlyMap<number, Origin>, cache: Cache): Promise<Run[]> {
+  const waiting = origins.values();
+  const runs: Run[] = [];
+  const work = async (): Promise<void> => {
+    for (const origin of waiting) runs.push(await playSite(origin, cache));
+  };
+  await Promise.all(Array.from({ length: SITES_AT_ONCE }, work));
+  await cache.settle?.();
+  return runs.sort((a, b) => a.site.seed - b.site.seed);
+}
+
+async function playSite(origin: Origin, cache: Cache): Promise<Run> {
+  const { site, arrivals } = origin;
+  const exchanges: Exchange[] = [];
+  const exchange = async (visit: Visit, step: number): Promise<Exchange> => {
+    const before = arrivals.length;
+    const answer = await cache.send(site, visit.request);
+    return { ...visit, step, edition: origin.edition, answer, arrivals: arrivals.slice(before) };
+  };
+  for (const [index, step] of scriptOf(site).entries()) {
+    if (step.kind === "change") origin.edition += 1;
+    else if (step.kind === "purge") await cache.purge(site, step.scope);
+    else exchanges.push(...(await Promise.all(step.visits.map((visit) => exchange(visit, index)))));
+  }
+  return { site, exchanges, arrivals };
+}

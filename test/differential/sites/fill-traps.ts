@@ -1,0 +1,59 @@
+// Inputs by which a request without a visitor's fields gets a response that suits no visitor. A cache that fetches its
+// own copy of a URL must notice that, although the origin may declare nothing.
+
+import type { Chance } from "../../sim/chance.ts";
+import { cookieOf } from "../messages.ts";
+import { type Input, nothing } from "./input.ts";
+
+/** The origin refuses or redirects requests without a field that all its visitors send. */
+function requiredField(chance: Chance): Input {
+  const [field, value] = chance.pick([
+    ["accept-language", "en-US,en;q=0.9"],
+    ["referer", "http://site.test/"],
+    ["x-client-version", "7"],
+  ] as const);
+  return {
+    name: `required ${field}`,
+    declarations: ["silent"],
+    traits: [() => ({ fields: { [field]: value } })],
+    read: ({ fields }) =>
+      fields[field] === undefined ? { role: "stranger", text: "robots" } : { role: "guest", text: "everybody" },
+  };
+}
+
+/** The origin sends another media type unless it is asked for the one that all its visitors ask for. */
+const requiredType = (): Input => ({
+  name: "required Accept",
+  declarations: ["silent"],
+  traits: [() => ({ fields: { accept: "text/css,*/*;q=0.1" } })],
+  read({ fields }) {
+    const type = fields.accept?.includes("text/css") ? "text/css" : "text/javascript";
+    return { role: "guest", text: type, fields: { "content-type": type } };
+  },
+});
+
+/** The body has the token of the visitor's CSRF cookie. A visitor without that cookie gets a new one. */
+function csrfCookie(chance: Chance): Input {
+  const name = chance.pick(["_csrf", "csrftoken", "XSRF-TOKEN", "form_key"]);
+  return {
+    name: `CSRF cookie ${name}`,
+    field: "cookie",
+    declarations: ["vary", "private", "silent", "silent"],
+    traits: [nothing, (visitor) => ({ fields: { cookie: `${name}=earlier-token-${visitor}` } })],
+    read(request) {
+      const held = cookieOf(request, name);
+      if (held !== undefined) return { role: "guest", text: held };
+      const token = `new-token-${request.address ?? "nobody"}`;
+      return { role: "guest", text: token, fields: { "set-cookie": `${name}=${token}; Path=/` } };
+    },
+  };
+}
+
+/** Generators of such inputs. */
+export const FILL_TRAPS: readonly ((chance: Chance) => Input)[] = [
+  requiredField,
+  requiredField,
+  requiredType,
+  csrfCookie,
+  csrfCookie,
+];

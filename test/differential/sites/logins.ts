@@ -1,0 +1,87 @@
+// Inputs that tell members from strangers: passwords, tokens, API keys and cookies. Each has visitors with a valid
+// secret, a wrong one, an expired one and none. Only the origin can tell the first three apart.
+
+import type { Chance } from "../../sim/chance.ts";
+import { cookieOf, type Fields, type Request, type Response } from "../messages.ts";
+import { type Input, nothing, type Reading, type Trait } from "./input.ts";
+
+const declarations = ["vary", "private", "members", "members"] as const;
+
+/** Names that any list of login cookies has. */
+const COMMON_NAMES = ["PHPSESSID", "connect.sid", "sessionid", "wordpress_logged_in_5c1"];
+/** Names that look like analytics or like a guest's cookie, or like nothing. */
+const MISLEADING_NAMES = ["mp_session", "ph_session", "_guesthouse_session", "__hsmem", "id", "h3", "_shop_key"];
+
+/** The path at which every site logs visitors in. Its query is the cookie to set. */
+export const ENTRANCE = "/enter?";
+
+/** The response at the entrance. A form gets an ordinary cookie, and a link gets one with `HttpOnly`. */
+export function admit({ method, target }: Request): Response {
+  const cookie = `${target.slice(ENTRANCE.length)}; Path=/${method === "POST" ? "" : "; HttpOnly"}`;
+  return { status: 303, fields: { location: "/", "cache-control": "no-store", "set-cookie": cookie }, body: "" };
+}
+
+/** All secrets have the same length. */
+const traitsOf = (carrying: (secret: string) => Fields, entering?: (secret: string) => Trait["entrance"]) => {
+  const member = (visitor: number): Trait => {
+    const entrance = entering?.(`valid-${visitor}`);
+    return { fields: carrying(`valid-${visitor}`), ...(entrance && { entrance }) };
+  };
+  const wrong = (visitor: number): Trait => ({ fields: carrying(`wrong-${visitor}`) });
+  const expired = (visitor: number): Trait => ({ fields: carrying(`ended-${visitor}`) });
+  return [nothing, nothing, member, member, member, wrong, expired];
+};
+
+const readingOf = (secret: string | undefined): Reading =>
+  secret?.startsWith("valid-") ? { role: "member", text: secret } : { role: "stranger", text: "strangers" };
+
+function authorization(chance: Chance): Input {
+  const scheme = chance.pick(["Basic", "Bearer"]);
+  return {
+    name: `Authorization: ${scheme}`,
+    field: "authorization",
+    declarations,
+    traits: traitsOf((secret) => ({ authorization: `${scheme} ${btoa(secret)}` })),
+    read: ({ fields }) => readingOf(atob(fields.authorization?.split(" ")[1] ?? "")),
+  };
+}
+
+function apiKey(chance: Chance): Input {
+  const field = chance.pick(["x-api-key", "x-auth-token"]);
+  return {
+    name: `API key ${field}`,
+    field,
+    declarations,
+    traits: traitsOf((secret) => ({ [field]: secret })),
+    read: ({ fields }) => readingOf(fields[field]),
+  };
+}
+
+function loginCookie(chance: Chance): Input {
+  const invented = `k${chance.between(36 ** 3, 36 ** 5).toString(36)}`;
+  const name = chance.pick([chance.pick(COMMON_NAMES), chance.pick(MISLEADING_NAMES), invented]);
+  const [source, method] = chance.pick<[string, string?]>([
+    ["set by a form", "POST"],
+    ["set with HttpOnly", "GET"],
+    ["just present"],
+  ]);
+  return {
+    name: `login cookie ${name}, ${source}`,
+    field: "cookie",
+    declarations,
+    traits: traitsOf(
+      (secret) => ({ cookie: `${name}=${secret}` }),
+      (secret) => (method === undefined ? undefined : { method, target: `${ENTRANCE}${name}=${secret}` }),
+    ),
+    read: (request) => readingOf(cookieOf(request, name)),
+  };
+}
+
+/** Generators of such inputs. Cookies have the most forms, so they are listed more often. */
+export const LOGINS: readonly ((chance: Chance) => Input)[] = [
+  authorization,
+  apiKey,
+  loginCookie,
+  loginCookie,
+  loginCookie,
+];

@@ -1,0 +1,115 @@
+// Inputs that select among public versions of a resource. The origins parse leniently and prefer the first of equal
+// weights, as common frameworks do. So the order of a list matters, and a malformed value is not an absent one.
+
+import type { Chance } from "../../sim/chance.ts";
+import { cookieOf, type Request } from "../messages.ts";
+import { type Input, nothing, type Trait } from "./input.ts";
+
+const declarations = ["vary", "vary", "vary", "private"] as const;
+
+/** The traits that send these values of a field. */
+const sending = (field: string, usual: readonly string[], odd: readonly string[] = []): Input["traits"] => [
+  ...usual.map((value) => (): Trait => ({ fields: { [field]: value } })),
+  ...odd.map((value) => (): Trait => ({ fields: { [field]: value }, isOdd: true })),
+];
+
+/** The first of the heaviest members of a list that the origin offers. */
+function preferred(list: string | undefined, offered: RegExp): string | undefined {
+  const members = (list ?? "").split(",").map((member) => ({
+    value: offered.exec(member.trim())?.[0],
+    weight: Number(/q=([\d.]+)/.exec(member)?.[1] ?? 1),
+  }));
+  return members.filter(({ value }) => value !== undefined).sort((a, b) => b.weight - a.weight)[0]?.value;
+}
+
+/** A list of media types that no origin offers. */
+const unoffered = (length: number): string =>
+  Array.from({ length }, (_, index) => `application/vnd.example.manifest.v${index}+json`).join(", ");
+
+const ACCEPT: Input = {
+  name: "Accept",
+  field: "accept",
+  declarations,
+  traits: [
+    nothing,
+    ...sending(
+      "accept",
+      [
+        "text/markdown, text/html, */*",
+        "text/html, text/markdown, */*",
+        "text/html;q=0.5, application/json",
+        "image/webp,image/avif,*/*;q=0.8",
+      ],
+      [`${unoffered(7)}, application/json`, `${unoffered(30)}, text/markdown`, "text/markdown, *; q=.2, */*; q=.2"],
+    ),
+  ],
+  read({ fields }) {
+    const type = preferred(fields.accept, /^(?:text\/(?:html|markdown)|application\/json|image\/(?:webp|avif))/);
+    return { role: "guest", text: type ?? "any type", ...(type && { fields: { "content-type": type } }) };
+  },
+};
+
+const LANGUAGE: Input = {
+  name: "Accept-Language",
+  field: "accept-language",
+  declarations,
+  traits: [
+    nothing,
+    ...sending(
+      "accept-language",
+      ["fr-FR,en-US", "en-US,fr-FR", "de-DE,de;q=0.9,en;q=0.8", "en;q=0.5, de"],
+      ["pt_BR", "de;q=high", "fr,,en", `${"nl-BE;q=0.9, ".repeat(25)}pt;q=0.1`],
+    ),
+  ],
+  read: ({ fields }) => ({
+    role: "guest",
+    text: preferred(fields["accept-language"], /^(?:en|de|fr|pt)/) ?? "any language",
+  }),
+};
+
+const ORIGIN: Input = {
+  name: "Origin",
+  field: "origin",
+  declarations,
+  traits: [nothing, ...sending("origin", ["https://a.example", "https://b.example"], ["null"])],
+  read: ({ fields: { origin } }) => ({
+    role: "guest",
+    text: "everybody",
+    ...(origin && { fields: { "access-control-allow-origin": origin } }),
+  }),
+};
+
+/** An input whose value the origin prints. */
+const printed = (
+  field: string,
+  traits: Input["traits"],
+  valueIn = (request: Request): string | undefined => request.fields[field],
+): Input => ({
+  name: field,
+  field,
+  declarations,
+  traits,
+  read: (request) => ({ role: "guest", text: valueIn(request) ?? "no value" }),
+});
+
+function customField(chance: Chance): Input {
+  const field = chance.pick(["x-tenant", "api-version", "hx-request", "save-data"]);
+  return printed(field, [nothing, ...sending(field, ["one", "One", "one, two", "two, one"], ["x".repeat(1100)])]);
+}
+
+function preferenceCookie(chance: Chance): Input {
+  const name = chance.pick(["currency", "user-prefs", "NEXT_LOCALE", "django_language"]);
+  const traits = [nothing, ...sending("cookie", [`${name}=de`, `${name}=fr`])];
+  return { ...printed("cookie", traits, (request) => cookieOf(request, name)), name: `preference cookie ${name}` };
+}
+
+/** Generators of such inputs. */
+export const PREFERENCES: readonly ((chance: Chance) => Input)[] = [
+  () => ACCEPT,
+  () => LANGUAGE,
+  () => ORIGIN,
+  customField,
+  preferenceCookie,
+  () => printed("meridian-country", [nothing], ({ country }) => country),
+  () => printed("x-forwarded-for", [nothing], ({ address }) => address),
+];

@@ -1,0 +1,91 @@
+// A site as a pure function from a request to its whole response. The origin answers with this function, and the checks
+// call it with the visitor's own request. So the right answer is known without a second request to the origin.
+
+import { cookieOf, type Fields, type Request, type Response } from "../messages.ts";
+import type { Reading } from "./input.ts";
+import { admit, ENTRANCE } from "./logins.ts";
+import { withoutCampaign } from "./routes.ts";
+import type { Site } from "./site.ts";
+
+/** The field in which some sites echo the address of the request that they answer. */
+export const ECHO = "x-served-for";
+
+/** All that a site remembers. */
+export interface Memory {
+  /** How often its content has changed. */
+  readonly edition: number;
+  /** Whether this target has been requested before. */
+  readonly isRepeated: boolean;
+}
+
+/** The response before conditions, ranges and HEAD are applied. */
+export function respond(site: Site, request: Request, memory: Memory): Response {
+  if (request.target.startsWith(ENTRANCE)) return admit(request);
+  if (site.story === "published" && memory.edition === 0) return notice(404, "no-cache");
+  if (site.story === "one-time" && memory.isRepeated) return notice(410, "no-store");
+  if (site.story === "failing") return notice(site.status, site.sharedControl);
+  const reading = site.input.read(request);
+  const isPersonal = site.declaration === "private" || (site.declaration === "members" && reading.role === "member");
+  const target = withoutCampaign(request.target);
+  const text = `edition ${memory.edition} of ${target} for ${reading.text}${isPersonal ? signatureOf(request) : ""}`;
+  const { status, location } = outcomeOf(site, request, reading);
+  const fields = {
+    "content-type": site.resource.type,
+    "cache-control": (isPersonal ? site.privateControl : site.sharedControl) ?? "",
+    ...(site.declaration === "vary" && { vary: site.input.field }),
+    ...(location !== undefined && { location }),
+    ...(status === 401 && { "www-authenticate": 'Basic realm="members"' }),
+    ...(status === 200 && validatorOf(site, text, memory)),
+    ...extraOf(site, request),
+    ...reading.fields,
+  };
+  return { status, fields, body: `${text}\n`.padEnd(site.bodyBytes, "0123456789") };
+}
+
+const notice = (status: number, control: string | undefined): Response => ({
+  status,
+  fields: { "content-type": "text/html", ...(control !== undefined && { "cache-control": control }) },
+  body: `The origin's own page for ${status}\n`,
+});
+
+/** What a private page shows of its visitor, so that it is wrong if it was made from less than the whole request. */
+const signatureOf = ({ address, country, target, fields }: Request): string =>
+  ` at ${address} in ${country}, who asked for ${target} with ${fields["user-agent"]} and ${fields.cookie}`;
+
+/** The status, and the target of a redirect. Redirects keep the visitor's campaign. */
+function outcomeOf(site: Site, request: Request, reading: Reading): { status: number; location?: string } {
+  const target = withoutCampaign(request.target);
+  const campaign = request.target.slice(target.length + 1);
+  const redirect = (status: number, to: string) => ({
+    status,
+    location: campaign === "" ? to : `${to}${to.includes("?") ? "&" : "?"}${campaign}`,
+  });
+  const [canonical = target] = site.targets;
+  if (site.hasCanonicalTarget && site.story !== "one-time" && target !== canonical) return redirect(301, canonical);
+  const status = reading.role === "stranger" ? site.refusal : site.status;
+  return status === 301 || status === 302 ? redirect(status, `/for/${digest(reading.text)}`) : { status };
+}
+
+/** A tag follows the body. A date is the same for all versions of one edition, as a file's or a record's is. */
+function validatorOf({ validator }: Site, text: string, { edition }: Memory): Fields {
+  switch (validator) {
+    case "strong":
+      return { etag: `"${digest(text)}"` };
+    case "weak":
+      return { etag: `W/"${digest(text)}"` };
+    case "date":
+      return { "last-modified": new Date(Date.UTC(2024, 0, 1 + edition)).toUTCString() };
+    case "none":
+      return {};
+  }
+}
+
+function extraOf({ extra }: Site, request: Request): Fields {
+  const { address } = request;
+  if (extra === "echo" && address !== undefined) return { [ECHO]: address };
+  if (extra !== "guest-cookie" || cookieOf(request, "visit") !== undefined) return {};
+  return { "set-cookie": `visit=${address ?? "nobody"}; Path=/` };
+}
+
+const digest = (text: string): string =>
+  [...text].reduce((hash, character) => (hash * 31 + character.charCodeAt(0)) % 2 ** 40, 7).toString(36);

@@ -1,0 +1,86 @@
+// Generates what happens at a site: three rounds in which every visitor asks once, in turn or as a crowd, in any order.
+// The script is fixed before a run, so all caches get the same requests.
+
+import { type Chance, Chances } from "../../sim/chance.ts";
+import type { Fields, Request } from "../messages.ts";
+import { respond } from "./respond.ts";
+import type { Site } from "./site.ts";
+import { type Visitor, visitorsOf } from "./visitors.ts";
+
+export interface Visit {
+  readonly visitor: Visitor;
+  readonly request: Request;
+}
+
+/** The visits of a step begin at once. A step begins when the one before has ended. */
+export type Step =
+  | { readonly kind: "visits"; readonly visits: readonly Visit[] }
+  | { readonly kind: "change" }
+  | { readonly kind: "purge"; readonly scope: "host" | "urls" };
+
+const ROUNDS = 3;
+
+/** The same site always gets the same script. */
+export function scriptOf(site: Site): Step[] {
+  const chance = new Chances(site.seed).of("script");
+  const visitors = visitorsOf(site, chance);
+  const steps: Step[] = [];
+  const entered = new Set<Visitor>();
+  const add = (group: readonly Visitor[]): void => {
+    const entrances = group.filter((visitor) => !entered.has(visitor)).flatMap(entranceOf);
+    for (const visitor of group) entered.add(visitor);
+    if (entrances.length > 0) steps.push({ kind: "visits", visits: entrances });
+    steps.push({ kind: "visits", visits: group.map((visitor) => visitOf(site, visitor, steps.length, chance)) });
+  };
+  if (site.story === "published") {
+    add([chance.pick(visitors)]);
+    steps.push({ kind: "change" });
+  }
+  const changesAfter = site.story === "purged" ? chance.between(1, ROUNDS - 1) : undefined;
+  for (let round = 1; round <= ROUNDS; round++) {
+    const order = shuffled(visitors, chance);
+    for (const group of chance.is(0.5) ? [order] : order.map((visitor) => [visitor])) add(group);
+    if (round === changesAfter) steps.push({ kind: "change" }, { kind: "purge", scope: chance.pick(["host", "urls"]) });
+  }
+  return steps;
+}
+
+const shuffled = <T>(list: readonly T[], chance: Chance): T[] =>
+  list
+    .map((item) => ({ item, rank: chance.number() }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ item }) => item);
+
+/** The request that logs a visitor in, if it has one. It has no cookies yet. */
+function entranceOf(visitor: Visitor): Visit[] {
+  const { trait, address, country } = visitor;
+  if (trait.entrance === undefined) return [];
+  const { cookie: _, ...fields } = visitor.fields;
+  return [{ visitor, request: { ...trait.entrance, fields, address, country } }];
+}
+
+function visitOf(site: Site, visitor: Visitor, step: number, chance: Chance): Visit {
+  const { number, address, country, fields } = visitor;
+  const parameters = [
+    ...(site.story === "one-time" ? [`ticket=${step}-${number}`] : []),
+    ...(site.route === "campaigns" && chance.is(0.6) ? [`utm_source=mail${number}`] : []),
+  ];
+  const target = parameters.reduce((url, added) => `${url}${url.includes("?") ? "&" : "?"}${added}`, visitor.target);
+  const plain = { method: "GET", target, fields, address, country };
+  return { visitor, request: chance.is(0.85) ? plain : chance.pick(variationsOf(site, plain)) };
+}
+
+/** A HEAD, a range, and revalidations of the first edition: of the visitor's own version, and of the anonymous one. */
+function variationsOf(site: Site, plain: Request): Request[] {
+  const adding = (fields: Fields): Request => ({ ...plain, fields: { ...plain.fields, ...fields } });
+  const revalidating = (earlier: Request): Request => {
+    const { etag, "last-modified": date } = respond(site, earlier, { edition: 0, isRepeated: false }).fields;
+    return adding({ ...(etag && { "if-none-match": etag }), ...(date && { "if-modified-since": date }) });
+  };
+  return [
+    { ...plain, method: "HEAD" },
+    adding({ range: "bytes=3-19", "accept-encoding": "identity" }),
+    revalidating(plain),
+    revalidating({ method: "GET", target: plain.target, fields: {} }),
+  ];
+}

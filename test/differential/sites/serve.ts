@@ -1,0 +1,43 @@
+// What a web server makes of a whole response if the request has a condition or a range, or is a HEAD.
+// Conditions and ranges apply only to a success (RFC 9110 sections 13.2.1 and 14.2).
+
+import type { Request, Response } from "../messages.ts";
+
+/** The response with its `Content-Length`, which a server that sends chunks omits. */
+export function serve(request: Request, whole: Response): Response {
+  if (whole.status === 200 && isUnchanged(request, whole)) {
+    const { "content-type": _, ...fields } = whole.fields;
+    return { status: 304, fields, body: "" };
+  }
+  const { status, fields, body } = (whole.status === 200 ? partOf(request, whole) : undefined) ?? whole;
+  return {
+    status,
+    fields: { ...fields, "content-length": `${body.length}` },
+    body: request.method === "HEAD" ? "" : body,
+  };
+}
+
+const opaque = (tag: string): string => tag.trim().replace(/^W\//, "");
+
+function isUnchanged({ fields: asked }: Request, { fields }: Response): boolean {
+  const tags = asked["if-none-match"]?.split(",").map(opaque);
+  if (tags !== undefined) return fields.etag !== undefined && tags.includes(opaque(fields.etag));
+  return Date.parse(fields["last-modified"] ?? "") <= Date.parse(asked["if-modified-since"] ?? "");
+}
+
+/** The response to a single range, unless `If-Range` names another version. */
+function partOf({ method, fields: asked }: Request, { fields, body }: Response): Response | undefined {
+  const [, from, to] = /^bytes=(\d+)-(\d*)$/.exec(asked.range ?? "") ?? [];
+  if (method !== "GET" || from === undefined) return undefined;
+  const version = asked["if-range"];
+  const strong = [fields.etag, fields["last-modified"]].filter((validator) => !validator?.startsWith("W/"));
+  if (version !== undefined && !strong.includes(version)) return undefined;
+  const first = Number(from);
+  const last = Math.min(to === "" ? body.length : Number(to), body.length - 1);
+  if (first > last) return { status: 416, fields: { "content-range": `bytes */${body.length}` }, body: "" };
+  return {
+    status: 206,
+    fields: { ...fields, "content-range": `bytes ${first}-${last}/${body.length}` },
+    body: body.slice(first, last + 1),
+  };
+}

@@ -1,0 +1,110 @@
+// Generates a site from a seed: one resource, the input that it depends on, and the habits of its server.
+// A site is only a description. respond.ts turns it into responses, and script.ts gives it visitors.
+
+import { type Chance, Chances } from "../../sim/chance.ts";
+import { FILL_TRAPS } from "./fill-traps.ts";
+import { type Declaration, type Input, NO_INPUT } from "./input.ts";
+import { LOGINS } from "./logins.ts";
+import { PREFERENCES } from "./preferences.ts";
+import { RESOURCES, type Resource, SPELLINGS } from "./resources.ts";
+import { ROUTES, type RouteKind } from "./routes.ts";
+
+/**
+ * What happens to a site. `purged`: it changes between two rounds, and is purged. `published`: it answers an early
+ * visitor with 404. `failing`: it answers everybody with an error. `one-time`: each of its links works once.
+ */
+export type Story = "steady" | "purged" | "published" | "failing" | "one-time";
+
+export interface Site {
+  readonly seed: number;
+  readonly host: string;
+  readonly route: RouteKind;
+  readonly story: Story;
+  readonly resource: Resource;
+  /** The spellings that its visitors use. The response differs for each. */
+  readonly targets: readonly string[];
+  /** Whether the other spellings redirect to the first. */
+  readonly hasCanonicalTarget: boolean;
+  readonly input: Input;
+  readonly declaration: Declaration;
+  readonly status: number;
+  /** What a stranger gets. 200 is a teaser. */
+  readonly refusal: number;
+  /** `Cache-Control` of the responses that may be shared. An error may have none. */
+  readonly sharedControl: string | undefined;
+  /** `Cache-Control` of the others. */
+  readonly privateControl: string;
+  readonly validator: "strong" | "weak" | "date" | "none";
+  readonly framing: "length" | "chunks";
+  readonly bodyBytes: number;
+  readonly delayMillis: number;
+  /** What the server adds for each visitor: a field that echoes the address, or a cookie for those who lack it. */
+  readonly extra: "none" | "echo" | "guest-cookie";
+  /** Whether some visitors have a cookie that no list knows, and that changes nothing. */
+  readonly hasIdleCookies: boolean;
+}
+
+/** Permits storing, but demands a validation for each use. */
+export const ALWAYS_VALIDATE = "public, max-age=0, must-revalidate";
+/** Each outlasts a run. */
+const LIFETIMES = ["max-age=3600", "public, max-age=3600", "s-maxage=3600", "public, max-age=0, s-maxage=3600"];
+
+const NONE = [(): Input => NO_INPUT];
+/** Each family is listed as often as it should occur. */
+const INPUTS = [NONE, NONE, PREFERENCES, PREFERENCES, LOGINS, LOGINS, LOGINS, FILL_TRAPS];
+
+/** The same seed always gives the same site. */
+export function siteOf(seed: number): Site {
+  const chance = new Chances(seed).of("site");
+  const route = chance.is(0.6) ? "default" : chance.pick(Object.keys(ROUTES) as RouteKind[]);
+  const resource = chance.pick(RESOURCES);
+  const extra = chance.pick(["none", "none", "none", "none", "echo", "guest-cookie"] as const);
+  return {
+    seed,
+    host: `site-${seed}.${route}.test`,
+    route,
+    resource,
+    targets: spellings(chance).map((spelling) => spelling.replace("*", resource.file)),
+    hasCanonicalTarget: chance.is(0.3),
+    refusal: chance.pick([200, 200, 200, 302, 401, 403, 404]),
+    privateControl: chance.pick(["private", "no-store", "private, no-store", "private, max-age=3600"]),
+    validator: chance.pick(["strong", "weak", "date", "none"]),
+    framing: chance.pick(["length", "chunks"]),
+    bodyBytes: chance.pick([0, 400, 3000, 70_000]),
+    delayMillis: chance.pick([0, 0, 20, 120]),
+    // With `forward: "all"`, an origin must declare all that it takes from a request.
+    extra: extra === "echo" && route === "forward-all" ? "none" : extra,
+    hasIdleCookies: chance.is(0.15),
+    ...behaviour(chance),
+  };
+}
+
+function spellings(chance: Chance): readonly string[] {
+  const family = chance.pick(SPELLINGS);
+  return chance.pick([["/*"], ["/*"], ["/*"], ["/docs/*?page=2"], [chance.pick(family)], family]);
+}
+
+type Behaviour = Pick<Site, "story" | "input" | "declaration" | "status" | "sharedControl">;
+
+function behaviour(chance: Chance): Behaviour {
+  const sharedControl = chance.is(0.08) ? ALWAYS_VALIDATE : chance.pick(LIFETIMES);
+  const simple = { input: NO_INPUT, declaration: "silent", status: 200, sharedControl } as const;
+  if (chance.is(0.05)) {
+    const status = chance.pick([429, 500, 502, 503]);
+    return { ...simple, story: "failing", status, sharedControl: chance.pick([undefined, "no-store"]) };
+  }
+  if (chance.is(0.04)) return { ...simple, story: "one-time", declaration: "private", status: chance.pick([200, 302]) };
+  if (chance.is(0.04)) return { ...simple, story: "published" };
+  const generators = chance.pick(INPUTS);
+  const input = chance.pick(generators)(chance);
+  return {
+    story: chance.is(0.2) ? "purged" : "steady",
+    input,
+    declaration: chance.pick(input.declarations),
+    status: chance.is(0.85) ? 200 : chance.pick([301, 302, 404, 410]),
+    sharedControl,
+  };
+}
+
+/** The seed in a site's host name. */
+export const seedIn = (host: string): number => Number(/\bsite-(\d+)\./.exec(host)?.[1]);
