@@ -11,15 +11,24 @@ import { ownNames } from "./vary.ts";
 /** Fields that browsers, media players and monitoring scripts send to every site. */
 const USUAL =
   /^(?:sec-.*|accept(?:-language|-charset)?|user-agent|referer|origin|priority|purpose|dnt|save-data|upgrade-insecure-requests|x-playback-session-id|cmcd-.*|baggage|sentry-trace|x-posthog-.*)$/;
-/** `Authorization`, `X-Api-Key`, `X-Auth-Token` and the like. Anonymous visitors have tokens against forgery, too. */
+/**
+ * `Authorization`, `X-Api-Key`, `X-Auth-Token` and the like, but not `X-Author`. Anonymous visitors have tokens against
+ * forgery, too.
+ */
 const CREDENTIAL =
-  /^(?!.*[cx]srf).*(?:auth|token|secret|session|jwt|passw|credential|(?:api|access|app|application|client|consumer|functions|license|master|subscription|user)[-_]?key)/;
+  /^(?!.*[cx]srf).*(?:auth(?!or(?!i[sz]))|token|secret|session|jwt|passw|credential|(?:api|access|app|application|client|consumer|functions|license|master|subscription|user)[-_]?key)/;
+/**
+ * The last word of a name says what the value is. `npm-auth-type` and `X-Session-Duration` describe a login, and nobody
+ * can log in with them. After any other last word the field stays a credential, because that error only costs hits.
+ */
+const DESCRIPTION =
+  /[-_](?:type|kind|method|mode|scheme|version|count|length|duration|timeout|ttl|expires|expiry|enabled|required)$/;
 
 /** What a field says about its visitor. A `reserved` one does not reach the origin as it is. */
 export const kindOfField = memoized((name): "usual" | "reserved" | "credential" | "unusual" => {
   if (USUAL.test(name)) return "usual";
   if (name !== "authorization" && whyReserved(name) !== undefined) return "reserved";
-  return CREDENTIAL.test(name) ? "credential" : "unusual";
+  return CREDENTIAL.test(name) && !DESCRIPTION.test(name) ? "credential" : "unusual";
 });
 
 /** Whether a field, named in lower case, seems to say who its client is. */
