@@ -98,7 +98,7 @@ export const EDGE_LIMITS = {
    * layout in several hundred.
    */
   selectingCharacters: 1_024,
-  /** Characters of an `Accept` or `Accept-Language`; browsers send about 150. A longer one counts as absent. */
+  /** Characters of the field names that an edge remembers as selecting the variants of one URL. */
   preferenceCharacters: 256,
 
   // --- compression

@@ -25,6 +25,12 @@ export const BROWSER_ACCEPT: Readonly<Record<Destination, readonly [string, ...s
 /** The Accept-Language of a browser in American English. */
 export const BROWSER_LANGUAGE = "en-US,en;q=0.9";
 
+/**
+ * The User-Agent of shared fills. They are made for browsers, so origins must not take them for robots, which get pages
+ * without streaming, or a refusal. Detectors such as isbot suspect a single word, also alone in the parentheses.
+ */
+export const FILL_AGENT = "Mozilla/5.0 (compatible; Meridian)";
+
 /** The field lines of a browser without cookies that opens a URL. Explanations assume them by default. */
 export const NAVIGATION_LINES: readonly string[] = [
   "Accept-Encoding: gzip, deflate, br, zstd",

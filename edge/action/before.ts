@@ -6,6 +6,7 @@
 // many applications answer OPTIONS like GET.
 
 import { normalHost } from "../../config/runtime/spelling/normal-host.ts";
+import { withoutSignature } from "../../config/runtime/spelling/signed-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { type FieldLine, Fields } from "../http/fields.ts";
@@ -106,7 +107,7 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
   }
   if (actions.redirect !== undefined) {
     const secure = local ? "unknown" : scheme === "https" ? "yes" : "no";
-    const redirect = redirectOf(actions.redirect, { url: admitted.url, method, secure });
+    const redirect = redirectOf(actions.redirect, { url: admitted.url, written: admitted.written, method, secure });
     if (redirect !== undefined) {
       const { status, location } = redirect;
       return { kind: "answered", what: "redirect", status, fields: Fields.from([["location", location]]), said };
@@ -179,8 +180,10 @@ async function checkSigned(
   }
   for (const text of checked.texts) {
     const verdict = await verify(secret, text, checked.signature);
-    if (verdict === "right")
-      return { kind: "on", admitted: { ...admitted, url: taken.url }, fields: taken.fields, said };
+    if (verdict === "right") {
+      const written = admitted.written && withoutSignature(admitted.written);
+      return { kind: "on", admitted: { ...admitted, url: taken.url, written }, fields: taken.fields, said };
+    }
     if (verdict === "no-key") {
       const detail = "The secret that this URL's signature is checked with is not set.";
       return refuse(500, "signing-secret-missing", detail, said, {

@@ -53,22 +53,29 @@ function firstRule({ exact, prefixes, prefixLengths }: RedirectRules, path: stri
 /**
  * The redirect for `url` (normalised); undefined if there is none. `secure` is whether the client used TLS; it is
  * "unknown" in the local run, which only uses plain HTTP. If the scheme or host changes, methods other than GET and
- * HEAD get 308, because 301 does not preserve them.
+ * HEAD get 308, because 301 does not preserve them. What the redirect does not change stays as the client has
+ * `written` it (see `RequestContext`).
  */
 export function redirectOf(
   rules: RedirectRules,
-  request: { readonly url: string; readonly method: string; readonly secure: "yes" | "no" | "unknown" },
+  request: {
+    readonly url: string;
+    readonly written?: string | undefined;
+    readonly method: string;
+    readonly secure: "yes" | "no" | "unknown";
+  },
 ): Redirect | undefined {
   const { protocol, host, hostname, pathname, search } = new URL(request.url);
+  const written = request.written ?? pathname + search;
   const scheme = rules.https && request.secure === "no" ? "https:" : protocol;
   const site = rules.hosts?.from.has(hostname) ? rules.hosts.to : host;
   const rule = firstRule(rules, pathname);
   const target = rule && targetOf(rule, pathname);
   if (rule !== undefined && target !== undefined) {
     const base = target.startsWith("/") ? `${scheme}//${site}${target}` : target;
-    return { status: rule.status, location: rule.query === "keep" ? base + search : base };
+    return { status: rule.status, location: rule.query === "keep" ? base + written.replace(/^[^?]*/, "") : base };
   }
   if (scheme === protocol && site === host) return undefined;
   const status = request.method === "GET" || request.method === "HEAD" ? 301 : 308;
-  return { status, location: `${scheme}//${site}${pathname}${search}` };
+  return { status, location: `${scheme}//${site}${written}` };
 }

@@ -52,14 +52,16 @@ export function clientAcceptEncoding(field: string | undefined, original: string
 export const chosenCoding = (form: AcceptedForm): Coding | undefined =>
   CODINGS.find((coding) => form.split(", ").includes(coding));
 
-/** The weight of each named coding. If one is named twice, the last weight counts; an invalid weight counts as 1. */
+/**
+ * The weight of each named coding. If one is named twice, the last weight counts. An invalid weight counts as 0, because
+ * it may be meant as a refusal.
+ */
 function weightsOf(value: string): Map<string, number> {
   const weights = new Map<string, number>();
   for (const member of membersOf(value)) {
     const [name = "", ...parameters] = member.split(";").map((part) => part.trim().toLowerCase());
-    const weight = parameters.find((parameter) => parameter.startsWith("q="))?.slice(2);
-    const isWeight = weight !== undefined && /^(?:0(?:\.\d*)?|1(?:\.0*)?)$/.test(weight);
-    weights.set(name === "x-gzip" ? "gzip" : name, isWeight ? Number(weight) : 1);
+    const weight = parameters.find((parameter) => parameter.startsWith("q="))?.slice(2) ?? "1";
+    weights.set(name === "x-gzip" ? "gzip" : name, /^(?:0(?:\.\d*)?|1(?:\.0*)?)$/.test(weight) ? Number(weight) : 0);
   }
   return weights;
 }

@@ -5,7 +5,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import { hasControl } from "../../config/runtime/field-value.ts";
 import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
-import { normaliseUrl, partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normaliseUrl, partsOfUrl, targetOfUrl, writtenTarget } from "../../config/runtime/spelling/normal-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { KiB } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -15,7 +15,8 @@ import type { Fields } from "../http/fields.ts";
 import { loopOf } from "../http/forwardable.ts";
 import { locate } from "../route/geo/locate.ts";
 import type { Place } from "../route/geo/place.ts";
-import { chooseRoute } from "../route/protected-route.ts";
+import type { RouteSubject } from "../route/match-route.ts";
+import { allowsSpelling, chooseRoute } from "../route/protected-route.ts";
 import type { KeyedContent, RequestContext } from "../tier/wire.ts";
 import { type CfFacts, clientOf, type TrustedClient } from "./client.ts";
 import { meets } from "./conditions.ts";
@@ -40,7 +41,10 @@ export interface Admitted {
   readonly kind: "admitted";
   /** The configuration for everything that is done for this request. */
   readonly config: Config;
+  /** Normalised. */
   readonly url: string;
+  /** See `RequestContext`. */
+  readonly written?: string | undefined;
   readonly host: string;
   /** The host that the client asked for, if that is an alias of `host`. It may belong to another zone. */
   readonly alias?: string | undefined;
@@ -110,18 +114,17 @@ export interface Arrival {
 /** Admits a request, or refuses it: 400, 404, 405, 414, 431 or 508. */
 export function admit(arrival: Arrival): Admitted | RefusedRequest {
   const { fields, config, local } = arrival;
-  if (arrival.url.length > LIMITS.urlCharacters) {
-    return refused(414, "url-too-long", `URLs may have ${LIMITS.urlCharacters} characters.`);
-  }
+  if (arrival.url.length > LIMITS.urlCharacters) return URL_TOO_LONG;
   if (sizeOf(fields) > REQUEST_FIELD_BYTES) {
     const detail = `Fields may have ${REQUEST_FIELD_BYTES} bytes together.`;
     return refused(431, "fields-too-large", detail);
   }
   const normal = normaliseUrl(arrival.url);
   if (normal.kind === "invalid") return refused(400, "bad-url", normal.detail);
-  const written = fields.get("host");
+  const target = arrival.url === normal.url ? targetOfUrl(normal.url) : writtenTarget(arrival.url);
+  if (target.length > LIMITS.urlCharacters) return URL_TOO_LONG;
   // The platform builds the URL from this field without checking it: after a slash, a part of it would become the path.
-  if (written !== undefined && /[\s/?#@\\]/.test(written)) {
+  if (/[\s/?#@\\]/.test(fields.get("host") ?? "")) {
     return refused(400, "bad-host", "Host holds a host name, and a port if need be (RFC 9110 section 7.2).");
   }
   for (const [name, value] of fields) {
@@ -158,11 +161,14 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
   });
   if ("kind" in place) return refused(400, "bad-meridian-from", place.detail);
 
-  const choice = chooseRoute(
-    config.routes,
-    { host, path, method: arrival.method, meets: (when) => meets(when, { fields, country: place.country }) },
-    config.strictPaths ? "strict" : "as-written",
-  );
+  const subject: RouteSubject = {
+    host,
+    path,
+    method: arrival.method,
+    meets: (when) => meets(when, { fields, country: place.country }),
+  };
+  const paths = config.strictPaths ? "strict" : "as-written";
+  const choice = chooseRoute(config.routes, subject, paths);
   if (choice.kind === "none") {
     return refused(404, "no-route", `No route is configured for ${host}${path}.`);
   }
@@ -173,6 +179,10 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     return refused(400, "ambiguous-path", detail);
   }
   const { route } = choice;
+  const [spelt = path] = target.split("?", 1);
+  const isAllowed = spelt === path || allowsSpelling(config.routes, route, { ...subject, path: spelt }, paths);
+  const sent = isAllowed ? target : path + target.slice(spelt.length);
+  const written = sent === targetOfUrl(url) ? undefined : sent;
 
   const demand = fields.get("meridian-min-purge");
   const dot = demand === undefined ? undefined : parseDot(demand.trim());
@@ -182,7 +192,7 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
   const demanded = dot === undefined ? EMPTY_VECTOR : { [dot.hub]: dot.counter };
   const { handling, privateBy } = handlingOf(arrival, url, route);
   const alias = url === normal.url ? undefined : partsOfUrl(normal.url).host;
-  return { kind: "admitted", config, url, host, alias, route, client, place, demanded, handling, privateBy };
+  return { kind: "admitted", config, url, written, host, alias, route, client, place, demanded, handling, privateBy };
 }
 
 /** The size in HTTP/1.1. Non-ASCII characters take up to three times as many bytes. */
@@ -224,6 +234,8 @@ export const refused = (
   detail: string,
   proxyError = "http_request_error",
 ): RefusedRequest => ({ kind: "refused", status, code, detail, proxyError });
+
+const URL_TOO_LONG = refused(414, "url-too-long", `URLs may have ${LIMITS.urlCharacters} characters.`);
 
 /** A GET or HEAD with content. */
 export const CONTENT_OF_GET = refused(

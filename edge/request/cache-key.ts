@@ -6,15 +6,22 @@
 // them; `canonicalUrls` returns the spellings that entries have. **Decided**: the order of query parameters matters, in
 // the key and in the origin's request, as in other CDNs: origins sign queries as written, and Rack and PHP group
 // `a[][x]` by order. `key.queryOrder: "sort"` sorts both. A purge of a URL matches every order of its parameters.
+// Likewise, each spelling of a URL has its own key: an origin may redirect `%C3` to `%c3`, or sign `%2f`.
 
 import { shortHash } from "../../config/runtime/hash.ts";
-import { normaliseUrl, partsOfUrl, targetOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import {
+  normaliseUrl,
+  partsOfUrl,
+  spellQuery,
+  targetOfUrl,
+  withTarget,
+} from "../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import { SIGNATURE_PARAMETERS } from "../../config/runtime/spelling/signed-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";
 import { possibleRoutes } from "../route/protected-route.ts";
-import type { CacheKey } from "../tier/tier.ts";
+import type { CacheKey, UpstreamRequest } from "../tier/tier.ts";
 import type { KeyedContent, RequestContext } from "../tier/wire.ts";
 import type { Admitted } from "./admit.ts";
 import { isCachedByContent } from "./content.ts";
@@ -22,19 +29,20 @@ import { deviceOf } from "./device.ts";
 import { keyCookies, keyHeaders, localeCookies } from "./keyed-fields.ts";
 
 /**
- * The key of a request for `url` (from `normaliseUrl`) under `route`. `country` is the client's ISO 3166 code; it is
- * used only if the route's rules name it.
+ * The key of a request for `url` (from `normaliseUrl`) under `route`; for `written`, see `RequestContext`. `country` is
+ * the client's ISO 3166 code; it is used only if the route's rules name it.
  */
 export function cacheKey(
   input: {
     readonly url: string;
+    readonly written?: string | undefined;
     readonly fields: Fields;
     readonly country?: string | undefined;
     readonly content?: KeyedContent | undefined;
   },
   route: Route,
 ): CacheKey {
-  const url = keyedUrl(input.url, route);
+  const url = keyedUrl(withTarget(input.url, input.written), route);
   const parts = [
     ...keyHeaders(input.fields, route),
     ...keyCookies(input.fields, route),
@@ -45,28 +53,32 @@ export function cacheKey(
   ];
   const key = `${namespaceOf(route)} ${url}`;
   return {
-    // A normalised URL contains no space, and JSON separates the parts whatever they contain, so different keys never
+    // A URL contains no space, and JSON separates the parts whatever they contain, so different keys never
     // look alike.
     key: parts.length === 0 ? key : `${key} ${JSON.stringify(parts)}`,
-    url: purgeSpelling(url),
+    url: purgeSpelling(input.written === undefined ? url : keyedUrl(input.url, route)),
     forwardPath: targetOfUrl(url),
   };
 }
 
 /** The key of a request that an edge has admitted. */
 export const keyOfAdmitted = (
-  { url, place, content, route }: Pick<Admitted, "url" | "place" | "content" | "route">,
+  { url, written, place, content, route }: Pick<Admitted, "url" | "written" | "place" | "content" | "route">,
   fields: Fields,
-): CacheKey => cacheKey({ url, fields, country: place.country, content }, route);
+): CacheKey => cacheKey({ url, written, fields, country: place.country, content }, route);
 
 /** The key of a request between tiers. */
 export const keyOf = (
   {
     fields,
     context,
-  }: { readonly fields: Fields; readonly context: Pick<RequestContext, "url" | "client" | "content"> },
+  }: { readonly fields: Fields; readonly context: Pick<RequestContext, "url" | "written" | "client" | "content"> },
   route: Route,
-): CacheKey => cacheKey({ url: context.url, fields, country: context.client.country, content: context.content }, route);
+): CacheKey =>
+  cacheKey(
+    { url: context.url, written: context.written, fields, country: context.client.country, content: context.content },
+    route,
+  );
 
 /**
  * The URLs that the entries of a purged URL have. The purge's URL is absolute, or `//host/path` for both schemes. The
@@ -156,23 +168,30 @@ export function droppedParameters(url: string, route: Route): string[] {
   return parameters.filter((text) => text !== "" && !counts(parameterName(text)));
 }
 
-/**
- * Path and query for the origin of a route that forwards everything, from the normalised `url`: every parameter, in the
- * same order as in the key.
- */
-export function wholeTarget(url: string, route: Route): string {
-  const target = targetOfUrl(url);
-  const start = target.indexOf("?");
-  if (start < 0 || route.key.queryOrder === "keep") return target;
-  return withQuery(target.slice(0, start), target.slice(start + 1), route, () => true);
+/** Path and query of a request to the origin, before rewrites. Only a shared fill's differ from the client's. */
+export function originTarget(
+  { context, keyed, isOwn }: Pick<UpstreamRequest, "context" | "keyed" | "isOwn">,
+  route: Route,
+): string {
+  const target = context.written ?? targetOfUrl(context.url);
+  if (context.passes || (isOwn && context.fill === undefined)) return target;
+  return route.forward === "all" ? wholeTarget(target, route) : keyed.forwardPath;
 }
 
+/** Path and query for a fill of a route that forwards everything: every parameter, in the same order as in the key. */
+export function wholeTarget(target: string, route: Route): string {
+  const start = target.indexOf("?");
+  return start < 0 ? target : withQuery(target.slice(0, start), target.slice(start + 1), route, () => true);
+}
+
+/**
+ * A query that the route's rules do not change stays as it is. Any other loses its empty parameters, so that
+ * `?utm_source=a&` shares the response of the bare URL.
+ */
 function withQuery(before: string, query: string, route: Route, counts: (name: string) => boolean): string {
-  const parameters = query
-    .split("&")
-    .filter((text) => text !== "")
-    .map((text) => ({ name: parameterName(text), text }))
-    .filter((parameter) => counts(parameter.name));
+  const all = query.split("&").map((text) => ({ name: parameterName(text), text }));
+  if (route.key.queryOrder === "keep" && all.every(({ name }) => counts(name))) return `${before}?${query}`;
+  const parameters = all.filter(({ name, text }) => text !== "" && counts(name));
   if (parameters.length === 0) return before;
   // Parameters of one name keep their order.
   if (route.key.queryOrder === "sort") parameters.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
@@ -184,12 +203,12 @@ const SIGNATURE: ReadonlySet<string> = new Set(Object.values(SIGNATURE_PARAMETER
 /** The name as an origin decodes it, so that `utm%5Fsource` is the same parameter as `utm_source`. */
 function parameterName(text: string): string {
   const end = text.indexOf("=");
-  const written = (end < 0 ? text : text.slice(0, end)).replaceAll("+", " ");
+  const written = end < 0 ? text : text.slice(0, end);
   try {
-    return decodeURIComponent(written);
+    return decodeURIComponent(written.replaceAll("+", " "));
   } catch (problem) {
-    // The escapes are not valid UTF-8, so the name is used as written.
-    if (problem instanceof URIError) return written;
+    // The escapes are not valid UTF-8. All spellings must have one name, or a purge would look for another URL.
+    if (problem instanceof URIError) return spellQuery(written).replaceAll("+", " ");
     throw problem;
   }
 }

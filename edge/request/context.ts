@@ -16,6 +16,7 @@ export function contextOf(
     v: 1,
     tier: "shard",
     url: admitted.url,
+    written: admitted.written,
     route: admitted.route.name,
     passes: admitted.handling !== "lookup",
     content: admitted.content,

@@ -9,6 +9,7 @@
 // In both, the client's identity comes from trusted facts (client.ts), never from its own X-Forwarded-For or similar
 // fields. RFC 9110 section 7.6 (forwarding), RFC 7239 (Forwarded), RFC 8586 (CDN-Loop).
 
+import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
 import { isClaim } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { Fields } from "../http/fields.ts";
@@ -80,7 +81,7 @@ function keyFields(input: ForwardInput): Fields {
   fields.append("host", originHost);
   // A constant: some origins refuse requests without this field, and the client's own value would be an input that no
   // key contains.
-  fields.append("user-agent", "Meridian");
+  fields.append("user-agent", FILL_AGENT);
   const own = [...route.key.headers.map((name) => name.toLowerCase()), ...candidateNames(route)];
   const names = new Set([...own, ...selecting]);
   for (const name of names) {
@@ -114,7 +115,7 @@ function allFields(input: ForwardInput): Fields {
   }
   // The runtime opens the next connection's handshake when it sees this value; no other upgrade is forwarded.
   if (request.get("upgrade")?.trim().toLowerCase() === "websocket") fields.append("upgrade", "websocket");
-  // A storable response is stored under these normalised values, so the origin must receive them too.
+  // A storable response is stored under these values, so the origin must receive them too.
   for (const name of extent === undefined && route.mode === "cache" ? candidateNames(route) : []) {
     const value = selectingValue(request, name);
     if (value === undefined) fields.delete(name);

@@ -1,10 +1,10 @@
-// The request fields and cookies in a route's key, normalised. The key and the origin's request use the same values, so
-// that one determines the other. The key of a page also has its locale cookies (cookies.ts).
+// The request fields and cookies in a route's key. The key and the origin's request use the same values, so that
+// one determines the other. The key of a page also has its locale cookies (cookies.ts).
 
 import type { Route } from "../../config/schema/schema.ts";
 import { hasOwnCredential, isOwnCredential } from "../http/credentials.ts";
 import type { Fields } from "../http/fields.ts";
-import { normaliseSelecting, ownNames } from "../http/vary.ts";
+import { candidateNames, normaliseSelecting } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { cookiesIn, cookiesOf } from "./cookies.ts";
 import { namesFile } from "./static-files.ts";
@@ -16,8 +16,7 @@ import { namesFile } from "./static-files.ts";
  */
 export function selectingValue(fields: Fields, name: string): string | undefined {
   const value = fields.get(name);
-  if (name === "accept-encoding") return normaliseSelecting(name, value ?? "") || "identity";
-  return value === undefined ? undefined : normaliseSelecting(name, value);
+  return name === "accept-encoding" ? normaliseSelecting(name, value ?? "") || "identity" : value;
 }
 
 /** The values of the route's key fields, in the route's order; null if the request does not have them. */
@@ -78,8 +77,8 @@ export const wholeCookieField = (fields: Fields): string => fields.all("cookie")
  * part.
  */
 export const selectsByTooMuch = (fields: Fields, route: Route): boolean =>
-  [route.key.headers, ownNames(route)].some((names) =>
-    names.some((name) => isTooLong(fields.get(name.toLowerCase()))),
+  [route.key.headers, candidateNames(route)].some((names) =>
+    names.some((name) => isTooLong(selectingValue(fields, name.toLowerCase()))),
   ) || isTooLong(keyCookieField(fields, route));
 
 const isTooLong = (value: string | undefined): boolean => (value?.length ?? 0) > EDGE_LIMITS.selectingCharacters;

@@ -5,6 +5,7 @@
 // leads to. With `/static*` to `/assets/*`, `/static../vip` would become `/assets/../vip`, which is another route's
 // page, without that route's protection. Such a path is not rewritten.
 
+import { spellPart } from "../../config/runtime/spelling/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isBelow } from "../route/folded-path.ts";
 import { type PathRule, pathRule, targetOf } from "./path-pattern.ts";
@@ -12,8 +13,8 @@ import { type PathRule, pathRule, targetOf } from "./path-pattern.ts";
 const compiled = new WeakMap<Route, readonly PathRule[]>();
 
 /**
- * Path and query for the origin, from the client's in their normal spelling. The first matching rule applies; the query
- * stays unchanged.
+ * Path and query for the origin, from the client's in any spelling. The first rule that matches the normal form applies.
+ * The query stays unchanged. So does the text that `*` matches, if the path begins as the rule spells it.
  */
 export function originPath(route: Route, pathAndQuery: string): string {
   return rewriteOf(route, pathAndQuery)?.rewritten ?? pathAndQuery;
@@ -45,10 +46,11 @@ function rewriteOf(route: Route, pathAndQuery: string): { rule: PathRule; rewrit
   }
   const end = pathAndQuery.indexOf("?");
   const path = end < 0 ? pathAndQuery : pathAndQuery.slice(0, end);
+  const normal = spellPart(path);
   for (const rule of prepared) {
-    const target = targetOf(rule, path);
-    if (target !== undefined && staysInFolder(rule, target))
-      return { rule, rewritten: target + pathAndQuery.slice(path.length) };
+    const target = targetOf(rule, normal);
+    if (target === undefined || !staysInFolder(rule, target)) continue;
+    return { rule, rewritten: (targetOf(rule, path) ?? target) + pathAndQuery.slice(path.length) };
   }
   return undefined;
 }

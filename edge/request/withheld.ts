@@ -19,7 +19,7 @@ import { whyReserved } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isOwnCredential } from "../http/credentials.ts";
 import type { Fields } from "../http/fields.ts";
-import { candidateNames, normaliseSelecting, ownNames } from "../http/vary.ts";
+import { candidateNames, ownNames } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { clientFieldsOf } from "./client-fields.ts";
 
@@ -84,7 +84,7 @@ export function unlistedIn(route: Route, vary: readonly string[], request: Field
   const learned = new Set(learnable(route, vary));
   const isSent = (name: string) => kept.has(name) || (learned.has(name) && !isTooLong(request, name));
   const isUnlisted = (name: string) =>
-    selects(route, name) && !isCredential(route, name) && !isSent(name) && has(request, name);
+    selects(route, name) && !isCredential(route, name) && !isSent(name) && request.has(name);
   return vary.filter((name) => clientFieldsOf(route).includes(name) || isUnlisted(name));
 }
 
@@ -100,7 +100,7 @@ export function withheldFrom(
   if (route.forward === "all") return { learned: [], unlisted: [], constant: [] };
   const unlisted = unlistedIn(route, vary, request);
   const known = new Set([...sent, ...keptOf(route)]);
-  const learned = learnable(route, vary).filter((name) => !known.has(name) && has(request, name));
+  const learned = learnable(route, vary).filter((name) => !known.has(name) && request.has(name));
   const isConstant = vary.includes("user-agent") && request.has("user-agent") && !knowsAgent(route);
   return { learned, unlisted, constant: isConstant ? ["user-agent"] : [] };
 }
@@ -124,12 +124,7 @@ const knowsAgent = (route: Route): boolean =>
 const isCredential = (route: Route, name: string): boolean => name === "cookie" || isOwnCredential(route, name);
 
 const isTooLong = (request: Fields, name: string): boolean =>
-  (request.get(name)?.length ?? 0) > EDGE_LIMITS.selectingCharacters && has(request, name);
-
-function has(request: Fields, name: string): boolean {
-  const value = request.get(name);
-  return value !== undefined && normaliseSelecting(name, value) !== undefined;
-}
+  (request.get(name)?.length ?? 0) > EDGE_LIMITS.selectingCharacters;
 
 /** The request fields that select a URL's variants: those that its responses name, and all that its fills sent. */
 export function selectingNames(

@@ -71,6 +71,21 @@ export function chooseRoute(
 }
 
 /**
+ * Whether the origin of `route` may get a path in the client's spelling. An origin that routes without unescaping does
+ * not find `/%70ublic/a` in `/public/`, and may serve it from what another route protects, or what no route exposes.
+ */
+export function allowsSpelling(
+  routes: readonly Route[],
+  route: Route,
+  written: RouteSubject,
+  paths: "strict" | "as-written",
+): boolean {
+  const literal = chooseRoute(routes, written, paths);
+  if (literal.kind !== "route") return false;
+  return literal.route === route || (literal.route.origin === route.origin && !isProtected(literal.route));
+}
+
+/**
  * Lower case as an origin may compute it. The detour by capitals maps the dotless "\u0131" to "i"; the dot of "\u0130"
  * is removed.
  */

@@ -6,6 +6,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
+import { withTarget } from "../../config/runtime/spelling/normal-url.ts";
 import { listOf } from "../../config/runtime/structured.ts";
 import { bytes, millis } from "../../config/runtime/units.ts";
 import type { Chunks, Warmed, WarmQuery } from "../../config/runtime/warming.ts";
@@ -100,8 +101,7 @@ async function warmVariant(
     outcome,
     ...storageOf(outcome, answer.facts?.cacheStatus.at(-1)),
     ...(lacksLifetime(asked, answer, now()) && { stored: false, cause: "no-freshness" }),
-    redirect:
-      location !== undefined && URL.canParse(location, asked.url) ? new URL(location, asked.url).href : undefined,
+    redirect: location === undefined ? undefined : URL.parse(location, withTarget(asked.url, asked.written))?.href,
     originHosts: originHostsOf(asked),
     others: browserVariants(asked.route, answer.fields),
     bytes: bytes(length),

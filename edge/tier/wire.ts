@@ -57,6 +57,8 @@ export interface RequestContext {
   readonly tier: Tier;
   /** The client's URL, normalised; the request line's URL is the address of a node. */
   readonly url: string;
+  /** Its path and query as the client wrote them, if that differs. The origin and the cache key get these. */
+  readonly written?: string | undefined;
   readonly route: string;
   /** No cache takes part, because of the route, the method or the request's fields. */
   readonly passes: boolean;

@@ -3,9 +3,9 @@
 // breaker and retries belong to the clients (origin/origin.ts) that the caller passes, and failover is decided in
 // origin/failover.ts.
 
+import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
-import { targetOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { epochMillis, millis } from "../../config/runtime/units.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";
@@ -18,7 +18,7 @@ import { resendable } from "../../origin/resend.worker.ts";
 import { discard } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
 import { PSEUDONYM, via } from "../http/forwardable.ts";
-import { wholeTarget } from "../request/cache-key.ts";
+import { originTarget } from "../request/cache-key.ts";
 import { withoutPlatformCookies } from "../request/cookies.ts";
 import { forwardedFields } from "../request/forwarded.ts";
 import { originPath } from "../request/rewrite.ts";
@@ -123,7 +123,7 @@ function discardAnswer(answer: UpstreamResult): void {
 
 /** The fields of a check: as on a shared fill, nothing in it comes from a client. */
 export const CHECK_FIELDS = [
-  ["user-agent", "Meridian"],
+  ["user-agent", FILL_AGENT],
   ["cdn-loop", PSEUDONYM],
   ["via", via(undefined)],
 ] as const;
@@ -137,12 +137,7 @@ async function attempt(
   check?: OriginCheck,
 ): Promise<Tried<UpstreamResult>> {
   const { context } = request;
-  // Requests that bypass the cache keep the URL as the client wrote it.
-  const target = context.passes
-    ? targetOfUrl(context.url)
-    : route.forward === "all"
-      ? wholeTarget(context.url, route)
-      : request.keyed.forwardPath;
+  const target = originTarget(request, route);
   const method = context.content?.method ?? request.method;
   const named = { config, route, origin: config.origins[origin] as Origin, site: context.client, method, target };
   const sent = fieldsFor(request, route, config, new URL(named.origin.url).host);

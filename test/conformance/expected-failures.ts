@@ -56,6 +56,14 @@ export const EXPECTED_FAILURES: Readonly<Record<string, Expected>> = {
     "RFC 9111 section 4.1",
     "vary-normalise-lang-select",
   ),
+  ...because(
+    "the origin gets each value as the client wrote it: origins prefer the first of equal weights, compare case, and split lists without trimming",
+    "RFC 9110 section 12.5.4",
+    "vary-normalise-lang-case",
+    "vary-normalise-lang-order",
+    "vary-normalise-lang-space",
+    "vary-normalise-space",
+  ),
 
   // --- questions whose answer is no
   ...because(

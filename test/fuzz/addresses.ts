@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { LIMITS } from "../../config/limits.ts";
 import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
 import { hostNameOf, normalHost } from "../../config/runtime/spelling/normal-host.ts";
-import { normaliseUrl, targetOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { normaliseUrl, targetOfUrl, writtenTarget } from "../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import { SIGNATURE_PARAMETERS } from "../../config/runtime/spelling/signed-url.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
@@ -134,14 +134,17 @@ export const ADDRESSES: readonly Target[] = [
       ["cookie", `__proto__=${value}; a=b`],
       ["user-agent", value],
     ]);
-    const { key, url, forwardPath } = cacheKey({ url: normal.url, fields, country: "DE" }, route);
+    const written = writtenTarget(text);
+    const { key, url, forwardPath } = cacheKey({ url: normal.url, written, fields, country: "DE" }, route);
     const { origin } = new URL(normal.url);
-    const again = cacheKey({ url: `${origin}${forwardPath}`, fields, country: "DE" }, route);
+    const forwarded = normaliseUrl(`${origin}${forwardPath}`);
+    must(forwarded.kind === "url", "what is forwarded is no URL:", forwardPath);
+    const again = cacheKey({ url: forwarded.url, written: forwardPath, fields, country: "DE" }, route);
     mustEqual(again, { key, url, forwardPath }, "what is forwarded has another key:");
     must(url === purgeSpelling(url), "its URL is no purge spelling:", url);
     const origins = config.origins[route.origin];
     must(origins !== undefined, "its origin is not there");
-    for (const path of [forwardPath, wholeTarget(normal.url, route), targetOfUrl(normal.url)]) {
+    for (const path of [forwardPath, wholeTarget(written, route), written]) {
       must(resolveOrigin(origins, originPath(route, path), "global-fetch").kind === "target", "no origin takes:", path);
     }
     const target = purgeTarget(url, []);

@@ -133,8 +133,6 @@ export const FIELDS: readonly Target[] = [
     }
     for (const name of ["accept", "accept-language", "accept-encoding", "x-a", ...INHERITED]) {
       const once = normaliseSelecting(name, value);
-      // An invalid value counts as absent.
-      if (once === undefined) continue;
       must(normaliseSelecting(name, once) === once, "has yet another form:", name, value, once);
       must(!once.includes("\n") || value.includes("\n"), "breaks a line:", name, once);
     }

@@ -32,7 +32,7 @@ import { matchRoute } from "../../edge/route/match-route.ts";
 import { runCommand } from "../control-plane/tools/cli/run-command.ts";
 import { CONFIGURATIONS } from "./configurations.ts";
 import { anyValueOf, leaves, mutated, textOf } from "./inputs.ts";
-import { must, mustEqual, type Target, target } from "./target.ts";
+import { must, type Target, target } from "./target.ts";
 
 const configurations = fc.constantFrom(...CONFIGURATIONS);
 const scopeTexts = textOf(
@@ -197,7 +197,7 @@ export const MESSAGES_TARGETS: readonly Target[] = [
       if (read.kind === "problem") return;
       const { urls, sitemap } = read.prefetch;
       for (const url of [...urls, ...(sitemap === undefined ? [] : [sitemap])])
-        mustEqual(normaliseUrl(url), { kind: "url", url }, "is not spelt:");
+        must(normaliseUrl(url).kind === "url" && new URL(url).href === url, "cannot be requested as it is:", url);
     },
   ),
 

@@ -241,6 +241,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     tier: { edge: "", shard: "", shield: "" },
     url: text,
     route: text,
+    "written?": text,
     passes: "boolean",
     "content?": { method: { QUERY: "", POST: "" }, digest: text, length: "number" },
     "unkeyed?": text,

@@ -122,7 +122,6 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       characters(EDGE_LIMITS.selectingCharacters),
       "The request bypasses the cache.",
     ],
-    ["`Accept` or `Accept-Language`", characters(EDGE_LIMITS.preferenceCharacters), "The field counts as absent."],
     ["Ranges in `Range`", count(MOST_RANGES), "The field is ignored."],
     [
       "Pause of a client that does not read the body",

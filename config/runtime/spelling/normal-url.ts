@@ -1,15 +1,14 @@
-// Normalizes URLs: cache keys, purge scopes, routes and signatures all start from this form, so that a purge of a URL
-// finds the responses stored for it. It follows RFC 3986 sections 6.2.2 and 6.2.3: lower-case scheme and host, no
-// default port, no dot segments, upper-case percent escapes, unreserved characters unescaped, an empty path written
-// "/". Characters that RFC 3986 allows in no path and no query (`|`, `{`, `"`, `\`, non-ASCII) have one spelling, their
-// escape (sections 2.1, 2.4). It never reorders or drops query parameters (the route's key rules do), and is
-// idempotent. **Decided**: a bare "?" is dropped. No server gives `/a?` another meaning than `/a`, and every other
-// cache of the site would keep it twice. **Decided**: reserved characters and their escapes stay apart (section 2.2:
-// `/a%2Fb` is no `/a/b`), except "'" in a query: the platform's URL parser escapes it in every request that it sends,
-// so only the escape can reach an origin. **Decided**: "[" and "]", reserved but allowed in neither, are escaped in
-// paths and stay as written in queries: browsers and HTTP clients send `f[]=1` as it is, and origins sign queries as
-// they were written. **Decided**: a stray "%" stays, since old applications write `%u0041`. Purges fold all of these
-// (purge-spelling.ts).
+// Normalizes URLs: purge scopes, routes and signatures all start from this form, so that no spelling escapes a rule or a
+// purge. Origins may tell spellings apart, so they and the cache key get the client's own (`writtenTarget`). The normal
+// form follows RFC 3986 sections 6.2.2 and 6.2.3: lower-case scheme and host, no default port, no dot segments,
+// upper-case percent escapes, unreserved characters unescaped, an empty path written "/". Characters that RFC 3986
+// allows in no path and no query (`|`, `{`, `"`, `\`, non-ASCII) have one spelling, their escape (sections 2.1, 2.4). It
+// never reorders or drops query parameters (the route's key rules do), and is idempotent. **Decided**: a bare "?" is
+// dropped. **Decided**: reserved characters and their escapes stay apart (section 2.2: `/a%2Fb` is no `/a/b`), except
+// "'" in a query: the platform's URL parser escapes it in every request that it sends, so only the escape can reach an
+// origin. **Decided**: "[" and "]", reserved but allowed in neither, are escaped in paths and stay as written in
+// queries: browsers and HTTP clients send `f[]=1` as it is. **Decided**: a stray "%" stays, since old applications write
+// `%u0041`. Purges fold all of these (purge-spelling.ts).
 
 import { LIMITS } from "../../limits.ts";
 
@@ -62,6 +61,16 @@ function normalised(text: string): NormalUrl {
   return { kind: "url", url: spelt };
 }
 
+/**
+ * Path and query of a URL that `normaliseUrl` accepts, as close to the text as a Worker can send them. The platform's URL
+ * parser removes dot segments and escapes a few characters. It would also turn a backslash into a slash.
+ */
+export const writtenTarget = (text: string): string => targetOfUrl(new URL(text.replaceAll("\\", "%5C")).href);
+
+/** A normalised URL with another spelling of its path and query, if there is one. */
+export const withTarget = (url: string, target: string | undefined): string =>
+  target === undefined ? url : url.slice(0, pathStart(url)) + target;
+
 /** An escape with a small letter, or of an unreserved character. Rewriting all would be slow for many accents. */
 const ABNORMAL_ESCAPE = /%(?:[a-f]|[0-9A-F][a-f]|2[DE]|3[0-9]|[46][1-9A-F]|[57][0-9A]|5F|7E)/;
 
@@ -95,7 +104,8 @@ export const targetOfUrl = (url: string): string => url.slice(pathStart(url));
 export const spellPart = (text: string): string =>
   normalEscapes(text.replace(/[^A-Za-z0-9\-._~!$&'()*+,;=:@/?%]+/g, (run) => encodeURIComponent(run.toWellFormed())));
 
-const spellQuery = (text: string): string =>
+/** The same for a part of a query. */
+export const spellQuery = (text: string): string =>
   normalEscapes(text.replace(/[^A-Za-z0-9\-._~!$&'()*+,;=:@/?%[\]]+/g, encodeURIComponent));
 
 /** The end of the authority in `scheme://host/path?query` or `//host/path?query`. */

@@ -5,7 +5,7 @@ import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
 import { readShape } from "../../../config/runtime/read-shape.ts";
 import { withoutAlias } from "../../../config/runtime/spelling/host-aliases.ts";
-import { normaliseUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { normaliseUrl, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import type { Config } from "../../../config/schema/schema.ts";
@@ -71,7 +71,9 @@ export function readPrefetchBody(
     const normal = normaliseUrl(written);
     const fault = normal.kind === "invalid" ? normal.detail : whyNotServed(config, normal.url, mode);
     if (fault !== undefined) errors.push({ pointer, detail: fault });
-    return normal.kind === "invalid" ? "" : withoutAlias(config.aliases, normal.url);
+    return normal.kind === "invalid"
+      ? ""
+      : withTarget(withoutAlias(config.aliases, normal.url), writtenTarget(written));
   };
   for (const [index, url] of urls.entries()) known.add(read(url, `/urls/${index}`));
   const sitemapUrl = sitemap === undefined ? undefined : read(sitemap, "/sitemap");

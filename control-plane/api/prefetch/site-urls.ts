@@ -2,7 +2,7 @@
 // the site by its own host, or by a public one that this deployment does not serve, as in a local run. Every result has
 // the host that the caller asked for, so nothing that an origin writes can direct a prefetch to another site.
 
-import { normaliseUrl, pathStart } from "../../../config/runtime/spelling/normal-url.ts";
+import { normaliseUrl, pathStart, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
 import type { Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
 import type { PrefetchPorts } from "./ports.ts";
 
@@ -21,7 +21,7 @@ export type SiteUrl =
   | { readonly kind: "passed-over"; readonly url: string; readonly reason: "other-host" | "token" }
   | { readonly kind: "failed"; readonly url: string; readonly detail: string };
 
-/** The normalised URL that clients request for an absolute URL in a response, or why it is not requested. */
+/** The URL that clients request for an absolute URL in a response, in its spelling, or why it is not requested. */
 export function onSite(written: string, { url: source, otherNames }: WrittenIn, ports: PrefetchPorts): SiteUrl {
   const normal = normaliseUrl(written);
   if (normal.kind === "invalid") return { kind: "failed", url: written.slice(0, 200), detail: normal.detail };
@@ -33,7 +33,8 @@ export function onSite(written: string, { url: source, otherNames }: WrittenIn, 
   // An origin that is contacted without TLS writes `http:` even if clients use `https:`.
   const isExact = named.host === site.host && named.protocol === "https:";
   const url = isExact ? normal.url : site.origin + normal.url.slice(pathStart(normal.url));
-  return ports.mayRequest(url) ? { kind: "url", url } : { kind: "passed-over", url, reason: "token" };
+  if (!ports.mayRequest(url)) return { kind: "passed-over", url, reason: "token" };
+  return { kind: "url", url: withTarget(url, writtenTarget(written)) };
 }
 
 /** The site's public host, if all these URLs have one host that this deployment does not serve. */

@@ -8,7 +8,7 @@ import { askNode } from "../../../config/runtime/node/ask-node.worker.ts";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 import { nodesOf } from "../../../config/runtime/node/nodes.worker.ts";
 import { after, now } from "../../../config/runtime/node/timers.worker.ts";
-import { pathStart } from "../../../config/runtime/spelling/normal-url.ts";
+import { targetOfUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
 import { greatCircle } from "../../../config/runtime/world/distance.ts";
 import { parseIpAddress } from "../../../config/runtime/world/ip-address.ts";
@@ -90,7 +90,7 @@ export async function explain(
   }));
   const ownerIn = (region: RegionId) => ({ region, index: regions.rings.of(config, region).owner(key) });
   const isDirect = admitted.handling === "pass-at-edge" || admitted.handling === "pipe";
-  const path = admitted.url.slice(pathStart(admitted.url));
+  const path = admitted.written ?? targetOfUrl(admitted.url);
   const rewritten = originPath(route, path);
   const serving = { ...settled, requestId: newRequestId(), arrivedAt: now() };
   const stored = query.live === true ? await storedInRegions(env, serving, key, { shield, edgeAnswer }) : undefined;
@@ -148,7 +148,7 @@ async function act(ports: WorkerPorts, admitted: Admitted, { url, method, from }
   const arriving = { admitted: { ...admitted, client }, method, fields, askedUrl: url, local, now: now() };
   const before = await actBefore(actions, arriving, countingNobody(ports.actions()));
   if (before.kind !== "on") return { ...unchanged, edgeAnswer: edgeAnswer(before) };
-  return { ...unchanged, admitted: { ...admitted, url: before.admitted.url }, fields: before.fields };
+  return { ...unchanged, admitted: { ...before.admitted, client: admitted.client }, fields: before.fields };
 }
 
 function avoidedSince(region: RegionId): ExplainedRegion["avoided"] {

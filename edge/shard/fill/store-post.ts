@@ -3,7 +3,7 @@
 // anything its one sender put in, and only the origin vouches that it is for everyone. The POST itself is always
 // forwarded.
 
-import { normaliseUrl, partsOfUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { normaliseUrl, partsOfUrl, withTarget, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
 import type { Conditions } from "../../../config/schema/conditions.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import { hasExplicitLifetime } from "../../http/freshness.ts";
@@ -46,12 +46,16 @@ function isOfItsUrl(
   routes: readonly Route[],
 ): boolean {
   const reference = fields.get("content-location");
-  if (reference === undefined || !URL.canParse(reference, request.context.url)) return false;
-  const normal = normaliseUrl(new URL(reference, request.context.url).href.split("#", 1)[0] ?? "");
+  const posted = withTarget(request.context.url, request.context.written);
+  if (reference === undefined || !URL.canParse(reference, posted)) return false;
+  const [named = ""] = new URL(reference, posted).href.split("#", 1);
+  const normal = normaliseUrl(named);
   if (normal.kind === "invalid") return false;
   const { host, path } = partsOfUrl(normal.url);
   const meets = (when: Conditions) => when === route.match.when;
   if (matchRoute(routes, { host, path, method: "GET", meets }) !== route) return false;
   const { country } = request.context.client;
-  return cacheKey({ url: normal.url, fields: request.fields, country }, route).key === key;
+  return (
+    cacheKey({ url: normal.url, written: writtenTarget(named), fields: request.fields, country }, route).key === key
+  );
 }

@@ -2,7 +2,7 @@
 
 import { createHmac } from "node:crypto";
 import { describe, expect, test } from "vitest";
-import { normaliseUrl } from "../../../config/runtime/spelling/normal-url.ts";
+import { normaliseUrl, writtenTarget } from "../../../config/runtime/spelling/normal-url.ts";
 import { signatureParameters, signedUrlText } from "../../../config/runtime/spelling/signed-url.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { configSchema, type Route, routeSchema } from "../../../config/schema/schema.ts";
@@ -48,6 +48,7 @@ function world(actions: object) {
       kind: "admitted",
       config: configSchema.parse({ origins: {}, regions: { weur: {} }, routes: [route] }),
       url: normal.url,
+      written: writtenTarget(`https://h.example${path}`),
       host: "h.example",
       route,
       client: { address: "192.0.2.1", scheme: "https" },
@@ -187,6 +188,12 @@ describe("on a request", () => {
     "/ä?b=ü",
   ])("a link to %s may be signed as it is written", async (path) => {
     expect((await world({ signed: ALL.signed })({ path: signed(path) })).outcome).toBe("on");
+  });
+
+  test("the origin gets a link's spelling without its signature, however that is spelt", async () => {
+    const path = signed("/~a?b=%2F").replace("~a?b=%2F", "%7ea?b=%2f").replace("n-sig", "n%2dsig");
+    const { before } = await world({ signed: ALL.signed })({ path });
+    expect(before).toMatchObject({ admitted: { url: "https://h.example/~a?b=%2F", written: "/%7ea?b=%2f" } });
   });
 
   test.each([

@@ -40,7 +40,8 @@ describe("Accept-Encoding is reduced to six forms", () => {
     ["gzip;q=0.8, zstd;q=0.5", "gzip", "gzip"],
     ["identity, gzip;q=0.5", "", undefined],
     ["gzip;q=0.5, identity;q=0.5", "gzip", "gzip"],
-    ["br;q=high, gzip", "br, gzip", "br"],
+    ["br;q=high, gzip", "gzip", "gzip"],
+    ["gzip;q=.0", "", undefined],
     // A client that accepts no coding gets the stored one. A client that accepts only one coding gets it if it is
     // available.
     ["identity;q=0", "", undefined],

@@ -35,51 +35,19 @@ describe("RFC 9110 section 12.5.5: Vary", () => {
   });
 });
 
-describe("RFC 9110 section 12.4.2: weighted preferences are normalised", () => {
-  test.each<[string, string, string]>([
-    ["accept-language", "en, de", "de, en"],
-    ["accept-language", "eN,De", "de, en"],
-    ["accept-language", " en ,   de", "de, en"],
-    ["accept-language", "fr;q=0.5, de;q=1.0", "de, fr;q=0.5"],
-    ["accept-language", "de-CH;q=0.50,*;Q=0.1, de", "de, de-ch;q=0.5, *;q=0.1"],
-    ["accept-language", "en;q=0", "en;q=0"],
-    ["accept", "text/HTML, */*;q=0.8,image/webp", "image/webp, text/html, */*;q=0.8"],
-    ["accept", 'text/plain;Format="a, b;C", text/html', 'text/html, text/plain;format="a, b;C"'],
-    ["accept", "text/html;level=1;q=0.4, text/html;q=0.4", "text/html;q=0.4, text/html;level=1;q=0.4"],
-  ])("%s %j is %j", (name, value, expected) => {
-    expect(normaliseSelecting(name, value)).toBe(expected);
-  });
-
-  test.each<[string, string]>([
-    ["accept-language", "en;q=abc, de"],
-    ["accept-language", "en;q=1.5, de"],
-    ["accept-language", "en;q=0.5;x=1, de"],
-    ["accept-language", "e n, de"],
-    ["accept-language", '"evil"'],
-    ["accept-language", "../../etc"],
-    ["accept-language", "abcdefghi"],
-    ["accept-language", "text/html"],
-    ["accept", "<evil>"],
-    ["accept", "text"],
-    ["accept", "text/html;<script>"],
-    ["accept", "text/html;a=<script>"],
-    ["accept", 'text/html;a="\\"<"'],
-    ["accept", "text/html;a"],
-    ["accept", `text/html;a=${"x".repeat(256)}`],
-    ["accept-language", Array.from({ length: 100 }, () => "de").join()],
-  ])("%s %j is not in the grammar, or too long, and counts as absent", (name, value) => {
-    expect(normaliseSelecting(name, value)).toBeUndefined();
-    expect(variantKey([name], fieldsOf({ [name]: value }))).toBe(variantKey([name], fieldsOf({})));
-  });
-
-  test.each<[string, string]>([
-    ["accept", "*/*"],
-    ["accept", ""],
-    ["accept-language", "*"],
-    ["accept-language", "*;q=1.0"],
-  ])("%s %j says no more than an absent one", (name, value) => {
-    expect(normaliseSelecting(name, value)).toBeUndefined();
-  });
+test.each<[string, string, (string | undefined)[]]>([
+  ["order", "accept", ["text/markdown, text/html", "text/html, text/markdown"]],
+  ["order", "accept-language", ["fr-FR,en-US", "en-US,fr-FR"]],
+  ["case", "accept-language", ["pt-BR", "pt-br"]],
+  ["weights", "accept-language", ["de", "de;q=1", "de;q=1.0"]],
+  ["white space", "x-inertia-partial-data", ["users,teams", "users, teams", "users,,teams"]],
+  ["a wish for anything", "accept", ["*/*", "", undefined]],
+  ["a malformed value", "accept-language", ["pt_BR", "*; q=.2", undefined]],
+  ["a long value", "accept", [`text/html;a=${"x".repeat(300)}`, undefined]],
+])("an origin may answer by %s in %s, so each value is a variant and stays as it is", (_what, name, values) => {
+  const keys = values.map((value) => variantKey([name], fieldsOf(value === undefined ? {} : { [name]: value })));
+  expect(new Set(keys).size).toBe(values.length);
+  for (const value of values) if (value !== undefined) expect(normaliseSelecting(name, value)).toBe(value);
 });
 
 describe("RFC 9111 section 4.1: a variant's key", () => {
@@ -96,7 +64,6 @@ describe("RFC 9111 section 4.1: a variant's key", () => {
     ["both missing", {}, {}, true],
     ["a value under another name", { foo: "1" }, { bar: "1" }, false],
     ["several lines are a list", { foo: ["1", "2"] }, { foo: "1, 2" }, true],
-    ["whitespace in a list", { foo: "1,2" }, { foo: " 1, 2 " }, true],
     ["whitespace in a quoted string", { foo: '"1,2"' }, { foo: '"1, 2"' }, false],
     ["whitespace within a member", { foo: "1 2" }, { foo: "12" }, false],
   ])("%s", (_name, left, right, same) => {
@@ -156,22 +123,9 @@ describe("properties", () => {
     fc.assert(
       fc.property(name, value, (field, text) => {
         const once = normaliseSelecting(field, text);
-        if (once !== undefined) expect(normaliseSelecting(field, once)).toBe(once);
+        expect(normaliseSelecting(field, once)).toBe(once);
       }),
       { numRuns: 2000 },
-    );
-  });
-
-  it("unknown fields with equal keys differ only in whitespace and empty members", () => {
-    const bare = (text: string): string => text.replace(/[ \t,]+/g, "");
-    fc.assert(
-      fc.property(value, value, (left, right) => {
-        const same =
-          variantKey(["x-device"], fieldsOf({ "x-device": left })) ===
-          variantKey(["x-device"], fieldsOf({ "x-device": right }));
-        if (same) expect(bare(left)).toBe(bare(right));
-      }),
-      { numRuns: 1000 },
     );
   });
 

@@ -65,6 +65,17 @@ test.each([
   expect(arrive("GET", { [name]: value }, "/a", { config: selecting.config })).toBe(expected);
 });
 
+test("a route that forwards everything passes a request whose Accept is too long to select by", () => {
+  const forwarding = validate({
+    origins: { shop: { url: "http://origin.test" } },
+    regions: { weur: {} },
+    routes: [{ name: "all", origin: "shop", forward: "all" }],
+  });
+  if (forwarding.kind === "invalid") throw new Error("the test's configuration is invalid");
+  const handlings = [LONGEST, `${LONGEST}v`].map((accept) => arrive("GET", { accept }, "/a", forwarding));
+  expect(handlings).toEqual(["lookup", "pass-at-edge"]);
+});
+
 const HANDSHAKE = { upgrade: "WebSocket", "sec-websocket-key": "dGhlIHNhbXBsZSBub25jZQ==" };
 
 test.each([

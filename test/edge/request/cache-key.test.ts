@@ -48,7 +48,7 @@ describe("the query follows the route's rules", () => {
     ],
     ["all", "?u[][n]=a&u[][g]=1&u[][n]=b", "?u[][n]=a&u[][g]=1&u[][n]=b"],
     [{ only: ["f[]"] }, "?f[]=1&f%5B%5D=2&g=1", "?f[]=1&f%5B%5D=2"],
-    ["all", "?b&&a&", "?b&a"],
+    ["all", "?b&&a&", "?b&&a&"],
     [{ except: ["utm_*"] }, "?b=1&utm_a=1&a=2", "?b=1&a=2"],
     [{ only: ["a", "b"] }, "?b=1&c=3&a=2", "?b=1&a=2"],
   ] as const)("%j leaves of %s, in the order in which it was asked: %s", (query, given, left) => {
@@ -73,7 +73,7 @@ describe("the query follows the route's rules", () => {
     ["sort", "all", "/p?a=1&b=2&utm_x=1"],
   ] as const)("with queryOrder %s a route that forwards %s asks for %s", (queryOrder, forward, asked) => {
     const rule = route({ forward, key: { query: { except: ["utm_*"] }, queryOrder } });
-    expect(wholeTarget("https://h.example/p?b=2&utm_x=1&a=1", rule)).toBe(asked);
+    expect(wholeTarget("/p?b=2&utm_x=1&a=1", rule)).toBe(asked);
   });
 
   test("a long query with one name keeps its order", () => {

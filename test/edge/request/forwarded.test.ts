@@ -55,7 +55,7 @@ describe("on a cached route", () => {
     expect(seen.traceparent).toMatch(/^00-[0-9a-f]{32}-[0-9a-f]{16}-01$/);
     expect({ ...seen, traceparent: "" }).toEqual({
       host: "origin.example",
-      "user-agent": "Meridian",
+      "user-agent": "Mozilla/5.0 (compatible; Meridian)",
       "accept-encoding": "br, gzip",
       "x-forwarded-proto": "https",
       "x-forwarded-host": "shop.example",

@@ -2,6 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { RELOAD_SHARED_MILLIS } from "../../../edge/shard/judge.ts";
 import { PREDICTOR_BYTES, PRIVATE_IDLE_MILLIS, PRIVATE_URLS_OF_PATH } from "../../../edge/shard/store/predictor.ts";
@@ -19,7 +20,7 @@ const visitor = (number: number, cookie?: string) =>
   cookie === undefined ? navigationFields(number) : withCookie(navigationFields(number), cookie);
 const crowd = (world: TwoTiers, fieldsOf = visitor as (number: number) => Record<string, string>, path = "/a") =>
   Promise.all(Array.from({ length: 12 }, (_, number) => world.get(path, fieldsOf(number))));
-const isFill = ({ fields }: Seen) => fields.get("user-agent") === "Meridian";
+const isFill = ({ fields }: Seen) => fields.get("user-agent") === FILL_AGENT;
 const cookieOf = ({ fields }: Seen) => fields.get("cookie") ?? "";
 const field = ({ answer }: Got, name: string) => answer.fields.get(name);
 

@@ -2,6 +2,7 @@
 // requests to the origin itself, so that the platform's changes can be told from the origin's own behaviour.
 
 import { LIMITS } from "../../../../config/limits.ts";
+import { FILL_AGENT } from "../../../../config/runtime/browser-fields.ts";
 import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../../../config/runtime/node/probe-facts.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import type { ApiClient } from "../client.node.ts";
@@ -51,7 +52,7 @@ async function askDirectly(observed: ObservedUrl): Promise<DirectReplies> {
   const { origin, originPath: path, originFields, notDirect } = observed.plan;
   if (notDirect !== undefined) return { fault: notDirect.reason };
   const ask = async (request: (typeof PROBE_REQUESTS)[number], added: ProbedUrl["fields"]): Promise<ProbedReply> => {
-    const fields = { "user-agent": "Meridian", ...added, ...request.fields, host: hostAtOrigin(observed) };
+    const fields = { "user-agent": FILL_AGENT, ...added, ...request.fields, host: hostAtOrigin(observed) };
     const response = await fetchResponse({ server: origin.url, path, fields, method: request.method });
     return "status" in response ? response : { fault: response.clause };
   };

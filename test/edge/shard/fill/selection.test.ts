@@ -4,6 +4,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { FILL_AGENT } from "../../../../config/runtime/browser-fields.ts";
 import { EDGE_LIMITS } from "../../../../edge/limits.ts";
 import { type Said, type Seen, TwoTiers } from "../../../fixtures/two-tiers.ts";
 
@@ -102,9 +103,21 @@ describe("Accept, Accept-Language and Origin", () => {
     expect((await world.get("/a", { "accept-language": "de" })).text).toBe("de");
     expect((await world.get("/a", { "accept-language": "fr;q=0.5" })).text).toBe("fr;q=0.5");
     expect((await world.get("/a")).text).toBe("none");
-    expect((await world.get("/a", { "accept-language": "DE" })).cache).toContain("meridian-shard;hit");
+    expect((await world.get("/a", { "accept-language": "de" })).cache).toContain("meridian-shard;hit");
     // Only the URL's first client causes an additional request.
     expect(world.values("accept-language")).toEqual(["de", "de", "fr;q=0.5", "-"]);
+  });
+
+  test.each([{}, { forward: "all" }])("reach it as they were written, however long or odd, with %j", async (route) => {
+    const world = new TwoTiers(route, ({ fields }) => ({
+      fields: { ...PUBLIC, vary: "Accept" },
+      body: fields.get("accept") ?? "none",
+    }));
+    const values = ["b/b, a/a", "a/a,b/b", "*/*", "", "*; q=.2", "a/a,".repeat(100), "a/a,".repeat(300)];
+    for (const accept of [...values, ...values]) {
+      expect((await world.get("/a", { accept })).text).toBe(accept);
+      expect((await world.get("/a")).text).toBe("none");
+    }
   });
 
   test("select wherever they were sent, in every tier, even if one response does not name them", async () => {
@@ -146,7 +159,7 @@ describe("Accept, Accept-Language and Origin", () => {
     const world = new TwoTiers({}, () => ({ fields: PUBLIC, body: "page" }));
     const languages = Array.from({ length: 50 }, (_, index) => ({ "accept-language": `de;q=0.${index}` }));
     await Promise.all(languages.map((fields) => world.get("/a", fields)));
-    expect(world.values("user-agent")).toEqual(["-", "Meridian"]);
+    expect(world.values("user-agent")).toEqual(["-", FILL_AGENT]);
   });
 });
 
@@ -266,7 +279,7 @@ describe("a request field that responses vary by and that shared fills do not se
     expect((await world.get("/a", { "user-agent": "curl" })).answer.facts.withheld).toEqual(["user-agent"]);
     const got = await world.get("/a.css", { "user-agent": "curl" });
     expect([got.text, got.cache.includes("stored"), got.cache.includes("vary-withheld")]).toEqual([
-      "Meridian",
+      FILL_AGENT,
       true,
       true,
     ]);

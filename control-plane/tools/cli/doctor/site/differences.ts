@@ -3,6 +3,7 @@
 // route's actions ask for are no differences. Of status, redirect, type, language and content only the first difference
 // is reported, because the later ones follow from it.
 
+import { FILL_AGENT } from "../../../../../config/runtime/browser-fields.ts";
 import { explainCause } from "../../../../../config/runtime/causes.ts";
 import { type CheckResult, problem, warning } from "../check-result.ts";
 import { parseSetCookie } from "./cookie-jar.ts";
@@ -105,7 +106,7 @@ function statusDifference(observed: ObservedUrl): CheckResult | undefined {
     const { text, advice = "" } = explainCause(cause);
     return problem("site status", `${change.text}: ${text}`, advice);
   }
-  const refusal = `Shared fills have User-Agent: Meridian and no cookies. Let the origin accept them, or set actions.request.set ${onRoute(observed)}`;
+  const refusal = `Shared fills have no cookies, and the User-Agent "${FILL_AGENT}". Let the origin accept them, or set actions.request.set ${onRoute(observed)}`;
   return problem("site status", change.text, change.response.status === 403 ? refusal : adviceFor(observed, aspect));
 }
 
