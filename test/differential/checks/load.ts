@@ -64,10 +64,16 @@ const isCacheable = (site: Site): boolean =>
 function allowanceOf({ site, exchanges }: Run): number {
   if (site.story === "failing" || site.route === "bypass" || site.declaration === "private") return exchanges.length;
   if (!isCacheable(site)) return Number.POSITIVE_INFINITY;
-  const variants = Map.groupBy(exchanges, (exchange) => variantOf(site, exchange));
+  const variants = [...Map.groupBy(exchanges, (exchange) => variantOf(site, exchange)).values()];
   const each = REQUESTS_PER_VARIANT + (site.hasIdleCookies ? REQUESTS_FOR_IDLE_COOKIES : 0);
-  const odd = exchanges.filter(({ visitor }) => visitor.trait.isOdd).length;
-  return variants.size * each + odd;
+  const odd = exchanges.filter(({ visitor }) => visitor.trait.isOdd);
+  return variants.length * each + odd.length + variants.flatMap(coldHeadsIn).length;
+}
+
+/** The HEAD requests that began before a GET of their variant had ended. They bring no body that a cache could store. */
+function coldHeadsIn(variant: readonly Exchange[]): Exchange[] {
+  const firstGet = variant.find(({ request }) => request.method === "GET")?.step ?? Number.POSITIVE_INFINITY;
+  return variant.filter(({ request, step }) => request.method === "HEAD" && step <= firstGet);
 }
 
 function variantOf({ route, input }: Site, { request, edition }: Exchange): string {
