@@ -15,11 +15,13 @@ export const ttlSchema = z.strictObject({
    * Browsers still get the origin's fields.
    */
   maxSeconds: durationSeconds.optional(),
-  /**
-   * Freshness if the origin gives none. Without it, a response with `Last-Modified` is fresh for a tenth of its age, at
-   * most a day.
-   */
+  /** Freshness if the origin gives none, also for pages and JSON. */
   defaultSeconds: durationSeconds.optional(),
+  /**
+   * Freshness of static files if neither the origin nor `defaultSeconds` gives one. Without it, a file with
+   * `Last-Modified` is fresh for a tenth of its age, at most a day.
+   */
+  fileSeconds: durationSeconds.optional(),
   /** Freshness by status for errors without the origin's own (`{ 404: 5 }`). */
   byStatus: z
     .record(

@@ -106,6 +106,7 @@ function checkTimes({ ttl }: Route, { maxRetentionSeconds: longest }: Config, re
   check(ttl.edgeSeconds, "edgeSeconds");
   check(ttl.maxSeconds, "maxSeconds");
   check(ttl.defaultSeconds, "defaultSeconds");
+  check(ttl.fileSeconds, "fileSeconds");
   for (const [status, seconds] of Object.entries(ttl.byStatus)) check(seconds, "byStatus", status);
 }
 

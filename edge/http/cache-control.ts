@@ -45,6 +45,8 @@ export const NO_DIRECTIVES: Directives = Object.freeze({
 
 /** Larger values are reduced to this: 68 years, which the RFC considers unlimited (RFC 9111 section 1.2.2). */
 export const MAX_DELTA_SECONDS = 2 ** 31;
+/** `stale-while-revalidate` without a value. RFC 5861 requires one, but Nuxt and Next.js omit it to mean "always". */
+export const UNLIMITED_WINDOW = seconds(MAX_DELTA_SECONDS);
 
 /** The directives of a combined `Cache-Control` value; unknown ones are ignored. Never throws. */
 export function parseCacheControl(value: string | undefined): Directives {
@@ -101,7 +103,10 @@ function add(directives: Building, member: string): void {
       directives.sMaxAge = shorter(directives.sMaxAge, delta);
       break;
     case "stale-while-revalidate":
-      directives.staleWhileRevalidate = shorter(directives.staleWhileRevalidate, delta);
+      directives.staleWhileRevalidate = shorter(
+        directives.staleWhileRevalidate,
+        argument === undefined ? UNLIMITED_WINDOW : delta,
+      );
       break;
     case "stale-if-error":
       directives.staleIfError = shorter(directives.staleIfError, delta);

@@ -5,6 +5,7 @@
 // same reason encoded representations do not support ranges. `no-transform` responses are never encoded (section 7.7).
 
 import { isEventStream } from "../../config/runtime/event-stream.ts";
+import { isFromFileServer } from "../../config/runtime/file-server.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Coding } from "./accept-encoding.ts";
 import { isWeak, tagsIn } from "./entity-tag.ts";
@@ -17,7 +18,8 @@ export const COMPRESS_TO_BYTES = EDGE_LIMITS.entryBytes;
 
 /**
  * Internal field of a stored response that the origin sent plain. It travels between tiers and never to clients. Its
- * values: `shared`, the origin sends the same for every Accept-Encoding; `strong`, the origin's tag was strong.
+ * values: `shared`, the origin sends the same for every Accept-Encoding; `strong`, the origin's tag was strong; `file`, a
+ * file server sent it, which an encoded response may no longer show.
  */
 export const PLAIN_FIELD = "meridian-internal-plain";
 
@@ -100,15 +102,21 @@ const forbidsTransforming = (fields: Fields): boolean =>
     membersOf(fields.get(name) ?? "").some((member) => member.toLowerCase() === "no-transform"),
   );
 
+/** The words of `PLAIN_FIELD`, and the coding in which the response is stored. */
+interface PlainFacts {
+  readonly shared: boolean;
+  readonly strong: boolean;
+  readonly file: boolean;
+  readonly coding: Coding | undefined;
+}
+
 /** The internal facts of a stored response that the origin sent plain; undefined for any other. */
-export function plainFacts(
-  fields: Fields,
-): { readonly shared: boolean; readonly strong: boolean; readonly coding: Coding | undefined } | undefined {
+export function plainFacts(fields: Fields): PlainFacts | undefined {
   const words = fields.get(PLAIN_FIELD)?.split(" ");
   if (words === undefined) return undefined;
   // Only our encoder sets Content-Encoding together with the internal field.
   const coding = fields.get("content-encoding") as Coding | undefined;
-  return { shared: words.includes("shared"), strong: words.includes("strong"), coding };
+  return { shared: words.includes("shared"), strong: words.includes("strong"), file: words.includes("file"), coding };
 }
 
 /** The fields of a plain response that `mayEncode`, as the identity variant among its encoded siblings. */
@@ -118,6 +126,7 @@ export function identityFields(fields: Fields): Fields {
   const vary = varyOf(fields);
   const varies = vary.kind === "any" || vary.names.includes("accept-encoding");
   const words = ["plain", ...(varies ? [] : ["shared"]), ...(tag !== "" && !isWeak(tag) ? ["strong"] : [])];
+  if (isFromFileServer(fields)) words.push("file");
   marked.set(PLAIN_FIELD, words.join(" "));
   return withVary(marked);
 }

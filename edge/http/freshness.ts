@@ -1,7 +1,9 @@
 // How long a response is fresh (RFC 9111 section 4.2). In order of precedence: the route's override for successful
-// responses; the origin's s-maxage, max-age or Expires; the route's default; a heuristic from Last-Modified. Lifetimes
-// count from the response's birth, so all tiers compute the same result.
+// responses; the origin's s-maxage, max-age or Expires; the route's default; a guess. Only a static file gets a guess,
+// because an application's page may change with any request. Lifetimes count from the response's birth, so all tiers
+// compute the same result.
 
+import { isFromFileServer } from "../../config/runtime/file-server.ts";
 import {
   between,
   type EpochMillis,
@@ -11,6 +13,8 @@ import {
   seconds,
   toMillis,
 } from "../../config/runtime/units.ts";
+import { originTag, plainFacts } from "./compression.ts";
+import { isWeak } from "./entity-tag.ts";
 import type { Fields } from "./fields.ts";
 import { parseHttpDate } from "./http-date.ts";
 import { type Selected, selectDirectives } from "./targeted.ts";
@@ -18,6 +22,8 @@ import type { Policy } from "./terms.ts";
 
 /** The longest heuristic freshness from `Last-Modified`: a guess should not outlive a day. */
 const HEURISTIC_MILLIS = 86_400_000;
+/** The same for an error such as 404: its date is that of the error page, and the missing file may be deployed next. */
+const ERROR_HEURISTIC_MILLIS = 5_000;
 
 /** A freshness lifetime and its source; `silent`, with lifetime zero, if nothing specifies one. */
 export interface Lifetime {
@@ -66,13 +72,26 @@ export function lifetimeOf(
   if (policy.defaultSeconds !== undefined && status < 400) {
     return { freshFor: toMillis(policy.defaultSeconds), source: "route" };
   }
-  const lastModified = parseHttpDate(fields.get("last-modified"));
-  if (lastModified !== undefined) {
-    const unchangedFor = Math.max(0, between(lastModified, dateOf(response)));
-    const guess = millis(Math.min(unchangedFor * HEURISTIC_SHARE, HEURISTIC_MILLIS));
-    return { freshFor: atMost(policy.maxSeconds, guess), source: "heuristic" };
+  if (!isStaticFile(fields)) return SILENT;
+  if (policy.fileSeconds !== undefined && isSuccess(status)) {
+    return { freshFor: toMillis(policy.fileSeconds), source: "route" };
   }
-  return SILENT;
+  const lastModified = parseHttpDate(fields.get("last-modified"));
+  if (lastModified === undefined) return SILENT;
+  const unchangedFor = Math.max(0, between(lastModified, dateOf(response)));
+  const guess = Math.min(unchangedFor * HEURISTIC_SHARE, status < 400 ? HEURISTIC_MILLIS : ERROR_HEURISTIC_MILLIS);
+  return { freshFor: atMost(policy.maxSeconds, millis(guess)), source: "heuristic" };
+}
+
+/** Pages and data: HTML, JSON and XML with their relatives, and the data of React's frameworks. SVG is an image. */
+const RENDERED_TYPES = /^(?:text|application)\/[^;]*(?:html|json|xml|x-component|x-script)\s*(?:;|$)/i;
+
+/** Whether a response is a static file, by its type and its validators. */
+function isStaticFile(fields: Fields): boolean {
+  if (plainFacts(fields)?.file || isFromFileServer(fields)) return true;
+  if (RENDERED_TYPES.test(fields.get("content-type") ?? "")) return false;
+  // Express and Rails add a weak tag to each body that they render, such as a user's avatar. A file has a date too.
+  return fields.has("last-modified") || !isWeak(originTag(fields) ?? "");
 }
 
 const SILENT: Lifetime = { freshFor: millis(0), source: "silent" };

@@ -186,12 +186,13 @@ function staleWindows(status: number, directives: Directives, lifetime: Lifetime
   };
 }
 
-/** Whether it could answer any later request: fresh, stale or revalidated. */
+/**
+ * Whether it may answer other requests: fresh, stale or revalidated. Its age does not count. A response that took
+ * longer than its lifetime still answers the requests that waited for it, and a slow origin needs that most.
+ */
 function isUsable(response: StoreResponse, terms: Terms): boolean {
   if (canBeConfirmed(response)) return true;
-  if (terms.alwaysRevalidate) return false;
-  const lasts = terms.freshFor + Math.max(terms.staleWhileRevalidateFor, terms.staleIfErrorFor);
-  return lasts > between(response.bornAt, response.receivedAt);
+  return !terms.alwaysRevalidate && terms.freshFor + terms.staleWhileRevalidateFor + terms.staleIfErrorFor > 0;
 }
 
 function refuse(

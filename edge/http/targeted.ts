@@ -6,7 +6,13 @@
 
 import { dictionaryOf } from "../../config/runtime/structured.ts";
 import { type Seconds, seconds } from "../../config/runtime/units.ts";
-import { type Directives, MAX_DELTA_SECONDS, NO_DIRECTIVES, parseCacheControl } from "./cache-control.ts";
+import {
+  type Directives,
+  MAX_DELTA_SECONDS,
+  NO_DIRECTIVES,
+  parseCacheControl,
+  UNLIMITED_WINDOW,
+} from "./cache-control.ts";
 import type { Fields } from "./fields.ts";
 import { membersOf } from "./list.ts";
 
@@ -57,7 +63,7 @@ function parseTargeted(value: string): Directives | undefined {
     mustUnderstand: permits("must-understand"),
     maxAge: lifetime("max-age"),
     sMaxAge: lifetime("s-maxage"),
-    staleWhileRevalidate: lifetime("stale-while-revalidate"),
+    staleWhileRevalidate: permits("stale-while-revalidate") ? UNLIMITED_WINDOW : lifetime("stale-while-revalidate"),
     staleIfError: lifetime("stale-if-error"),
   };
 }

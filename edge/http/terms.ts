@@ -16,7 +16,6 @@ import {
 import type { Route } from "../../config/schema/schema.ts";
 import { deltaSeconds } from "./cache-control.ts";
 import type { Fields } from "./fields.ts";
-import { parseHttpDate } from "./http-date.ts";
 import { OWN_TARGETED_FIELD } from "./targeted.ts";
 
 /** How long a stored response is fresh, and how it may be used afterwards. All durations count from `bornAt`. */
@@ -50,6 +49,8 @@ export interface Policy {
   readonly maxSeconds?: Seconds | undefined;
   /** Freshness if the origin specifies none. */
   readonly defaultSeconds?: Seconds | undefined;
+  /** The same for static files only. */
+  readonly fileSeconds?: Seconds | undefined;
   /** Freshness by status if the origin specifies none. */
   readonly byStatus: Readonly<Record<string, Seconds>>;
   readonly staleWhileRevalidateSeconds: Seconds;
@@ -79,12 +80,13 @@ export const targetsOf = (route: Route): readonly string[] => [
 export function policyOf(route: Route, maxRetentionSeconds: number): Policy {
   const known = policies.get(route);
   if (known !== undefined) return known;
-  const { edgeSeconds, maxSeconds, defaultSeconds, byStatus, staleWhileRevalidateSeconds, staleIfErrorSeconds } =
-    route.ttl;
+  const { edgeSeconds, maxSeconds, defaultSeconds, fileSeconds, byStatus } = route.ttl;
+  const { staleWhileRevalidateSeconds, staleIfErrorSeconds } = route.ttl;
   const policy: Policy = {
     edgeSeconds: edgeSeconds === undefined ? undefined : seconds(edgeSeconds),
     maxSeconds: maxSeconds === undefined ? undefined : seconds(maxSeconds),
     defaultSeconds: defaultSeconds === undefined ? undefined : seconds(defaultSeconds),
+    fileSeconds: fileSeconds === undefined ? undefined : seconds(fileSeconds),
     byStatus: byStatus as Readonly<Record<string, Seconds>>,
     staleWhileRevalidateSeconds: seconds(staleWhileRevalidateSeconds),
     staleIfErrorSeconds: seconds(staleIfErrorSeconds),
@@ -105,16 +107,15 @@ export function policyOf(route: Route, maxRetentionSeconds: number): Policy {
 const policies = new WeakMap<Route, Policy>();
 
 /**
- * When a response had age 0: its time of receipt minus its corrected initial age (RFC 9111 section 4.2.3). `ageAt`
- * computes its age from that at any later instant. Never after `responseAt`.
+ * When a response had age 0: its time of receipt minus its `Age` and the time that it took (RFC 9111 section 4.2.3).
+ * `ageAt` computes its age from that at any later instant. Never after `responseAt`. `Date` does not count, as that
+ * section allows: nothing from an origin with a slow clock would ever be fresh.
  */
 export function bornAt(response: { fields: Fields; requestAt: EpochMillis; responseAt: EpochMillis }): EpochMillis {
   const { fields, requestAt, responseAt } = response;
-  const date = parseHttpDate(fields.get("date"));
-  const apparentAge = date === undefined ? 0 : Math.max(0, between(date, responseAt));
   const responseDelay = Math.max(0, between(requestAt, responseAt));
   const correctedAge = toMillis(ageField(fields)) + responseDelay;
-  return addMillis(responseAt, millis(-Math.max(apparentAge, correctedAge)));
+  return addMillis(responseAt, millis(-correctedAge));
 }
 
 /** The remaining freshness; negative for a stale response. */

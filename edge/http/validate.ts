@@ -3,6 +3,7 @@
 // 13.2.2). Invariant: a 304 never changes the fields that describe the stored bytes, and a 304 for another version
 // changes nothing.
 
+import { parseCacheControl, UNLIMITED_WINDOW } from "./cache-control.ts";
 import { equalsStrongly, equalsWeakly, tagsIn } from "./entity-tag.ts";
 import { Fields } from "./fields.ts";
 import { withoutHopByHop, withoutInternal } from "./forwardable.ts";
@@ -38,6 +39,8 @@ export const canBeConfirmed = ({ status, fields }: Validated): boolean =>
 /** The conditions with which the next tier can answer 304 (RFC 9111 section 4.3.1); undefined if there are none. */
 export function conditionsOf(stored: Validated): Fields | undefined {
   if (!canBeConfirmed(stored)) return undefined;
+  // Nuxt's 304 lacks this directive, and would end it for good. No client waits for such a refresh.
+  if (parseCacheControl(stored.fields.get("cache-control")).staleWhileRevalidate === UNLIMITED_WINDOW) return undefined;
   const conditions = new Fields();
   const tag = stored.fields.get("etag");
   if (tag !== undefined && tag !== "") conditions.append("if-none-match", tag);

@@ -112,9 +112,9 @@ export const EXPECTED_FAILURES: Readonly<Record<string, Expected>> = {
   ),
   ...because("the field is obsolete", "RFC 9111 section 5.5", "stale-warning-become", "stale-warning-stored"),
   ...because(
-    "a response that comes stale and has no validator is not kept",
-    "RFC 9111 section 3",
-    "ccreq-max-stale-age",
+    "an old Date does not add to the age, or nothing from an origin with a slow clock would be fresh",
+    "RFC 9111 section 4.2.3",
+    "freshness-max-age-date",
   ),
   ...because(
     "a request's no-store is advice, and one client must not switch off sharing for all",

@@ -55,8 +55,10 @@ function mayPredatePurge(purges: PurgeSet, target: PurgeTarget, answer: Upstream
   if (answer.requestAt - purgedAt >= PURGE_LIMITS.otherCacheMillis) return false;
   // `Date` alone proves nothing, since many caches write the time of each hit there. Neither do several ages.
   const hasAge = /^\d+$/.test(answer.fields.get("age") ?? "");
-  // mutant: age-without-a-margin, with !hasAge || bornAt(answer) < purgedAt
-  return !hasAge || bornAt(answer) - purgedAt < OTHER_CACHE_MARGIN_MILLIS;
+  // An earlier `Date` shows that `Age` is too small.
+  const madeAt = Math.min(bornAt(answer), parseHttpDate(answer.fields.get("date")) ?? answer.responseAt);
+  // mutant: age-without-a-margin, with !hasAge || madeAt < purgedAt
+  return !hasAge || madeAt - purgedAt < OTHER_CACHE_MARGIN_MILLIS;
 }
 
 /**

@@ -111,21 +111,21 @@ describe("the fields of an encoded representation", () => {
       "accept-ranges": "none",
       vary: "Accept-Language, Accept-Encoding",
       "cache-tag": "a",
-      [PLAIN_FIELD]: "plain shared strong",
+      [PLAIN_FIELD]: "plain shared strong file",
     });
   });
 
   it("are the origin's own for the identity variant, except for Vary", () => {
     const { vary, [PLAIN_FIELD]: mark, ...rest } = record(identityFields(origin));
     const { vary: _vary, ...own } = record(origin);
-    expect([rest, vary, mark]).toEqual([own, "Accept-Language, Accept-Encoding", "plain shared strong"]);
+    expect([rest, vary, mark]).toEqual([own, "Accept-Language, Accept-Encoding", "plain shared strong file"]);
   });
 
   it("name Accept-Encoding once, and share nothing, if the origin varies by it", () => {
     const fields = fieldsInCoding(identityFields(fieldsOf({ ...TEXT, vary: "accept-encoding" })), "gzip");
     expect([fields.get("vary"), plainFacts(fields)]).toEqual([
       "accept-encoding",
-      { shared: false, strong: false, coding: "gzip" },
+      { shared: false, strong: false, file: false, coding: "gzip" },
     ]);
   });
 

@@ -1,13 +1,74 @@
-// Lifetimes that depend on more than HTTP's own fields. The others are in store.test.ts.
+// Which responses get a lifetime that their origin did not give: static files, and nothing that an application renders.
 
-import { expect, test } from "vitest";
-import { termsOf } from "./exchange.ts";
+import { describe, expect, test } from "vitest";
+import { decodedFields, fieldsInCoding, identityFields } from "../../../edge/http/compression.ts";
+import { dateIn, decide, fieldsOf, NOW, policyWith } from "./exchange.ts";
 
-test.each([
-  ["STALE", 3600, 2],
-  ["STALE", 1, 1],
-  ["HIT", 3600, 3600],
-  ["MISS", 3600, 3600],
-])("a page that Next.js marks as %s, with s-maxage=%i, is fresh for %i seconds", (mark, given, expected) => {
-  expect(termsOf({ "cache-control": `s-maxage=${given}`, "x-nextjs-cache": mark }).freshFor).toBe(expected * 1000);
+type Sent = Record<string, string>;
+
+const MODIFIED_AT = NOW - 1_000_000;
+const DATED = { "last-modified": dateIn(-1000) };
+const HTML = { ...DATED, "content-type": "text/html; charset=utf-8" };
+const hex = (number: number): string => number.toString(16);
+
+/** For how many seconds a response is fresh on a route with these lifetimes. */
+function freshSeconds(fields: Sent, ttl: object = {}, status = 200): number {
+  const decision = decide(fields, { policy: policyWith({ ttl }), status });
+  return decision.kind === "store" ? decision.terms.freshFor / 1000 : 0;
+}
+
+/** Without settings, with `fileSeconds`, and with `defaultSeconds`. */
+const lifetimesOf = (fields: Sent): number[] =>
+  [{}, { fileSeconds: 300 }, { defaultSeconds: 60, fileSeconds: 300 }].map((ttl) => freshSeconds(fields, ttl));
+
+describe("a static file gets a guessed lifetime", () => {
+  test.each<[string, Sent]>([
+    ["a page from nginx, compressed", { ...HTML, etag: `W/"${hex(MODIFIED_AT / 1000)}-264"` }],
+    ["a page from Apache, compressed", { ...HTML, etag: `"264-${hex(MODIFIED_AT * 1000 + 731_004)}-gzip"` }],
+    ["a page from express.static", { ...HTML, etag: `W/"264-${hex(MODIFIED_AT + 731)}"` }],
+    ["a page from a server that offers ranges", { ...HTML, "accept-ranges": "bytes" }],
+    ["JSON from a bucket", { ...DATED, "content-type": "application/json", "x-amz-request-id": "A1" }],
+    ["an SVG image", { ...DATED, "content-type": "image/svg+xml" }],
+    ["a script with a weak tag", { ...DATED, "content-type": "text/javascript", etag: 'W/"a"' }],
+    ["a Word document", { ...DATED, "content-type": "application/vnd.openxmlformats-officedocument.document" }],
+  ])("%s", (_, fields) => {
+    expect(lifetimesOf(fields)).toEqual([100, 300, 60]);
+  });
+
+  test.each<Sent>([{}, { etag: '"a"' }])("without a date only from the route: an image with %j", (fields) => {
+    expect(lifetimesOf({ ...fields, "content-type": "image/png" })).toEqual([0, 300, 60]);
+  });
+
+  test.each<Sent>([
+    { ...HTML, "accept-ranges": "bytes" },
+    { "content-type": "text/css", etag: '"a"' },
+  ])("in every coding: %j", (fields) => {
+    const encoded = fieldsInCoding(identityFields(fieldsOf(fields)), "br");
+    for (const stored of [encoded, decodedFields(encoded)]) {
+      expect(lifetimesOf(Object.fromEntries(stored))).toEqual(lifetimesOf(fields));
+    }
+  });
+
+  test("but a missing one only for seconds, whatever the route gives to files", () => {
+    expect(freshSeconds({ ...HTML, "accept-ranges": "bytes" }, { fileSeconds: 300 }, 404)).toBe(5);
+    expect(freshSeconds({ "content-type": "text/plain" }, { fileSeconds: 300 }, 404)).toBe(0);
+  });
+});
+
+describe("what an application renders gets a lifetime only from defaultSeconds", () => {
+  test.each<[string, Sent]>([
+    ["a page of Rails", { ...HTML, etag: 'W/"0f343b0931126a20f133d67c2b018a3b"', "cache-control": "public" }],
+    ["a page with a strong tag", { ...HTML, etag: '"7"' }],
+    ["a page whose tag has another time", { ...HTML, etag: `"${hex(MODIFIED_AT / 1000 + 1)}-264"` }],
+    ["a page whose tag is its time", { ...HTML, etag: `"${hex(MODIFIED_AT / 1000)}"` }],
+    ["a page with ranges and without a date", { "content-type": "text/html", "accept-ranges": "bytes" }],
+    ["JSON", { ...DATED, "content-type": "Application/JSON" }],
+    ["a package's description", { "content-type": "application/vnd.npm.install-v1+json", etag: '"1"' }],
+    ["a feed", { ...DATED, "content-type": "application/rss+xml ; charset=utf-8" }],
+    ["a Turbo stream", { ...DATED, "content-type": "text/vnd.turbo-stream.html" }],
+    ["a route's data", { ...DATED, "content-type": "text/x-script" }],
+    ["an avatar from Express", { "content-type": "image/svg+xml", etag: 'W/"2a-Zm9vYmFy"' }],
+  ])("%s", (_, fields) => {
+    expect(lifetimesOf(fields)).toEqual([0, 0, 60]);
+  });
 });

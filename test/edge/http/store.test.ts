@@ -146,14 +146,21 @@ describe("RFC 9111 section 4.2.1: freshness lifetime", () => {
 });
 
 describe("RFC 9111 section 4.2.2: heuristic freshness without an explicit lifetime", () => {
-  test.each([200, 203, 204, 300, 301, 308, 404, 405, 410, 414, 501])("a %d may have it", (status) => {
-    const terms = termsOf({ "last-modified": dateIn(-1000), date: dateIn(0) }, { status });
-    expect(terms).toMatchObject({ freshFor: 100_000 });
-  });
+  const guessFor = (status: number): number => (status < 400 ? 100_000 : 5_000);
+
+  test.each([200, 203, 204, 300, 301, 308, 404, 405, 410, 414, 501])(
+    "a %d may have it, an error for seconds",
+    (status) => {
+      const terms = termsOf({ "last-modified": dateIn(-1000), date: dateIn(0) }, { status });
+      expect(terms).toMatchObject({ freshFor: guessFor(status) });
+    },
+  );
 
   test.each([201, 202, 302, 303, 307, 400, 403, 500, 502, 503, 504, 599])("a %d must not", (status) => {
     expect(refusalOf({ "last-modified": dateIn(-1000), date: dateIn(0) }, { status })).toBe("no-freshness");
-    expect(termsOf({ "last-modified": dateIn(-1000), "cache-control": "public" }, { status }).freshFor).toBe(100_000);
+    expect(termsOf({ "last-modified": dateIn(-1000), "cache-control": "public" }, { status }).freshFor).toBe(
+      guessFor(status),
+    );
   });
 
   it("is never more than a day, nor derived from a modification in the future", () => {
@@ -265,11 +272,15 @@ describe("RFC 5861 and RFC 9111 section 4.2.4: windows in which a stale response
     expect(terms.freshFor + terms.staleIfErrorFor).toBe(7 * DAY * 1000);
   });
 
-  it("make a response worth storing that arrives stale, while they are open", () => {
-    const bornAt = epochMillis(NOW - 70_000);
-    expect(refusalOf(FRESH, { policy, bornAt })).toBe("stored");
-    expect(refusalOf(FRESH, { policy, bornAt: epochMillis(NOW - 80_000) })).toBe("never-usable");
-  });
+  test.each(["cache-control", "cdn-cache-control"])(
+    "last as long as the route allows without a value in %s",
+    (name) => {
+      const fields = { [name]: "s-maxage=60, stale-while-revalidate" };
+      expect(termsOf(fields).staleWhileRevalidateFor).toBe((7 * DAY - 60) * 1000);
+      const limited = policyWith({ ttl: { maxStaleSeconds: 90 } });
+      expect(termsOf(fields, { policy: limited }).staleWhileRevalidateFor).toBe(90_000);
+    },
+  );
 });
 
 describe("RFC 9213: fields for CDNs", () => {

@@ -15,12 +15,11 @@ describe("RFC 9111 section 4.2.3: age on arrival", () => {
   test.each<[string, Record<string, string | string[]>, number, number]>([
     ["nothing known", {}, 0, 0],
     ["the time that the exchange took", {}, 2, 2],
-    ["a Date in the past", { date: dateIn(-30) }, 0, 30],
-    ["a Date in the future", { date: dateIn(30) }, 0, 0],
+    ["a Date from a slow clock", { date: dateIn(-3600) }, 0, 0],
+    ["a Date from a fast clock", { date: dateIn(3600) }, 0, 0],
     ["a Date that is none", { date: "foo" }, 0, 0],
     ["an Age and the time it took", { age: "10", date: dateIn(0) }, 2, 12],
-    ["the greater of both reckonings: Date", { age: "10", date: dateIn(-30) }, 2, 30],
-    ["the greater of both reckonings: Age", { age: "40", date: dateIn(-30) }, 2, 42],
+    ["an Age beside a Date from a slow clock", { age: "10", date: dateIn(-3600) }, 2, 12],
     ["a clock set back during the exchange", {}, -5, 0],
   ])("%s", (_name, fields, delay, expected) => {
     expect(ageOnArrival(fields, delay)).toBe(expected);
@@ -80,6 +79,7 @@ describe("the policy of a route", () => {
       edgeSeconds: 5,
       maxSeconds: 9,
       defaultSeconds: undefined,
+      fileSeconds: undefined,
       byStatus: { 404: 7 },
       staleWhileRevalidateSeconds: 0,
       staleIfErrorSeconds: 300,

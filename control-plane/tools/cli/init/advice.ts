@@ -2,6 +2,7 @@
 // owner can know is a note, and what no setting can mend is a warning. A lifetime is given only to what is known to be
 // the same for all visitors: files, and the pages that WordPress shows to guests.
 
+import { isFromFileServer } from "../../../../config/runtime/file-server.ts";
 import { FRAMEWORKS, type Framework, READS_FORWARDED_HOST } from "../../../../config/schema/frameworks.ts";
 import { whyReserved } from "../../../../config/schema/reserved-fields.ts";
 import type { ConfigInput } from "../../../../config/schema/schema.ts";
@@ -26,7 +27,9 @@ export interface Advice {
 }
 
 /** Short enough for a site that does not purge yet. */
-const SHORT_LIFE = { defaultSeconds: 300 } as const;
+const SHORT_LIFE_SECONDS = 300;
+/** A path does not prove a file: `/chart.js` may be JSON. The cache applies this lifetime by each response. */
+const FOR_FILES = { fileSeconds: SHORT_LIFE_SECONDS } as const;
 /** Parameters of campaigns do not change a page. */
 const KEY = { query: { except: ["utm_*", "fbclid", "gclid"] } };
 
@@ -128,21 +131,21 @@ function routesFor({ seen, byLanguage }: SiteSurvey, framework: Framework | unde
     const built = framework === "next" ? ["/_next/static/*", "/_next/image"] : [];
     const paths = [...built, ...FILE_ENDINGS.map((ending) => `*.${ending}`)];
     add(
-      { name: "files", match: { paths }, ...common, ...preset, ...(hasSilentFiles && { ttl: SHORT_LIFE }) },
+      { name: "files", match: { paths }, ...common, ...preset, ...(hasSilentFiles && { ttl: FOR_FILES }) },
       hasSilentFiles &&
-        "Files without a lifetime are shared for five minutes, so a personal one needs Cache-Control: private. If you purge after each change, raise defaultSeconds.",
+        "Files without a lifetime are shared for five minutes, so a personal one needs Cache-Control: private. If you purge after each change, raise fileSeconds.",
       translated.length > 0 && "Files are stored once for all languages.",
     );
   }
   if (onDisk.length > 0) {
     add(
-      { name: "static-pages", match: { paths: pathsOnDisk(onDisk, seen) }, ...pages, ttl: SHORT_LIFE },
+      { name: "static-pages", match: { paths: pathsOnDisk(onDisk, seen) }, ...pages, ttl: FOR_FILES },
       "These pages are files on the server, and have no lifetime either. Add the paths of others.",
     );
   }
   const unknown = isSilentWordPress ? [] : silent.filter((one) => !isFile(one.path) && !onDisk.includes(one));
   add(
-    { name: "all", ...pages, ...(isSilentWordPress && { ttl: SHORT_LIFE }) },
+    { name: "all", ...pages, ...(isSilentWordPress && { ttl: { defaultSeconds: SHORT_LIFE_SECONDS } }) },
     "Visitors with a common session cookie get their own pages. If your login cookie has an unusual name, add it to bypassCookies.",
     isSilentWordPress &&
       "WordPress gives its pages no lifetime, so guests see a change after at most five minutes. With the plugin in docs/recipes.md they see it at once, and pages are stored for longer.",
@@ -162,12 +165,9 @@ function reasonsForMisses(seen: readonly Seen[], silent: readonly Seen[]): reado
   const refused = good.filter(isPrivate);
   const unstored = good.filter((one) => variesBy(one).includes("*"));
   const cookies = [...new Set(good.filter((one) => !isPrivate(one)).flatMap(cookiesSetBy))];
-  const meanwhile = silent.some(({ fields }) => fields["last-modified"] !== undefined)
-    ? "what has a Last-Modified is stored for a tenth of its age, at most a day: purge it after each change"
-    : "they are fetched for each request";
   return [
     silent.length > 0 &&
-      `Responses without a lifetime: ${listed(silent)}. Add Cache-Control there, or set ttl.defaultSeconds here if none of them belongs to one visitor. Until then, ${meanwhile}.`,
+      `Responses without a lifetime: ${listed(silent)}. Add Cache-Control there, or set ttl.defaultSeconds here if none of them belongs to one visitor. Until then, pages are fetched for each request. A static file is stored for a tenth of its age, at most a day: purge it after a change, or set ttl.fileSeconds.`,
     refused[0] !== undefined &&
       `Responses that the site forbids to store: ${listed(refused)} (${controlOf(refused[0])}). If one is the same for all visitors, send Cache-Control: public, max-age=60 there, or more.`,
     unstored.length > 0 &&
@@ -190,11 +190,10 @@ const mayBeStored = (one: Seen): boolean =>
 const isFromCache = ({ fields }: Seen): boolean =>
   fields.age !== undefined || /^(?:hit|stale)/i.test(fields["cf-cache-status"] ?? fields["x-cache"] ?? "");
 
-/** File servers send both validators, and know nothing of cookies. */
+/** File servers know nothing of cookies. */
 const isPageOnDisk = (one: Seen): boolean =>
   one.text !== "" &&
-  one.fields.etag !== undefined &&
-  one.fields["last-modified"] !== undefined &&
+  isFromFileServer({ get: (name) => one.fields[name] }) &&
   cookiesSetBy(one).length === 0 &&
   !variesBy(one).includes("cookie");
 

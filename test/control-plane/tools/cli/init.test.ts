@@ -131,6 +131,17 @@ describe("languages", () => {
 describe("a lifetime", () => {
   const withLifetime = async (site: Site) => (await routesOf(site)).filter(({ ttl }) => ttl).map(({ name }) => name);
 
+  const DATED = { etag: '"1"', "last-modified": "Tue, 01 Dec 2026 10:00:00 GMT" };
+
+  test("is not given to a rendered page with both validators", async () => {
+    expect(await withLifetime(() => seen("<p>", { ...DATED, "cache-control": "public" }))).toEqual([]);
+  });
+
+  test("is given to paths of files only for responses that are files", async () => {
+    const [files] = await routesOf((_, path) => seen(path === "/" ? "<img src=/logo.png>" : "", {}));
+    expect([files?.name, files?.ttl]).toEqual(["files", { fileSeconds: 300 }]);
+  });
+
   test("is given to WordPress's pages unless the plugin gives one", async () => {
     expect(await withLifetime(() => wordPress(DOOR))).toEqual(["files", "all"]);
     expect(await withLifetime(() => wordPress(DOOR, { "meridian-cdn-cache-control": "max-age=9" }))).toEqual(["files"]);
@@ -142,7 +153,7 @@ describe("a lifetime", () => {
   });
 
   test("is given to pages that are files, and to their kind only if there are no others", async () => {
-    const file = seen("<a href=docs><a href=/me/>", { etag: '"1"', "last-modified": "Tue, 01 Dec 2026 10:00:00 GMT" });
+    const file = seen("<a href=docs><a href=/me/>", { ...DATED, "accept-ranges": "bytes" });
     const server: Site = (_, path) => (path === "/docs" ? redirect("/docs/") : file);
     expect((await routesOf(server))[1]?.match?.paths).toEqual(["*.html", "/", "*/"]);
     const mixed = await routesOf((_, path) => (path === "/me/" ? seen("<p>", {}) : server({}, path)));
@@ -207,7 +218,7 @@ describe("a look at a site", () => {
     expect(advice).toMatchObject({ detectVary, notes });
   });
 
-  test("says for how long pages with a Last-Modified alone are stored", async () => {
+  test("says for how long files with a Last-Modified alone are stored", async () => {
     const { notes } = await lastRoute(seen("", { "last-modified": "Tue, 01 Dec 2026 10:00:00 GMT" }));
     expect(notes).toEqual([expect.stringContaining("a tenth of its age, at most a day")]);
   });

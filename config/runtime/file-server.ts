@@ -1,0 +1,29 @@
+// Whether a file server made a response, by what only such a server sends. `ETag` and `Last-Modified` are not enough,
+// because Rails and Django add both to pages that they render. The cache and `init` guess lifetimes by this evidence.
+// A server that shows none is taken for an application, which costs hits and never serves an outdated page.
+
+import type { ReadableFields } from "./sign-of-cache.ts";
+
+/** Whether a response with these fields is a file from a disk or a bucket. */
+export function isFromFileServer(fields: ReadableFields): boolean {
+  const modifiedAt = Date.parse(fields.get("last-modified") ?? "");
+  if (Number.isNaN(modifiedAt)) return false;
+  // A server stops offering ranges when it compresses, and a bucket's website endpoint never offers them.
+  return (
+    fields.get("accept-ranges") === "bytes" ||
+    hasTime(fields.get("etag") ?? "", modifiedAt) ||
+    fields.get("x-amz-request-id") !== undefined
+  );
+}
+
+/** The entity tags of nginx, Apache, Express and others: a file's size and time in hexadecimal, and maybe a coding. */
+const SIZE_AND_TIME = /^(?:W\/)?"([0-9a-f]+(?:-[0-9a-f]+){1,2})(?:-[a-z]+)?"$/;
+/** Servers count that time in seconds, milliseconds or microseconds. */
+const UNITS_OF_A_SECOND: readonly number[] = [1, 1e3, 1e6];
+
+function hasTime(tag: string, modifiedAt: number): boolean {
+  const numbers = SIZE_AND_TIME.exec(tag)?.[1]?.split("-") ?? [];
+  return numbers.some((number) =>
+    UNITS_OF_A_SECOND.some((units) => Math.floor(Number.parseInt(number, 16) / units) * 1000 === modifiedAt),
+  );
+}

@@ -1,0 +1,72 @@
+// What lifetimes mean for clients and for the origin's load: slow responses, wrong clocks and stale windows.
+
+import { describe, expect, test } from "vitest";
+import { navigationFields } from "../../fixtures/browser-fields.ts";
+import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
+import { TwoTiers } from "../../fixtures/two-tiers.ts";
+
+const HOUR = 3_600_000;
+
+/** Lets two visitors request a page, after which it is stored if it may be. */
+async function warm(world: TwoTiers): Promise<void> {
+  for (const number of [1, 2]) await world.get("/a", navigationFields(number));
+  world.seen.length = 0;
+}
+
+test.each(["public, s-maxage=1", "max-age=1, must-revalidate"])(
+  "a response with %j that takes longer than that answers all who wait, time after time",
+  async (control) => {
+    const world = new ShardWorld();
+    const answer = async (body: string): Promise<void> => {
+      const asked = await world.only();
+      await world.pass(1_300);
+      asked.answer(200, { "content-type": "text/html", "cache-control": control }, body);
+    };
+    const crowd = () => Promise.all([1, 2, 3, 4].map((n) => world.send("/a", navigationFields(n)).then(textOf)));
+    const cold = crowd();
+    await answer("scout");
+    await answer("first");
+    expect((await cold).sort()).toEqual(["first", "first", "first", "scout"]);
+    await world.settle();
+    const later = crowd();
+    await answer("second");
+    expect(new Set(await later)).toEqual(new Set(["second"]));
+  },
+);
+
+describe.each([
+  ["slow", -HOUR],
+  ["fast", HOUR],
+])("an origin whose clock is an hour %s", (_, offset) => {
+  test.each<[string, object, (at: (later: number) => string) => Record<string, string>]>([
+    ["max-age", {}, () => ({ "cache-control": "s-maxage=60" })],
+    ["Expires", {}, (at) => ({ expires: at(60_000) })],
+    ["Last-Modified", {}, (at) => ({ "last-modified": at(-600_000) })],
+    ["the route", { ttl: { edgeSeconds: 60 } }, () => ({})],
+  ])("has the lifetime that %s gives", async (_, route, fieldsAt) => {
+    const at = (later: number): string => new Date(world.shield.now + offset + later).toUTCString();
+    const world: TwoTiers = new TwoTiers(route, () => ({ fields: { date: at(0), ...fieldsAt(at) } }));
+    await warm(world);
+    const costs: number[] = [];
+    for (const pause of [59_000, 1_000]) {
+      await world.pass(pause);
+      await world.get("/a", navigationFields(3));
+      costs.push(world.seen.length);
+    }
+    expect(costs).toEqual([0, 1]);
+  });
+});
+
+test("stale-while-revalidate without a value serves stale after each lifetime, although a 304 would drop it", async () => {
+  const world = new TwoTiers({}, ({ fields }) =>
+    fields.has("if-none-match")
+      ? { status: 304, fields: { "cache-control": "public, max-age=60, s-maxage=60", etag: 'W/"a"' } }
+      : { fields: { "cache-control": "s-maxage=60, stale-while-revalidate", etag: 'W/"a"' }, body: "page" },
+  );
+  await warm(world);
+  for (const refreshes of [1, 2, 3]) {
+    await world.pass(HOUR);
+    expect((await world.get("/a", navigationFields(3))).cache).toMatch(/shard;hit.*refreshing/);
+    expect(world.seen).toHaveLength(refreshes);
+  }
+});
