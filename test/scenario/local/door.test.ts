@@ -23,9 +23,7 @@ const far = createServer((socket) => {
   socket.on("data", (data) => {
     const text = data.toString("latin1");
     seen += text;
-    // The client sends the body only after this interim response.
-    if (/\r\nexpect: 100-continue\r\n/i.test(text)) socket.write("HTTP/1.1 100 Continue\r\n\r\n");
-    else socket.end(Buffer.from(reply, "latin1"));
+    if (!socket.writableEnded) socket.end(Buffer.from(reply, "latin1"));
   });
 });
 let door: Server;
@@ -40,7 +38,6 @@ beforeAll(async () => {
   const target = (roundTrip: number) => ({
     host: "127.0.0.1",
     port: portOf(far),
-    expects: "continue" as const,
     roundTrip: millis(roundTrip),
   });
   door = createDoor({ name: "test-door", choose: () => ({ targets: [target(0)] }) });
@@ -257,6 +254,46 @@ describe("an answer", () => {
     answerWith([]);
     expect(statusOf(await exchange(get()))).toBe(200);
   });
+});
+
+describe("an upload", () => {
+  it("gets no Expect", async () => {
+    answerWith([]);
+    await exchange(post([]));
+    expect(seen).toMatch(/^POST /);
+    expect(seen).not.toMatch(/expect/i);
+  });
+
+  it.each(["close", "keep-alive"])(
+    "gets the answer of a target that resets its connection, and can be sent to its end (%s)",
+    async (connection) => {
+      const refusing = createServer((socket) => {
+        socket.on("error", () => socket.destroy());
+        // Both arrive before the door runs again, and the door has more to write.
+        let received = 0;
+        socket.on("data", ({ length }: Buffer) => {
+          received += length;
+          if (received < 1 << 20 || socket.destroyed) return;
+          socket.write("HTTP/1.1 413 Content Too Large\r\nContent-Length: 2\r\n\r\nno");
+          socket.resetAndDestroy();
+        });
+      });
+      await once(refusing.listen(0, "127.0.0.1"), "listening");
+      const target = { host: "127.0.0.1", port: portOf(refusing), roundTrip: millis(0) };
+      const to = createDoor({ name: "test-door", choose: () => ({ targets: [target] }) });
+      const content = Buffer.alloc(32 << 20);
+      const socket = connect({ port: await openOn(to, 0, "test"), host: "127.0.0.1", allowHalfOpen: true });
+      socket.write(
+        `PUT / HTTP/1.1\r\nHost: a\r\nConnection: ${connection}\r\nContent-Length: ${content.length}\r\n\r\n`,
+      );
+      expect(await new Promise((resolve) => socket.on("error", resolve).write(content, resolve))).toBeFalsy();
+      const [answer] = await once(socket, "data");
+      expect(statusOf(`${answer}`)).toBe(413);
+      socket.destroy();
+      await closeDoor(to);
+      refusing.close();
+    },
+  );
 });
 
 describe("connections beyond the limit", () => {

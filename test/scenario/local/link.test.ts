@@ -6,6 +6,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { buffer } from "node:stream/consumers";
 import { afterEach, describe, expect, it } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
+import { readOnAfterFailedWrite } from "../../../control-plane/tools/local/link/early-answer.node.ts";
 import { Link } from "../../../control-plane/tools/local/link/link.node.ts";
 
 const closing: (() => unknown)[] = [];
@@ -47,6 +48,23 @@ const closed = (socket: Socket): Promise<void> =>
   new Promise((resolve) => (socket.closed ? resolve() : socket.once("close", () => resolve())));
 
 describe("a link", () => {
+  it.each([
+    ["while it waits", 1],
+    ["while it still sends", 32 << 20],
+  ])("gives a caller what was sent before a reset, %s", async (_, length) => {
+    const answerAndReset = (socket: Socket): void =>
+      void socket.once("data", () => socket.write("no", () => setImmediate(() => socket.resetAndDestroy())));
+    const { call } = await linkTo(answerAndReset, 50);
+    const socket = readOnAfterFailedWrite(await call());
+    let received = "";
+    socket.on("data", (data) => {
+      received += data;
+    });
+    socket.on("end", () => socket.destroy()).write(Buffer.alloc(length));
+    await closed(socket);
+    expect(received).toBe("no");
+  });
+
   it("delays open connections further while it is slow, and no more once it is healed", async () => {
     const { link, call } = await linkTo((socket) => socket.pipe(socket));
     const socket = await call();

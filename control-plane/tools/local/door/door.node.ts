@@ -12,6 +12,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { printable } from "../../../../config/runtime/printable.ts";
 import { KiB } from "../../../../config/runtime/units.ts";
+import { lingerAfterAnswer } from "../link/early-answer.node.ts";
 import { PortInUse } from "../prepare/free-ports.node.ts";
 import { type Handed, hand, handUpgrade, type ProxyPassage } from "./proxy.node.ts";
 import { requestTarget } from "./request-target.ts";
@@ -62,6 +63,7 @@ export function createDoor(options: DoorOptions): Server {
       // Connections may break at any time; release what belongs to them.
       request.on("error", () => response.destroy());
       response.on("error", () => response.destroy());
+      lingerAfterAnswer(request, response);
       try {
         const passage = passageOf(request, options);
         if (passage.kind === "refused") refuse(response, problemOf(name, 400, passage.detail));

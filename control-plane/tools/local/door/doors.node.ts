@@ -74,7 +74,7 @@ export function createFrontDoor(
         .map((door): ProxyTarget => {
           const port = surroundings.edgePort(door.region);
           const roundTrip = roundTripOf(surroundings, place, (centre ?? door).place);
-          return { host: "127.0.0.1", port, expects: "continue", queue: queueOf(port), roundTrip };
+          return { host: "127.0.0.1", port, queue: queueOf(port), roundTrip };
         })
         .sort((a, b) => Number(isSilent(a)) - Number(isSilent(b)));
       const onSilent = ({ port }: ProxyTarget): void => {
@@ -101,7 +101,6 @@ export function createControlDoor(
       targets: nearestFirst(surroundings.atlas.home, surroundings.doors()).map((door) => ({
         host: "127.0.0.1",
         port: surroundings.controlPort(door.region),
-        expects: "continue",
         roundTrip: millis(0),
       })),
       drop: INTERNAL,

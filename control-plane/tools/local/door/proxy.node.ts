@@ -1,14 +1,15 @@
 // Forwards an HTTP request to the first of several targets that accepts it. It streams, never buffers a whole body, and
 // rewrites only what it must (RFC 9110 section 7.6). A target that refuses the connection is skipped; one that breaks
 // later is skipped only for repeatable requests. Repeatable requests use undici's pool, which takes less processor time
-// than Node's client; others use Node's client on a separate connection, since undici sends no content after a
-// `100 (Continue)`. Fields are Latin-1 strings throughout, one character for each byte (RFC 9110 section 5.5).
+// than Node's client; others use Node's client on a separate connection, which may answer before it has read the
+// content. Fields are Latin-1 strings throughout, one character for each byte (RFC 9110 section 5.5).
 
 import { type ClientRequest, request as httpRequest, type IncomingMessage, type ServerResponse } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { Duplex, Writable } from "node:stream";
 import type { Dispatcher } from "undici";
 import { LOCAL_LIMITS } from "../limits.ts";
+import { readOnAfterFailedWrite } from "../link/early-answer.node.ts";
 import { originAddress, socketHost } from "../link/origin-address.node.ts";
 import { endToEnd } from "./end-to-end-fields.ts";
 import { openPool } from "./pool.node.ts";
@@ -21,12 +22,6 @@ export interface ProxyTarget extends AnswerSource {
   readonly host: string;
   readonly port: number;
   readonly secure?: boolean;
-  /**
-   * Sends no content before the target asks for it (RFC 9110 section 10.1.1). Otherwise, if a target answers early and
-   * closes the connection, only a broken connection would be seen. Only for targets that support this: others would
-   * wait.
-   */
-  readonly expects?: "continue";
   /** Where requests wait until the target can process them; absent if it gets all at once. */
   readonly queue?: RegionQueue;
 }
@@ -206,27 +201,28 @@ const askPooled: Ask = (request, target, passage, response) =>
 /** Sends over a separate connection: a pooled one may be dead already. */
 const askAlone: Ask = (request, target, passage, response) =>
   new Promise((resolve) => {
-    const waits = hasBody(request) && target.expects === "continue";
-    const fields = [...fieldsFor(request, passage), ...(waits ? ["Expect", "100-continue"] : [])];
-    const upstream = open(target, request, fields);
+    const upstream = open(target, request, fieldsFor(request, passage));
     let connected = false;
     const start = (): void => {
       connected = true;
-      if (waits) upstream.once("continue", () => request.pipe(upstream));
-      else request.pipe(upstream);
+      // The target may answer by the head alone, while the client has sent no content yet.
+      if (hasBody(request)) upstream.flushHeaders();
+      request.pipe(upstream);
     };
     // Send the body only once connected, so that a refused connection consumes none of it.
     upstream.on("socket", (socket) => {
+      readOnAfterFailedWrite(socket);
       if (socket.connecting) socket.once(target.secure ? "secureConnect" : "connect", start);
       else start();
     });
     const stopWatching = watchIf(passage, target, () => upstream.destroy(new Error("no sign of life")));
-    upstream.on("close", stopWatching);
+    upstream.on("close", () => {
+      stopWatching();
+      // The rest of the content is discarded, for clients that read only after sending everything.
+      if (connected) request.unpipe(upstream).resume();
+    });
     upstream.on("response", (message) => {
       stopWatching();
-      // The target did not ask for the content: read and discard it, for clients that read only after sending
-      // everything.
-      if (waits && upstream.listenerCount("continue") > 0) request.unpipe().resume();
       const { statusCode: status = 502, statusMessage } = message;
       try {
         const homeward = begin(response, target, { status, message: statusMessage, fields: message.rawHeaders });
@@ -243,7 +239,7 @@ const askAlone: Ask = (request, target, passage, response) =>
       resolve(failed(error, connected ? "broken" : "unreached"));
     });
     response.on("close", () => {
-      if (response.writableFinished) return;
+      if (response.writableFinished && upstream.writableEnded) return;
       if (!target.secure) upstream.socket?.resetAndDestroy();
       upstream.destroy();
     });
@@ -267,7 +263,7 @@ function open(target: ProxyTarget, request: IncomingMessage, fields: readonly st
   const upstream = tls ? httpsRequest({ ...options, ...tls }) : httpRequest(options);
   // By default Node silently drops an answer's fields beyond 2,000.
   upstream.maxHeadersCount = 0;
-  // Node writes a head with `Expect` as UTF-8, which would encode the bytes of fields a second time.
+  // Node writes a head as UTF-8 when it flushes it, which would encode the bytes of fields a second time.
   return upstream.once("socket", (socket) => socket.setDefaultEncoding("latin1"));
 }
 

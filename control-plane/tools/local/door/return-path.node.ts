@@ -1,8 +1,6 @@
 // Returns an answer to the client: its head and its body, over the emulated distance. Fields are forwarded unchanged,
 // as Latin-1 strings with one character per byte (RFC 9110 section 5.5), in their order and spelling. Decided: only the
-// return path emulates a client's distance, by the whole round trip. Doors that reached the regions through links were
-// tried: a door sends no body before the edge asks for it (100 Continue), so an upload took two round trips instead of
-// one.
+// return path emulates a client's distance, by the whole round trip.
 
 import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";

@@ -9,6 +9,7 @@ import { connect as connectTls } from "node:tls";
 import { type Millis, millis } from "../../../../config/runtime/units.ts";
 import { connectionFault } from "../../connection-faults.ts";
 import { DelayStream } from "./delay-stream.node.ts";
+import { readOnAfterFailedWrite } from "./early-answer.node.ts";
 import type { OriginAddress } from "./origin-address.node.ts";
 
 /** Concurrent connections over one link: far more than workerd opens, so only a bug would reach it. */
@@ -174,21 +175,33 @@ export class Link {
   }
 
   #join(connection: Connection, far: Socket): void {
-    this.#watch(connection, far);
+    let isBroken = false;
+    // A reset travels behind the bytes that were sent before it, which may be an early answer to an upload.
+    const onBroken = (): void => {
+      if (isBroken) return;
+      isBroken = true;
+      if (far.bytesRead === 0 || connection.homeward.writableEnded) this.#reset(connection);
+      else connection.homeward.end();
+    };
+    this.#watch(connection, readOnAfterFailedWrite(far), onBroken);
     connection.near.pipe(connection.outward);
     connection.outward.pipe(far, { end: false });
     // A caller that closes has given up: workerd never closes one direction only. The far end is reset, because
     // workerd, as a server, would treat a close as the end of the request and continue the work.
     connection.outward.on("end", () => this.#reset(connection));
-    far.pipe(connection.homeward).pipe(connection.near);
+    far.pipe(connection.homeward).pipe(connection.near, { end: false });
+    connection.homeward.on("end", () => {
+      if (isBroken) connection.near.write("", () => this.#reset(connection));
+      else connection.near.end();
+    });
   }
 
-  /** `pipe` ends each direction separately. The connection is closed when both ends are, or at once if one breaks. */
-  #watch(connection: Connection, end: Socket): void {
-    end.on("error", () => this.#reset(connection));
+  /** `pipe` ends each direction separately. The connection is closed when both ends are, or if one breaks. */
+  #watch(connection: Connection, end: Socket, onBroken = () => this.#reset(connection)): void {
+    end.on("error", onBroken);
     end.on("close", () => {
       const { near, far } = connection;
-      if (!end.readableEnded || far === undefined) this.#reset(connection);
+      if (!end.readableEnded || far === undefined) onBroken();
       else if (near.closed && far.closed) this.#connections.delete(connection);
     });
   }
