@@ -84,8 +84,8 @@ export function placeOf(evidence: Evidence, path: string): string | undefined {
 }
 
 /**
- * Whether a response of this status counts as a failure, of its section: 502, 503 and 504 mean that the server behind
- * it is unavailable. 500 and other errors concern one resource.
+ * Whether a response of this status means that its section is unavailable, as 502, 503 and 504 do. 500 and other errors
+ * concern one resource.
  */
 export const isFailureStatus = (status: number): boolean => status >= 502 && status <= 504;
 

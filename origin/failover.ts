@@ -1,5 +1,5 @@
 // Asks the origins of one site in order until one gives a usable answer. What is usable, and what a failure permits, is
-// in the answer's `elsewhere`. There are four rules:
+// in the answer's `elsewhere`. There are five rules:
 // 1. An origin whose breaker is open is skipped. If all are open, the first one refuses the request and says when to
 //    retry.
 // 2. A request that may have arrived is sent to another origin only if it is safe and has no body (RFC 9110 section
@@ -11,6 +11,8 @@
 //    pause of its breaker is over, it is sent a check in the background, and gets requests again once it answers. An
 //    origin that accepts connections and then hangs is given up when it has not answered a check either
 //    (send-in-time.ts), long before the header timeout, which slow pages need.
+// 5. **Decided: an origin's error page is better than none.** An origin that is skipped although it responds is asked
+//    after all if no origin works, or if the others have not responded.
 
 import type { Readiness } from "./breaker.ts";
 
@@ -29,6 +31,8 @@ export interface Candidate<Answer> {
   readonly name: string;
   /** The state of its breaker at this moment. */
   readonly readiness: () => Readiness;
+  /** Whether it still responds, be it with error pages. */
+  readonly isResponding: () => boolean;
   /** Sends the request. `others`: how many origins can still be asked after this one. */
   readonly ask: (others: number) => Promise<Tried<Answer>>;
   /** Whether it has answered recently, or answers a check now. */
@@ -67,13 +71,16 @@ export async function askWithFailover<Answer>(
 ): Promise<SiteAnswer<Answer>> {
   const thatAre = (state: Readiness) => candidates.filter(({ readiness }) => readiness() === state);
   const [ready, due] = [thatAre("ready"), thatAre("due")];
-  if (ready.length > 0) for (const { isAlive } of due) waitUntil(isAlive());
-  let left = ready.length > 0 ? ready : due.length > 0 ? due : candidates;
+  const responding = candidates.filter(({ readiness, isResponding }) => readiness() !== "ready" && isResponding());
+  let left = [ready, responding, due].find(({ length }) => length > 0) ?? candidates;
+  for (const candidate of due) if (!left.includes(candidate)) waitUntil(candidate.isAlive());
+  const unasked = new Set(responding);
   let best: SiteAnswer<Answer> | undefined;
   for (;;) {
     const alive = kind === "safe" ? undefined : await firstAlive(left);
     const candidate = alive ?? left[0];
     if (candidate === undefined) throw new Error("there is no origin to ask");
+    unasked.delete(candidate);
     left = left.slice(left.indexOf(candidate) + 1);
     const { answer, elsewhere } = await candidate.ask(kind === "safe" ? left.length : 0);
     const mayMove = kind === "safe" ? elsewhere !== "none" : kind === "resendable" && elsewhere === "all";
@@ -83,6 +90,7 @@ export async function askWithFailover<Answer>(
       best !== undefined && isResponse(best.answer) && !isResponse(answer) ? [best, given] : [given, best];
     if (unused !== undefined) discard(unused.answer);
     best = kept;
+    if (left.length === 0 && !isResponse(kept.answer)) left = [...unasked];
     if (!mayMove || left.length === 0 || !hasTime()) return kept;
   }
 }

@@ -2,6 +2,9 @@
 // decides which responses count as failures. It never reads a body, caches or follows a redirect. Invariants: a slot is
 // always released once, and a permit is always settled once. Each attempt, including the retry, consults the breaker;
 // both share one timeout for the header. There is one client per origin and per isolate or object.
+// **Decided: only an origin that does not answer is refused requests.** A 502, 503 or 504 is the origin's own answer,
+// such as a maintenance page, and the next visitor may be one whom it serves. Such answers only make the site's other
+// origins come first (failover.ts).
 
 import { isEventStream } from "../config/runtime/event-stream.ts";
 import { epochMillis, type Millis, millis, type Seconds, seconds, toMillis } from "../config/runtime/units.ts";
@@ -13,6 +16,7 @@ import {
   type Evidence,
   isFailedCheck,
   isFailureStatus,
+  type Open,
   type Permit,
   placeOf,
   type Readiness,
@@ -77,13 +81,18 @@ export class OriginClient<Body, Socket = never> {
   readonly #concurrency: ConcurrencyLimit | undefined;
   readonly #connections: Connections | undefined;
   readonly #queueTimeout: Millis;
+  /** Counts requests without an answer, and refuses further ones. */
   readonly #breaker: Breaker;
+  /** Also counts error pages and failed checks. It refuses only checks, and decides the origin's `readiness`. */
+  readonly #standing: Breaker;
   readonly #budget: RetryBudget;
   readonly #beginnings: Beginnings<Body>;
   /** When it last gave a usable answer; 0 if the latest request got none, even if that was its client's fault. */
   #answeredAt = epochMillis(0);
   /** When it last answered a client's request, whatever happened afterwards. */
   #servedAt = epochMillis(0);
+  /** Whether the latest request with a result got a response, be it an error page. */
+  #isResponding = false;
   /** The gate's limit, and the timer that updates a lowered one while requests wait. */
   #limit: number;
   #cancelUpdate: (() => void) | undefined;
@@ -108,10 +117,9 @@ export class OriginClient<Body, Socket = never> {
     this.#limit = maxConcurrent;
     this.#concurrency = maxQueued > 0 ? new ConcurrencyLimit(maxConcurrent) : undefined;
     this.#beginnings = new Beginnings(ports);
-    this.#breaker = new Breaker({
-      failures: origin.breakerFailures,
-      openFor: toMillis(seconds(origin.breakerOpenSeconds)),
-    });
+    const breakerLimits = { failures: origin.breakerFailures, openFor: toMillis(seconds(origin.breakerOpenSeconds)) };
+    this.#breaker = new Breaker(breakerLimits);
+    this.#standing = new Breaker(breakerLimits);
     this.#budget = new RetryBudget(origin.retryBudget);
   }
 
@@ -127,13 +135,20 @@ export class OriginClient<Body, Socket = never> {
   }
 
   /**
-   * What its breaker would do with a request now. After a failed check, the origin is `due` until it has answered, and
+   * Whether it should get a request now, if the site has other origins. After a failed check, the origin is `due` until it has answered, and
    * `resting` while the next check is under way, so that clients' requests cause one check at a time.
    */
   get readiness(): Readiness {
-    const readiness = this.#breaker.readiness(this.#ports.now());
-    if (readiness !== "ready" || !this.#hasFailedCheck) return readiness;
+    const both = [this.#breaker, this.#standing].map((breaker) => breaker.readiness(this.#ports.now()));
+    if (both.includes("resting")) return "resting";
+    if (both.includes("due")) return "due";
+    if (!this.#hasFailedCheck) return "ready";
     return this.#checks > 0 ? "resting" : "due";
+  }
+
+  /** Whether a request would probably get a response now, be it an error page. */
+  get isResponding(): boolean {
+    return this.#isResponding;
   }
 
   /**
@@ -144,7 +159,9 @@ export class OriginClient<Body, Socket = never> {
     const now = this.#ports.now();
     if (this.readiness === "ready" && now - this.#answeredAt < ALIVE_MILLIS) return true;
     // Requests that can wait for each other in a queue can also share a check. Those of a stateless Worker cannot.
-    if (this.#checks === 0 || this.#origin.maxQueued === 0) this.#latestCheck = this.#check(check);
+    if (this.#checks > 0 && this.#origin.maxQueued > 0) return this.#latestCheck;
+    if (this.#standing.refusal(now) !== undefined) return false;
+    this.#latestCheck = this.#check(check);
     return this.#latestCheck;
   }
 
@@ -239,6 +256,7 @@ export class OriginClient<Body, Socket = never> {
   async #attempt(request: OriginRequest<Body>, headerBy: number, attempt: 1 | 2): Promise<Attempt<Body, Socket>> {
     const permit = this.#breaker.ask(this.#ports.now());
     if (permit.kind === "open") return { kind: "failed", error: "breaker-open", retryIn: permit.retryIn };
+    const standing = this.#standing.ask(this.#ports.now());
     if (this.#breaker.state === "half-open") this.#ports.count("breaker-half-open");
     if (attempt === 2) this.#ports.count("retry");
     let result: BreakerResult = "abandoned";
@@ -247,7 +265,7 @@ export class OriginClient<Body, Socket = never> {
     // The client determines how long an upload takes.
     const isMeasured = !request.isCheck && (request.body === undefined || request.body === null);
     const endAttempt = isMeasured ? this.#concurrency?.begin(requestAt, this.#slots.waiting) : undefined;
-    let isRefused = false;
+    let status: number | undefined;
     try {
       const { reply, upload, cancel } = await sendInTime(request, {
         ports: this.#ports,
@@ -267,23 +285,41 @@ export class OriginClient<Body, Socket = never> {
         }
         return { kind: "failed", error: named };
       }
-      const isFailure = request.isCheck ? isFailedCheck(reply.status) : isFailureStatus(reply.status);
-      result = isFailure ? "failure" : request.isCheck ? "checked" : "success";
-      isRefused = reply.status === 429;
+      result = request.isCheck ? "checked" : "success";
+      status = reply.status;
       const { ended, resting, dripping, ...answer } = reply;
       const responseAt = this.#ports.now();
       const outcome = { ...answer, kind: "response", requestAt, responseAt, retried: attempt === 2 } as const;
       return { kind: "answered", outcome, busy: { ended, resting, dripping, cancel } };
     } finally {
-      const hasFailed = result === "failure" || isRefused;
+      const hasFailed = result === "failure" || status === 429 || (status !== undefined && isFailureStatus(status));
       endAttempt?.(hasFailed ? "failed" : result === "abandoned" ? result : "answered", this.#ports.now());
       this.#updateLimit();
-      const hasAnswered = result === "success" || result === "checked";
-      this.#answeredAt = hasAnswered ? this.#ports.now() : epochMillis(0);
-      if (hasAnswered) this.#hasFailedCheck = false;
-      if (result === "success") this.#servedAt = this.#answeredAt;
-      this.#settle(permit, result, request.isCheck ? undefined : placeOf(evidence, request.path));
+      const place = request.isCheck ? undefined : placeOf(evidence, request.path);
+      this.#settle(permit, result, place);
+      this.#note(standing, result, { isErrorPage: status !== undefined && this.#isErrorPage(request, status), place });
     }
+  }
+
+  /** Whether a response speaks for asking other origins first. A status that never fails over is meant for clients. */
+  #isErrorPage({ isCheck }: OriginRequest<Body>, status: number): boolean {
+    return isCheck ? isFailedCheck(status) : isFailureStatus(status) && this.#origin.failoverStatuses.includes(status);
+  }
+
+  /** Records what an attempt has shown about the origin's standing among those of its site. */
+  #note(
+    standing: Permit | Open,
+    result: BreakerResult,
+    { isErrorPage, place }: { readonly isErrorPage: boolean; readonly place: string | undefined },
+  ): void {
+    const now = this.#ports.now();
+    const hasResponded = result === "success" || result === "checked";
+    const works = hasResponded && !isErrorPage;
+    if (result !== "abandoned") this.#isResponding = hasResponded;
+    if (result === "success") this.#servedAt = now;
+    this.#answeredAt = works ? now : epochMillis(0);
+    if (works) this.#hasFailedCheck = false;
+    if (standing.kind === "permit") this.#standing.settle(standing, isErrorPage ? "failure" : result, now, place);
   }
 
   /** What a failure says about the origin. Long polls time out together, and each may have a path of its own. */

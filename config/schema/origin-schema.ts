@@ -82,9 +82,10 @@ export const originSchema = z.strictObject({
   /** How long the origin's body may pause. An event stream may pause for ten minutes at least. */
   idleTimeoutSeconds: durationSeconds.default(90),
   /**
-   * The breaker opens after this many consecutive failures, and tries one request again after `breakerOpenSeconds`.
-   * Failures that one page can cause (a 502, 503 or 504, a lost connection, a timeout) count only together with those
-   * of two other parts of the site, so that one failing page never blocks the others.
+   * The breaker opens after this many consecutive requests without an answer, and tries one request again after
+   * `breakerOpenSeconds`. Failures that one page can cause (a lost connection, a timeout) count only together with
+   * those of two other parts of the site, so that one failing page never blocks the others. As many responses with 502,
+   * 503 or 504 only make the site's other origins come first.
    */
   breakerFailures: z.int().min(1).max(1000).default(10),
   /** How long an open breaker refuses requests before it tries one. */

@@ -97,6 +97,7 @@ async function askSite(
     names.map((name) => ({
       name,
       readiness: () => clientOf(name).readiness,
+      isResponding: () => clientOf(name).isResponding,
       ask: (others) => attempt(name, whole(), route, access, others > 0 ? check : undefined),
       isAlive: () => clientOf(name).isAlive(check),
     })),

@@ -98,6 +98,16 @@ describe("a check of an origin", () => {
   });
 });
 
+test("an origin that answers its checks with an error is not checked during its pause, but still gets requests", async () => {
+  const { world, client } = setUp({ breakerFailures: 1 });
+  const alive = client.isAlive();
+  await world.settle();
+  world.at(0).answer(answer(500, null).reply);
+  expect([await alive, await client.isAlive(), world.received.length]).toEqual([false, false, 1]);
+  await start(world, client, get("/admin"));
+  expect(world.at(1).request.path).toBe("/admin");
+});
+
 test("an origin whose home page works gets no more uploads once everything else fails", async () => {
   const { world, client } = setUp({ breakerFailures: 5, retryBudget: 0 });
   let uploads = 0;

@@ -13,6 +13,8 @@ interface Found {
   readonly isAlive?: boolean;
   /** Whether it responds at all, be it with an error page. */
   readonly responds?: boolean;
+  /** Whether it has responded to the request before. */
+  readonly isResponding?: boolean;
 }
 
 /** Sends a request to origins in these states, named a, b and so on. */
@@ -26,6 +28,7 @@ async function ask(kind: FailoverRules<string>["kind"], found: readonly Found[],
     return {
       name,
       readiness: () => readiness,
+      isResponding: () => found[index]?.isResponding ?? false,
       ask: async () => {
         asked.push(name);
         return { answer: name, elsewhere };
@@ -102,6 +105,25 @@ describe("a request that must not be repeated", () => {
   });
 });
 
+describe("an origin that only sends error pages", () => {
+  const page = { readiness: "resting", isResponding: true, elsewhere: "safe" } as const;
+  const silent = { elsewhere: "safe", responds: false } as const;
+
+  test.each<[string, readonly Found[], string]>([
+    ["is skipped while another one works", [page, {}], "b"],
+    ["is skipped if another one has an error page too", [page, { elsewhere: "safe" }], "b"],
+    ["is asked after the others have not responded", [page, silent, silent], "bca"],
+    ["comes before one that does not respond", [{ ...silent, readiness: "due" }, page], "b"],
+    ["is the only one asked if all are like it", [page, page], "a"],
+  ])("%s", async (_, found, asked) => {
+    expect(await ask("safe", found)).toMatchObject({ asked, by: asked.at(-1) });
+  });
+
+  test("gets an upload if no other one responds", async () => {
+    expect((await ask("upload", [{ ...silent, readiness: "resting" }, page])).asked).toBe("b");
+  });
+});
+
 test("an origin whose pause is over is checked in the background, whatever the request", async () => {
   for (const kind of ["safe", "resendable", "upload"] as const) {
     expect(await ask(kind, [{ readiness: "due", isAlive: false }, {}])).toMatchObject({ asked: "b", background: 1 });
@@ -113,6 +135,8 @@ test("in any state, nothing is repeated that may have arrived, and a working ori
     readiness: fc.constantFrom<Readiness>("ready", "due", "resting"),
     elsewhere: fc.constantFrom<Elsewhere>("all", "safe", "none"),
     isAlive: fc.boolean(),
+    responds: fc.boolean(),
+    isResponding: fc.boolean(),
   });
   const kinds = fc.constantFrom("safe", "resendable", "upload");
   await fc.assert(
@@ -124,7 +148,8 @@ test("in any state, nothing is repeated that may have arrived, and a working ori
         expect(kind === "safe" ? ["all", "safe"] : kind === "resendable" ? ["all"] : []).toContain(elsewhere);
       }
       const works = found.some(({ readiness, elsewhere }) => readiness === "ready" && elsewhere === "none");
-      if (kind === "safe" && works) expect(found[by.charCodeAt(0) - 97]?.elsewhere).toBe("none");
+      if (kind === "safe" && works) expect(states.at(-1)?.elsewhere).toBe("none");
+      if (states.at(-1)?.responds) expect(by).toBe(asked.at(-1));
     }),
   );
 });

@@ -260,15 +260,46 @@ describe("the breaker of an origin", () => {
     expect(client.state).toMatchObject({ running: 0, waiting: 0 });
   });
 
-  test("counts 503 responses, which the client still gets, but not 500", async () => {
-    const { world, client } = setUp({ breakerFailures: 2 });
-    for (const [index, status] of [500, 500, 503, 503].entries()) {
-      const started = await start(world, client, get(`/part-${index}`));
-      world.at(index).answer(answer(status, null).reply);
+  test.each([502, 503, 504])(
+    "stays closed while the origin answers %i, and other origins come first",
+    async (status) => {
+      const { world, client } = setUp({ breakerFailures: 2 });
+      for (const [index, said] of [500, 500, status, status, status, 200].entries()) {
+        const started = await start(world, client, get(`/part-${index}`));
+        world.at(index).answer(answer(said, null).reply);
+        await world.settle();
+        expect(started.outcome).toMatchObject({ kind: "response", status: said });
+        expect([client.state.breaker, client.readiness]).toEqual(["closed", index < 3 ? "ready" : "resting"]);
+      }
+      expect(client.isResponding).toBe(true);
+    },
+  );
+
+  test("opens when an origin that sent error pages stops answering, and closes when it sends them again", async () => {
+    const { world, client } = setUp({ breakerFailures: 2, breakerOpenSeconds: 5, retryBudget: 0 });
+    const down = answer(503, null).reply;
+    const states: [string, boolean][] = [];
+    for (const [index, reply] of [down, down, lost, lost, down].entries()) {
+      await world.advance(5_000);
+      await start(world, client, get(`/part-${index}`));
+      world.at(index).answer(reply);
       await world.settle();
-      expect(started.outcome).toMatchObject({ kind: "response", status });
-      expect(client.state.breaker).toBe(index < 3 ? "closed" : "open");
+      states.push([client.state.breaker, client.isResponding]);
     }
+    expect(states.slice(1)).toEqual([
+      ["closed", true],
+      ["closed", false],
+      ["open", false],
+      ["closed", true],
+    ]);
+  });
+
+  test("lets an origin stay first whose status is not among its failoverStatuses", async () => {
+    const { world, client } = setUp({ breakerFailures: 1, failoverStatuses: [502] });
+    await start(world, client);
+    world.at(0).answer(answer(503, null).reply);
+    await world.settle();
+    expect(client.readiness).toBe("ready");
   });
 
   test.each([
