@@ -19,14 +19,18 @@ export interface JoinPorts {
   segmentOwners(serving: AdmittedRequest, region: RegionId): EdgeSegmentPorts;
 }
 
-/**
- * The response for which a head stands. `ring`: the version of its region's ring. `isLast`: the request will not be
- * repeated, so it fails if the object was replaced.
- */
+interface JoinOptions extends Pick<EdgeSegmentPorts, "askOrigin"> {
+  /** The version of the region's ring. */
+  readonly ring: string;
+  /** The request will not be repeated, so it fails if the object was replaced. */
+  readonly isLast: boolean;
+}
+
+/** The response for which a head stands. */
 export function joinSegments(
   serving: AdmittedRequest,
   { answer, region }: { readonly answer: HeadAnswer; readonly region: RegionId },
-  { ring, isLast }: { readonly ring: string; readonly isLast: boolean },
+  { ring, isLast, askOrigin }: JoinOptions,
   ports: JoinPorts,
 ): Promise<UpstreamAnswer | AskAgain> {
   const { method, fields, admitted } = serving;
@@ -38,5 +42,5 @@ export function joinSegments(
   const nearPorts = store && { store, now: owners.now, waitUntil: ports.waitUntil };
   const near = nearPorts && name ? new NearSegments(nearPorts, name, segments, details.ttl) : undefined;
   const request = { method, fields, context: contextOf(serving, ring, millis(0)) };
-  return new LargeResponse({ ...owners, near }, request, answer, isLast).begin();
+  return new LargeResponse({ ...owners, near, askOrigin }, request, answer, isLast).begin();
 }

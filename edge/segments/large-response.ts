@@ -21,6 +21,7 @@ import type { ResponseFacts } from "../tier/wire.ts";
 import { assemble, type Need, type OpenedSegment, SegmentError } from "./assemble.ts";
 import { segmentIn, segmentRequest, withContent } from "./head.ts";
 import type { NearSegments } from "./near-segments.ts";
+import { type AskForPart, resuming } from "./resume.ts";
 import { SEGMENT_REPLACED } from "./segments.ts";
 import { bytesWanted, type ServedBytes, segmentsWith, shareOf } from "./stored-share.ts";
 
@@ -39,6 +40,8 @@ export interface EdgeSegmentPorts {
   readonly onOpen: (served: Promise<ServedBytes>) => void;
   /** Absent if the data centre's store must not have the object. */
   readonly near?: NearSegments | undefined;
+  /** Absent if the request must pass a shard. */
+  readonly askOrigin?: AskForPart | undefined;
 }
 
 /** A response whose first bytes have arrived, and the answer that brought them. */
@@ -118,7 +121,7 @@ export class LargeResponse {
 
   /** Reads the first bytes of the object. Only their owner can renew the lease. */
   async #start(from: "anywhere" | "owner" = "anywhere"): Promise<Start> {
-    const { segment, onOpen, near } = this.#ports;
+    const { segment, onOpen, near, askOrigin } = this.#ports;
     const { facts } = this.#head;
     const { segments } = facts.head;
     // The head's shard has just found that none of the purges it knows invalidates the head.
@@ -142,7 +145,13 @@ export class LargeResponse {
       const served = Promise.withResolvers<ServedBytes>();
       onOpen(served.promise);
       near?.closeAfter(served.promise);
-      return assemble(segments, range, open, served.resolve);
+      const joined = assemble(segments, range, open, served.resolve);
+      if (askOrigin === undefined) return joined;
+      return resuming(joined, segments, range, async (part) => {
+        const rest = await askOrigin(part);
+        first ??= rest;
+        return rest;
+      });
     });
     const source = sourceOf(answer.body);
     const taken: Uint8Array[] = [];

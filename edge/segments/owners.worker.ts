@@ -36,6 +36,7 @@ export function segmentPorts(
     after,
     async segment(request) {
       const reply = await askShard(env, { region, shard: ownerOf(request.context.segment) }, request, { tally, after });
+      if (reply.kind === "lost" && reply.storage) return SEGMENT_FAILURES.noStorage;
       if (reply.kind !== "answer") return SEGMENT_FAILURES[reply.kind === "overloaded" ? reply.kind : "lost"];
       knownNodes.rings.learn(region, reply.answer.facts?.ring);
       return reply.answer;

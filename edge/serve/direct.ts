@@ -7,12 +7,14 @@ import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { invalidate } from "../changes/edge-change.ts";
+import { Fields } from "../http/fields.ts";
+import { withoutOwnFields } from "../http/validate.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import { contextOf } from "../request/context.ts";
 import { shieldRegions } from "../route/shields.ts";
 import { factsOf, releaseFailure } from "../store/release.ts";
-import type { UpstreamRequest } from "../tier/tier.ts";
+import type { UpstreamAnswer, UpstreamRequest } from "../tier/tier.ts";
 import { normaliseAnswers } from "../upstream/origin-answer.ts";
 import { forOrigin, pass } from "../upstream/passed-request.ts";
 import type { ClientAnswer } from "./deliver.ts";
@@ -49,6 +51,37 @@ export async function askDirectly(
     body,
     facts: factsOf("edge", { ...releasing, outcome: passed.outcome, timings }),
     ...common,
+  };
+}
+
+/**
+ * A request in which no cache takes part after all, so the origin gets the whole of it. Undefined if it is bound to a
+ * region: only shards may handle it then.
+ */
+export const withoutShards = (serving: AdmittedRequest): AdmittedRequest | undefined =>
+  serving.admitted.route.residency === undefined
+    ? { ...serving, admitted: { ...serving.admitted, handling: "pass-at-edge" } }
+    : undefined;
+
+/** The same as `askDirectly`, with `part` in place of the client's own range and conditions. */
+export async function askForPart(
+  serving: AdmittedRequest,
+  part: Fields,
+  edge: EdgeIsolate,
+  ports: EdgePorts,
+): Promise<UpstreamAnswer> {
+  const requestAt = edge.now();
+  const asked = Fields.from([...withoutOwnFields(serving.fields), ...part]);
+  const { status, fields, body, facts } = await askDirectly({ ...serving, fields: asked }, undefined, edge, ports);
+  return {
+    kind: "answer",
+    status,
+    fields,
+    body,
+    ...(facts && { facts }),
+    requestAt,
+    responseAt: edge.now(),
+    timings: {},
   };
 }
 

@@ -59,7 +59,7 @@ import {
   type Outcome,
   VERSION_UNSETTLED,
 } from "./deliver.ts";
-import { askDirectly } from "./direct.ts";
+import { askDirectly, askForPart, withoutShards } from "./direct.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
 import type { ArrivedRequest, EdgePorts } from "./edge-ports.ts";
 
@@ -109,6 +109,9 @@ interface Query {
 }
 
 type Next = State | Promise<State>;
+
+/** The failures after which a request goes to the origin without a shard. */
+const WITHOUT_SHARDS = new Set([REGION_FAILURES["other-release"].code, REGION_FAILURES.storageFailed.code]);
 
 const ADMIT: State = { at: "admit" };
 const ending = (outcome: Outcome): State => ({ at: "deliver", outcome });
@@ -432,12 +435,10 @@ export class EdgeRequest {
     const { region } = head;
     const replaced = serving.replaced ?? 0;
     const ring = this.#edge.regions.rings.of(serving.admitted.config, region).version;
-    const answer = await joinSegments(
-      serving,
-      head,
-      { ring, isLast: replaced + 1 >= MOST.objectVersions },
-      this.#ports,
-    );
+    const isLast = replaced + 1 >= MOST.objectVersions;
+    const direct = withoutShards(serving);
+    const askOrigin = direct && ((part: Fields) => askForPart(direct, part, this.#edge, this.#ports));
+    const answer = await joinSegments(serving, head, { ring, isLast, askOrigin }, this.#ports);
     if (typeof answer !== "string") return { at: "reply", query, reply: { ...head, kind: "response", answer } };
     return this.#toRegions(answer === "replaced" ? { ...serving, replaced: replaced + 1 } : serving, true);
   }
@@ -472,12 +473,11 @@ export class EdgeRequest {
   /** No region has replied. */
   async #failed(serving: AdmittedRequest, failure: RegionFailure): Promise<State> {
     // The shard must not answer under this version, or does not have it. Or it does not have the route of a new host
-    // yet, because a deployment is under way. Only shards may handle what is bound to a region.
-    if (failure.code === REGION_FAILURES["other-release"].code && serving.upload === undefined) {
+    // yet, because a deployment is under way. Or its disk is full, which must cost only hits.
+    if (WITHOUT_SHARDS.has(failure.code) && serving.upload === undefined) {
       if (await this.#edge.version.renew(this.#ports)) return ADMIT;
-      // No cache takes part then, so the origin gets the whole request.
-      const admitted = { ...serving.admitted, handling: "pass-at-edge" } as const;
-      if (admitted.route.residency === undefined) return { at: "origin", serving: { ...serving, admitted } };
+      const direct = withoutShards(serving);
+      if (direct !== undefined) return { at: "origin", serving: direct };
     }
     return ending(this.#signal(serving.method)?.aborted ? { kind: "gone" } : failure);
   }

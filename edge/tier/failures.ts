@@ -128,6 +128,12 @@ export const SHIELD_FAILURES = {
 } as const;
 
 export const SEGMENT_FAILURES = {
+  noStorage: failure(
+    503,
+    "storage-failed",
+    "destination_unavailable",
+    "The shard that stores a part of the object cannot use its storage, most often because its disk is full.",
+  ),
   lost: failure(
     502,
     "segment-lost",

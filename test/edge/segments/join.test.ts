@@ -7,6 +7,7 @@ import { sourceOf } from "../../../edge/body/body-parts.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { discard } from "../../../edge/body/source.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
+import { SEGMENT_FAILURES } from "../../../edge/tier/failures.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
 import { EdgeWorld } from "../../fixtures/edge-world.ts";
 import { bytesOf, LargeOrigin, taken, untilDone } from "../../fixtures/large-origin.ts";
@@ -169,5 +170,47 @@ describe("clients that read nothing", () => {
     for (const source of sources) source.cancel();
     await world.settle();
     expect(flightMemory.held).toBe(0);
+  });
+});
+
+describe("a download whose later segments belong to a shard with a full disk", () => {
+  async function download(route = {}, afterHead: Partial<LargeOrigin> = {}) {
+    const origin = new LargeOrigin(TOTAL);
+    const world = new EdgeWorld(route);
+    const segment: typeof world.owners.segment = async (request) =>
+      request.context.segment?.index === 0 ? world.owners.segment(request) : SEGMENT_FAILURES.noStorage;
+    const invocation = { segmentOwners: () => ({ ...world.owners, segment }), askOrigin: world.asking };
+    const begin = async (fields = {}) => {
+      const reply = await untilDone(world, origin, world.reply(fields, { invocation }));
+      if (reply.kind !== "answer") throw new Error(reply.code);
+      return untilDone(world, origin, taken(reply.answer as TierResponse));
+    };
+    for (let round = 0; round < 3; round += 1) await begin({ range: "bytes=0-0" });
+    Object.assign(origin, afterHead, { asked: [] });
+    const { bytes, broke } = await begin({ range: "bytes=0-" });
+    await world.settle();
+    expect(Buffer.compare(bytes, bytesOf(1, 0, bytes.length - 1))).toBe(0);
+    return { broke, asked: origin.asked, records: [...world.dataCentre.records.keys()] };
+  }
+
+  test.each([
+    ["honours", `${MiB}-${TOTAL - 1}`],
+    ["ignores", "whole"],
+  ] as const)("gets them by one request from an origin that %s ranges, and stores none", async (manner, range) => {
+    const { broke, asked, records } = await download({}, { manner: () => manner });
+    expect([broke, asked]).toEqual([false, [range]]);
+    expect(records.flatMap((name) => /^segment (\d+)\n/.exec(name)?.[1] ?? [])).toEqual(["0"]);
+  });
+
+  test("breaks off if the origin has another version by then", async () => {
+    expect((await download({}, { version: 2 })).broke).toBe(true);
+  });
+
+  test("breaks off if the origin's body ends early", async () => {
+    expect((await download({}, { truncateAfter: MiB })).broke).toBe(true);
+  });
+
+  test("breaks off if it is bound to its region", async () => {
+    expect((await download({ residency: ["weur"] })).broke).toBe(true);
   });
 });

@@ -45,6 +45,13 @@ test("on a route with residency it fails instead", async () => {
   expect([served, asked.origin]).toMatchObject([{ kind: "refused", status: 503 }, []]);
 });
 
+test("a request whose regions have full disks goes to the origin, unless it is bound to them", async () => {
+  const askShard = async () => ({ kind: "lost", storage: true });
+  expect((await declined({}, { askShard })).asked.origin).toHaveLength(1);
+  const { served, asked } = await declined({ residency: ["weur"] }, { askShard });
+  expect([served, asked.origin]).toMatchObject([{ kind: "refused", code: "storage-failed" }, []]);
+});
+
 test("a request begins again under each new version, but only four times", async () => {
   let versions = 0;
   const askVersion = async () => ({ v: 1, version: `version-${++versions}`, content: {} });

@@ -1,0 +1,54 @@
+// Continues a large response from the origin when the owner of a segment has a full disk, so that the disk costs hits
+// and not the download. The rest takes one request, and is not stored. It is accepted only from the same version.
+
+import { partOf, sourceOf } from "../body/body-parts.ts";
+import { type ByteSource, discard } from "../body/source.ts";
+import { Fields } from "../http/fields.ts";
+import type { ByteRange } from "../http/range.ts";
+import { SEGMENT_FAILURES } from "../tier/failures.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { SegmentSet } from "../tier/wire.ts";
+import { SegmentError } from "./assemble.ts";
+import { coveredBy } from "./segments.ts";
+
+/** Sends the client's request to the origin, with these fields in place of its own range and conditions. */
+export type AskForPart = (part: Fields) => Promise<UpstreamAnswer>;
+
+/** The bytes `range` of an object: from `segments`, and from the origin once an owner cannot use its storage. */
+export function resuming(segments: ByteSource, set: SegmentSet, range: ByteRange, ask: AskForPart): ByteSource {
+  let source = segments;
+  let position = range.first;
+  let isCancelled = false;
+  const read = async (): Promise<Uint8Array | undefined> => {
+    try {
+      return await source.read();
+    } catch (cause) {
+      if (!(cause instanceof SegmentError) || cause.reason !== SEGMENT_FAILURES.noStorage) throw cause;
+      const rest = await restOf(set, { first: position, last: range.last }, ask);
+      if (rest === undefined) throw cause;
+      source = rest;
+      if (isCancelled) source.cancel();
+      return source.read();
+    }
+  };
+  return {
+    async read() {
+      const chunk = await read();
+      if (chunk === undefined && position <= range.last && !isCancelled) throw new Error("the body ended too early");
+      position += chunk?.byteLength ?? 0;
+      return chunk;
+    },
+    cancel() {
+      isCancelled = true;
+      source.cancel();
+    },
+  };
+}
+
+/** These bytes from the origin, which may ignore the range. Undefined if it sends another version, or an error. */
+async function restOf(set: SegmentSet, { first, last }: ByteRange, ask: AskForPart): Promise<ByteSource | undefined> {
+  const answer = await ask(Fields.from(Object.entries({ range: `bytes=${first}-${last}`, "if-range": set.etag })));
+  const covered = coveredBy(answer, set);
+  if (covered === undefined || covered.first > first || covered.last < last) return void discard(answer.body);
+  return sourceOf(partOf(answer.body, { first: first - covered.first, last: last - covered.first }));
+}
