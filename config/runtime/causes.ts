@@ -99,6 +99,10 @@ const CAUSES: Readonly<Record<string, CauseText>> = {
     text: "larger than 8 MiB and without a strong ETag",
     advice: "Send a strong ETag: then the object is stored in segments.",
   },
+  "etag-differs": {
+    text: "the origin's servers send different ETags for one large object, so its ranges cannot be joined",
+    advice: "Let all servers make the ETag from the content, or give their files the same modification time.",
+  },
   "too-many-tags": { text: "the response has too many tags", advice: "Send at most 1,000 tags." },
   method: { text: "not a GET, so its response is not stored" },
   "must-understand": { text: "the origin allows storing only what the cache understands (must-understand)" },

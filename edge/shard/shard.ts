@@ -27,7 +27,7 @@ import { visitorOf } from "../sharing/visitor.ts";
 import { factsOf } from "../store/release.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { KeyedRequest, TierRequest, TierResponse, UpstreamAnswer } from "../tier/tier.ts";
-import type { BehindResponse, Change, LeaseAsked, LeaseGrant, ResponseOutline } from "../tier/wire.ts";
+import type { BehindResponse, Change, LeaseAsked, LeaseGrant, ResponseOutline, ShardChange } from "../tier/wire.ts";
 import { normaliseAnswers } from "../upstream/origin-answer.ts";
 import { pass } from "../upstream/passed-request.ts";
 import type { CopyPorts } from "./answer/copy-grant.ts";
@@ -158,6 +158,10 @@ export class ShardCore {
     if (forwarded === "overloaded") return this.#releaser.failed(shardRequest, FAILURES.overloaded);
     if (forwarded !== undefined) return forwarded;
     if (context.cacheable !== undefined) return this.#takeReport(shardRequest, context.cacheable);
+    if (context.tier === "shard" && request.fields.has("range") && this.#large.unsteady.has(shardRequest.url)) {
+      const passing = { ...request, context: { ...context, passes: true, privateBy: "etag-differs" } };
+      return this.#pass({ ...shardRequest, request: passing }, signal);
+    }
     return this.#spread(shardRequest, await this.#cached(shardRequest, signal));
   }
 
@@ -226,9 +230,10 @@ export class ShardCore {
    * Deletes everything stored that a change invalidates, and keeps current fills from storing it again. Returns whether
    * another shard may have received a response from this one just before. Throws if the disk fails.
    */
-  forget(change: Change): { readonly isRead: boolean } {
+  forget(change: ShardChange): { readonly isRead: boolean } {
     const { store, now } = this.#ports;
     this.#flights.invalidate(change);
+    if (change.replaced) for (const url of change.urls) this.#large.unsteady.noteReplaced(url, change.replaced);
     store.forget(change, (entry) => matchesGroup(change, entry));
     // mutant: replicas-unnoticed
     const isRead = Math.abs(now() - this.#readAt) <= JUST_READ_MILLIS;

@@ -47,7 +47,7 @@ import { releaseFailure } from "../store/release.ts";
 import { FAILURES } from "../tier/failures.ts";
 import { ofOtherRelease, readTierRequest, toNodeResponse } from "../tier/message.worker.ts";
 import type { ShardReply, TierRequest } from "../tier/tier.ts";
-import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, EdgesBefore } from "../tier/wire.ts";
+import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, EdgesBefore, ShardChange } from "../tier/wire.ts";
 import { askShard } from "../upstream/ask-shard.worker.ts";
 import { fetchVersion } from "../version/fetch-version.worker.ts";
 import {
@@ -260,10 +260,10 @@ export class Shard extends NodeObject {
   }
 
   /** An edge's report names the route and is passed on; the other shards of the region send only the change. */
-  async #takeChange(message: Pick<Change, "urls"> & Partial<ChangeReport>): Promise<ChangeReply> {
-    const { urls, site = "", groups = [], route, extent = "region", owed } = message;
+  async #takeChange(message: Pick<ShardChange, "urls" | "replaced"> & Partial<ChangeReport>): Promise<ChangeReply> {
+    const { urls, site = "", groups = [], route, extent = "region", owed, replaced } = message;
     const change = { urls, site, groups };
-    if (route === undefined) return { v: 1, edges: await this.#forget(change) };
+    if (route === undefined) return { v: 1, edges: await this.#forget({ ...change, replaced }) };
     const failure = await this.#versions.any.core.change(change, route, extent, owed);
     // A shard that only hands the change over has not asked its hub for news.
     return { v: 1, failure, drained: owed === undefined ? this.#knowledge.isolate.drained : undefined };
@@ -284,7 +284,7 @@ export class Shard extends NodeObject {
   }
 
   /** Deletes what has changed, under whichever version it was stored. */
-  #forget({ urls, ...rest }: Change): Promise<EdgesBefore> {
+  #forget({ urls, ...rest }: ShardChange): Promise<EdgesBefore> {
     const everyUrl = [...new Set(urls.flatMap((url) => [url, ...this.#isolate.versions.otherUrls(url)]))];
     const change = { ...rest, urls: everyUrl };
     return this.#recall.change(change, () =>

@@ -272,6 +272,15 @@ export interface Change {
   readonly groups: readonly string[];
 }
 
+/** A version of a large object. */
+export type ObjectVersion = Pick<SegmentSet, "etag" | "total">;
+
+/** A change that a shard sends to the others of its region. Shards of earlier releases ignore `replaced`. */
+export interface ShardChange extends Change {
+  /** No request has made the change: the origin has sent another version in place of a segment of this one. */
+  readonly replaced?: ObjectVersion | undefined;
+}
+
 /** What edges may still do with responses from before a change. */
 export interface EdgesBefore {
   /** Another shard may have received a response from this one just before the change. */

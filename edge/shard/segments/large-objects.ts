@@ -19,6 +19,7 @@ import type { SegmentAnswer } from "./segment-answer.ts";
 import { type OwnerPorts, SegmentOwner } from "./segment-owner.ts";
 import { SegmentStore } from "./segment-store.ts";
 import { StreamingBodies } from "./streaming-bodies.ts";
+import { UnsteadyObjects } from "./unsteady-objects.ts";
 import { type ObjectRequest, type SegmentPorts, wantedOf, withIndex } from "./wanted-segment.ts";
 
 export interface LargePorts extends OwnerPorts {
@@ -29,6 +30,7 @@ export interface LargePorts extends OwnerPorts {
 export class LargeObjects {
   /** Objects larger than this are stored in segments if possible, in bytes. */
   readonly wholeUpTo: number;
+  readonly unsteady: UnsteadyObjects;
   readonly #ports: LargePorts;
   readonly #judge: Judge;
   readonly #store: SegmentStore;
@@ -39,6 +41,7 @@ export class LargeObjects {
     this.#ports = ports;
     this.#judge = judge;
     this.wholeUpTo = segmentedAbove(sharesOf(ports.config.memoryMiB).entries);
+    this.unsteady = new UnsteadyObjects(ports);
     this.#store = new SegmentStore(ports);
     this.#owner = new SegmentOwner(ports, this.#store);
     this.#bodies = new StreamingBodies({ ...ports, upstream: ports.above }, this.#store);
@@ -70,6 +73,7 @@ export class LargeObjects {
 
   /** What the receiver of a head must know. `ttl`: the head's freshness left. */
   factsOf(asked: ShardRequest, { segments }: Head, ttl: Millis): HeadFacts {
+    this.unsteady.noteReleased(asked.url, segments);
     const arrivingUpTo = this.#bodies.arrivingUpTo(wantedOf(asked, { ...segments, index: 0 }));
     return { segments, arrivingUpTo, details: { ttl, ...detailsOf(asked) } };
   }

@@ -17,7 +17,7 @@ import { isSegment, mismatchOf, rangeOf, SEGMENT_ABSENT } from "../../segments/s
 import type { Entry } from "../../store/entry.ts";
 import { FAILURES, SEGMENT_FAILURES, segmentOriginFailed } from "../../tier/failures.ts";
 import type { KeyedRequest, UpstreamAnswer, UpstreamResult } from "../../tier/tier.ts";
-import type { Change, SegmentAsked } from "../../tier/wire.ts";
+import type { SegmentAsked, ShardChange } from "../../tier/wire.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import { forwarded } from "../request/lookup-result.ts";
 import { type NoSegment, type SegmentAnswer, segmentEntry } from "./segment-answer.ts";
@@ -25,7 +25,7 @@ import type { SegmentStore } from "./segment-store.ts";
 import { mayBeStored, type SegmentPorts, type WantedSegment } from "./wanted-segment.ts";
 
 export interface OwnerPorts extends SegmentPorts {
-  readonly invalidate: (change: Change) => Promise<unknown>;
+  readonly invalidate: (change: ShardChange) => Promise<unknown>;
   /** Sends a request to the shard of this region that owns the object's head. Undefined if it does not answer. */
   readonly askHead: (request: KeyedRequest) => Promise<UpstreamAnswer | undefined>;
 }
@@ -110,7 +110,8 @@ export class SegmentOwner {
     if (answer.kind === "failure" || answer.body.kind !== "stream" || !isUsable(wanted, answer)) {
       const refusal = refusalOf(answer);
       // The next request then starts with the current version.
-      if (refusal.kind === "replaced") await this.#ports.invalidate(changeTo(url));
+      const replaced = { etag: segment.etag, total: segment.total };
+      if (refusal.kind === "replaced") await this.#ports.invalidate({ ...changeTo(url), replaced });
       finished();
       return refusal;
     }

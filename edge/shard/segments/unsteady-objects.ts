@@ -1,0 +1,65 @@
+// Large objects whose entity tag differs from one request to the next, as when servers behind one address make it from
+// a file's inode or date. Their segments cannot be joined, so a range would break off at its first missing segment.
+// Ranges of such an object bypass the cache for a while. **Decided: one replaced version proves nothing**, however many
+// readers report it: the file may have changed. The proof is that the version after it, of the same length, fails too.
+
+import { hash32 } from "../../../config/runtime/hash.ts";
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import { addMillis, type EpochMillis, millis } from "../../../config/runtime/units.ts";
+import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import type { Vector } from "../../../control-plane/purge/vector.ts";
+import type { ObjectVersion } from "../../tier/wire.ts";
+import type { SegmentPorts } from "./wanted-segment.ts";
+
+/** How long a replaced version is remembered, and how long ranges bypass the cache after the second. */
+export const UNSTEADY_MILLIS = 3_600_000;
+/** Replaced objects that a shard remembers, by the hash of their URL. A wrong or missing one never mixes versions. */
+const REPLACED_OBJECTS = 1_024;
+
+interface Replacement {
+  readonly total: number;
+  readonly until: EpochMillis;
+  /** The purges that were known then. A later one of the URL ends this. */
+  readonly seen: Vector;
+  readonly isRepeated: boolean;
+  /** The hash of the entity tag of the latest head that has been released since. */
+  next?: number;
+}
+
+export class UnsteadyObjects {
+  readonly #ports: Pick<SegmentPorts, "now" | "knowledge">;
+  readonly #replacements = new Map<number, Replacement>();
+
+  constructor(ports: Pick<SegmentPorts, "now" | "knowledge">) {
+    this.#ports = ports;
+  }
+
+  /** Whether ranges of this URL must bypass the cache. */
+  has(url: string): boolean {
+    return this.#current(url)?.isRepeated === true;
+  }
+
+  /** Records that a head of this version answers a request. */
+  noteReleased(url: string, { etag }: ObjectVersion): void {
+    const known = this.#current(url);
+    if (known !== undefined) known.next = hash32(etag);
+  }
+
+  /** Records that the origin has sent another version in place of a segment of this one. */
+  noteReplaced(url: string, { etag, total }: ObjectVersion): void {
+    const known = this.#current(url);
+    if (known?.total === total && known.next !== hash32(etag)) return;
+    const { now, knowledge } = this.#ports;
+    const until = addMillis(now(), millis(UNSTEADY_MILLIS));
+    const replacement = { total, until, seen: knowledge.vector, isRepeated: known?.total === total };
+    setLatest(this.#replacements, hash32(url), replacement, REPLACED_OBJECTS);
+  }
+
+  #current(url: string): Replacement | undefined {
+    if (this.#replacements.size === 0) return undefined;
+    const { now, knowledge } = this.#ports;
+    const known = this.#replacements.get(hash32(url));
+    if (known === undefined || known.until <= now()) return undefined;
+    return knowledge.purges.verdict(purgeTarget(url, []), known.seen) === "alive" ? known : undefined;
+  }
+}
