@@ -2,6 +2,8 @@
 // the key rules of the routes that GET them, and what a shard does with such a change. It invalidates the change in its
 // region. If that fails, or the route or an edge asks for it, its hub makes the change a purge.
 
+import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import { groupsIn } from "../../config/runtime/tag-fields.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Route } from "../../config/schema/schema.ts";
@@ -9,9 +11,10 @@ import type { Scope } from "../../control-plane/purge/event.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import { widened } from "../../control-plane/purge/widen.ts";
 import type { OwedChange, OwedResponse } from "../../control-plane/purge/wire.ts";
-import type { Fields } from "../http/fields.ts";
+import { Fields } from "../http/fields.ts";
 import { invalidatedGroups, invalidatedUrls } from "../http/invalidate.ts";
 import { canonicalUrls, earlierUrls, mayBeStored, readingRoutes } from "../request/cache-key.ts";
+import { twinsOfForm } from "../request/twins.ts";
 import type { Entry } from "../store/entry.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import type { Change, EdgesBefore } from "../tier/wire.ts";
@@ -24,10 +27,14 @@ export function changeOf(
   url: string,
   answer: Pick<UpstreamAnswer, "status" | "fields">,
   routes: readonly Route[],
-  request?: Fields,
+  request: Fields = new Fields(),
 ): Change | undefined {
   const changed = invalidatedUrls(method, answer.status, url, answer.fields);
-  if (method === "POST" && changed.length > 0) changed.push(...urlsOfFormAction(url, request, answer.fields));
+  if (changed.length > 0) {
+    const referrer = normaliseUrl(request.get("referer") ?? "");
+    const from = referrer.kind === "url" ? purgeSpelling(referrer.url) : undefined;
+    changed.push(...twinsOfForm(purgeSpelling(url), from, request));
+  }
   const isStored = mayBeStored(routes);
   // Also as they are written: another version of the configuration may keep other parameters of the query.
   const stored = changed.filter(isStored).flatMap((each) => [...canonicalUrls(routes)(each), ...asWritten(each)]);
@@ -176,38 +183,3 @@ function concealed(scope: Scope, routes: readonly Route[]): Scope {
     patterns.some((paths) => paths.startsWith(prefix.slice(root.length - 1)));
   return { kind: "prefix", prefix: deeper.findLast(isNamed) ?? root };
 }
-
-// The URLs that a SvelteKit form changes besides its target. A form of `/news` posts to `/news?/save`, and the router
-// then loads `/news/__data.json`, so RFC 9111 section 4.4 alone would show the author the old page. **Decided: other
-// queries do not invalidate their bare path.** Shops post to URLs like `/?wc-ajax=...` on every page view, which would
-// keep their home page out of the cache.
-
-/**
- * A data URL has a digit for each layout and for the page, which is 1 if the router wants its data. These are all the
- * values for up to three nested layouts. Each further layout would double their number.
- */
-const WANTED_DATA: readonly string[] = [2, 3, 4].flatMap((digits) =>
-  Array.from({ length: 2 ** digits - 1 }, (_, index) => (index + 1).toString(2).padStart(digits, "0")),
-);
-
-const namesAction = (parameter: string): boolean => /^(?:\/|%2F)[^=/]+=?$/.test(parameter);
-
-/** The page and data URLs of a POST to a normalised `url`; none unless it is a form action. */
-function urlsOfFormAction(url: string, request: Fields | undefined, response: Fields): string[] {
-  const [page = url] = url.split("?", 1);
-  const parameters = url.slice(page.length + 1).split("&");
-  const isAction =
-    parameters.some(namesAction) || request?.has("x-sveltekit-action") || response.has("x-sveltekit-page");
-  if (!isAction) return [];
-  const query = parameters.filter((parameter) => parameter !== "" && !namesAction(parameter));
-  const data = `${page}${/(?:\/|\.html)$/.test(page) ? "" : "/"}__data.json`;
-  const dataQuery = page.endsWith("/") ? [...query, "x-sveltekit-trailing-slash=1"] : query;
-  return [
-    withQuery(page, query),
-    withQuery(data, query),
-    ...WANTED_DATA.map((wanted) => withQuery(data, [...dataQuery, `x-sveltekit-invalidated=${wanted}`])),
-  ];
-}
-
-const withQuery = (url: string, query: readonly string[]): string =>
-  query.length === 0 ? url : `${url}?${query.join("&")}`;

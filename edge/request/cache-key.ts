@@ -27,6 +27,7 @@ import type { Admitted } from "./admit.ts";
 import { isCachedByContent } from "./content.ts";
 import { deviceOf } from "./device.ts";
 import { keyCookies, keyHeaders, localeCookies } from "./keyed-fields.ts";
+import { wholeDataUrl } from "./twins.ts";
 
 /**
  * The key of a request for `url` (from `normaliseUrl`) under `route`; for `written`, see `RequestContext`. `country` is
@@ -43,6 +44,8 @@ export function cacheKey(
   route: Route,
 ): CacheKey {
   const url = keyedUrl(withTarget(input.url, input.written), route);
+  const purged = purgeSpelling(input.written === undefined ? url : keyedUrl(input.url, route));
+  const whole = wholeDataUrl(purged);
   const parts = [
     ...keyHeaders(input.fields, route),
     ...keyCookies(input.fields, route),
@@ -50,13 +53,15 @@ export function cacheKey(
     ...(route.key.device ? [deviceOf(input.fields)] : []),
     ...(input.content ? [input.content.method, input.content.digest] : []),
     ...localeCookies(input.fields, route, input.url),
+    // Releases up to 0.5.0 purge a part of a page's data under another URL, so they must not find these entries.
+    ...(whole === purged ? [] : [true]),
   ];
   const key = `${namespaceOf(route)} ${url}`;
   return {
     // A URL contains no space, and JSON separates the parts whatever they contain, so different keys never
     // look alike.
     key: parts.length === 0 ? key : `${key} ${JSON.stringify(parts)}`,
-    url: purgeSpelling(input.written === undefined ? url : keyedUrl(input.url, route)),
+    url: whole,
     forwardPath: targetOfUrl(url),
   };
 }
@@ -94,7 +99,7 @@ export const canonicalUrls =
       const normal = normaliseUrl(spelling);
       if (normal.kind === "invalid") continue;
       for (const route of readingRoutes(routes, normal.url)) {
-        found.add(purgeSpelling(route === undefined ? normal.url : keyedUrl(normal.url, route)));
+        for (const url of purgedAs(route === undefined ? normal.url : keyedUrl(normal.url, route))) found.add(url);
       }
     }
     return [...found];
@@ -121,8 +126,14 @@ export const earlierUrls =
     const wasCached = routesFor(routes, url).some((route) => route?.wasCached);
     if (normal.kind === "invalid" || !wasCached) return [];
     const caching = routes.filter(({ mode }) => mode === "cache");
-    return [normal.url, ...caching.map((route) => keyedUrl(normal.url, route))].map(purgeSpelling);
+    return [normal.url, ...caching.map((route) => keyedUrl(normal.url, route))].flatMap(purgedAs);
   };
+
+/** The URLs that the entries of a keyed URL have, in releases up to 0.5.0 and in later ones. */
+function purgedAs(url: string): string[] {
+  const purged = purgeSpelling(url);
+  return [purged, wholeDataUrl(purged)];
+}
 
 const routesFor = (routes: readonly Route[], url: string): (Route | undefined)[] => {
   const normal = normaliseUrl(url);

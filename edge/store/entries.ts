@@ -147,7 +147,11 @@ export class EntryStore<Of extends Entry = Entry> {
 
   /** Deletes everything stored under a canonical URL, all keys and variants (RFC 9111 section 4.4). */
   deleteUrl(shard: string, url: string): void {
-    for (const bucket of [...(this.#shards.get(shard)?.bucketsByUrl.get(url) ?? [])]) this.#dropBucket(bucket);
+    const byUrl = this.#shards.get(shard)?.bucketsByUrl;
+    const buckets = byUrl?.get(url) ?? [];
+    // Otherwise each bucket would filter the list, and clients can make it long with the spellings of one URL.
+    byUrl?.delete(url);
+    for (const bucket of buckets) this.#dropBucket(bucket);
   }
 
   /** Deletes one shard's entries that match. Looks at all of them. */

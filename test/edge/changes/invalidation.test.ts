@@ -2,10 +2,11 @@
 // enable it.
 
 import { describe, expect, test } from "vitest";
-import { routeSchema } from "../../../config/schema/schema.ts";
+import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import type { Scope } from "../../../control-plane/purge/event.ts";
 import { Changes, changeOf, changeTo, type HandedOver } from "../../../edge/changes/invalidation.ts";
 import { Fields } from "../../../edge/http/fields.ts";
+import { cacheKey, canonicalUrls } from "../../../edge/request/cache-key.ts";
 import { CONFIG, ShardWorld, statusOf } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=60" };
@@ -213,21 +214,65 @@ const changedBy = (target: string, status = 200, request = new Fields()): string
     url.slice(SITE.length),
   );
 
+/** Whether a POST invalidates what is stored for another URL. */
+function invalidates(target: string, fields: Record<string, string>, stored: string): boolean {
+  const { url } = cacheKey({ url: SITE + stored, fields: new Fields() }, routes[0] as Route);
+  return changedBy(target, 200, Fields.from(Object.entries(fields)))?.includes(url.slice(SITE.length)) ?? false;
+}
+
+const script = (from: string) => ({ "sec-fetch-mode": "cors", accept: "text/html, */*", referer: SITE + from });
+const NAVIGATION = { "sec-fetch-mode": "navigate" };
+
+test.each<[string, Record<string, string>, string[]]>([
+  ["/news?/save", {}, ["/news", "/news/__data.json", "/news/__data.json?x-sveltekit-invalidated=0100101"]],
+  ["/news?page=2&%2Fsave=", {}, ["/news?page=2", "/news/__data.json?page=2&x-sveltekit-invalidated=1111"]],
+  ["/news?/save", script("/news?page=2"), ["/news", "/news?page=2", "/news/__data.json?page=2"]],
+  ["/?/save", {}, ["/", "/__data.json?x-sveltekit-invalidated=11&x-sveltekit-trailing-slash=1"]],
+  ["/a.html?/save", {}, ["/a.html", "/a.html__data.json?x-sveltekit-invalidated=101"]],
+  ["/news", { "x-sveltekit-action": "true" }, ["/news/__data.json"]],
+  ["/news", script("/news"), ["/news/__data.json", "/news?_rsc=1x2y"]],
+  ["/posts/1.data", {}, ["/posts/1", "/posts/1/", "/posts/1.data?_routes=root%2Croutes%2Fpost"]],
+  ["/posts.data?index&page=2", {}, ["/posts?page=2", "/posts.data?page=2&_routes=routes%2Fposts"]],
+  ["/_root.data?index", {}, ["/", "/_root.data", "/_root.data?_routes=routes%2Fhome"]],
+  ["/app/_root.data?index", {}, ["/app", "/app/", "/app/_root.data"]],
+  ["/posts/_.data?index=", {}, ["/posts/", "/posts/_.data"]],
+  ["/?index", {}, ["/", "/_root.data", "/_.data"]],
+  ["/posts/1?_data=routes%2Fpost", {}, ["/posts/1", "/posts/1?_data=root"]],
+  ["/blog/1?_action=comment", {}, ["/blog/1"]],
+  ["/posts/1", NAVIGATION, ["/posts/1.data"]],
+  ["/wiki?do=save", { ...NAVIGATION, referer: "https://alias.test/wiki?id=7" }, ["/wiki", "/wiki?id=7"]],
+  ["/wiki?do=save", { accept: "text/html,*/*;q=0.8" }, ["/wiki"]],
+])("a form posted to %s with %j invalidates %j", (target, fields, twins) => {
+  expect(twins.filter((twin) => invalidates(target, fields, twin))).toEqual(twins);
+  for (const other of ["/other", "/news?page=3", "/posts", "/posts/2.data", "/wiki?id=8"]) {
+    expect(invalidates(target, fields, other), other).toBe(target.startsWith("/posts/_") && other === "/posts");
+  }
+});
+
+test.each<[string, Record<string, string>]>([
+  ["/news", {}],
+  ["/?wc-ajax=cart", script("/")],
+  ["/api/views", script("/news")],
+  ["/news/views", script("/news")],
+  ["/news?index=3", { referer: "no URL" }],
+  ["/index.php?/cart/add", script("/index.php")],
+])("a script's POST to %s with %j invalidates no other URL", (target, fields) => {
+  expect(changedBy(target, 200, Fields.from(Object.entries(fields)))).toEqual([target]);
+});
+
 test.each([
-  ["/news?/save", "/news", "/news/__data.json?x-sveltekit-invalidated=01"],
-  ["/news?page=2&%2Fsave=", "/news?page=2", "/news/__data.json?page=2&x-sveltekit-invalidated=1111"],
-  ["/?/save", "/", "/__data.json?x-sveltekit-invalidated=11&x-sveltekit-trailing-slash=1"],
-  ["/a.html?/save", "/a.html", "/a.html__data.json?x-sveltekit-invalidated=101"],
-])("a form posted to %s invalidates %s and its data", (target, page, data) => {
-  expect(changedBy(target)).toEqual(expect.arrayContaining([page, data]));
+  ["/cart/add", NAVIGATION],
+  ["/views.data", script("/news")],
+])("a form posted to %s leaves the page from which it was sent", (target, fields) => {
+  expect(invalidates(target, { ...fields, referer: `${SITE}/news` }, "/news")).toBe(false);
 });
 
-test("an action without a name is recognised by its request field", () => {
-  expect(changedBy("/news", 200, Fields.from([["x-sveltekit-action", "true"]]))).toContain("/news/__data.json");
-});
-
-test.each(["/news", "/?wc-ajax=cart", "/index.php?/cart/add"])("a POST to %s invalidates no other URL", (target) => {
-  expect(changedBy(target)).toEqual([target]);
+test("a purge of a part of a page's data finds what this release and earlier ones have stored", () => {
+  const part = `${SITE}/a.data?_routes=root`;
+  const { key, url } = cacheKey({ url: part, fields: new Fields() }, routes[0] as Route);
+  expect(canonicalUrls(routes)(part)).toEqual([part, url]);
+  // An earlier release's key ends with the URL. It would find the entry, and its purges would not.
+  expect(key.endsWith(part)).toBe(false);
 });
 
 test("a form that fails invalidates nothing", () => {

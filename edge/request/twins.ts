@@ -1,0 +1,70 @@
+// A page and its twins: the URLs under which a framework's router loads the page's data and sends its forms. React
+// Router posts to `/news.data?index` and SvelteKit to `/news?/save`, so RFC 9111 section 4.4 alone would show the sender
+// the old page. The rule: a form that is sent to a page or to one of its twins invalidates them all.
+// **Decided: no request invalidates another path's page, even if `Referer` names it, and a script's request with an
+// unknown query is no form.** Pages send beacons on every view, and shops post to `/?wc-ajax=...`. That would keep the
+// pages out of the cache, and each such request would wait for the edges. URLs here are in the purge spelling.
+
+import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import type { Fields } from "../http/fields.ts";
+
+/** The end of a data URL's path. */
+const DATA_ENDING = /(?:(?<=\/)_(?:root)?)?\.data$|(?<=\/|\.html)__data\.json$/;
+/** A parameter that selects a part of a page's data. Its values cannot be listed. */
+const SELECTS_DATA = /^(?:_routes|_data|_rsc|x-sveltekit-[a-z-]+)(?:=|$)/;
+/** A parameter that selects one of a page's forms. */
+const SELECTS_FORM = /^(?:index=?$|_action=|\/[^=/]+=?$)/;
+
+/**
+ * The URL under which purges and changes find a response: without the parameters that select parts of the same data.
+ * So one URL invalidates all parts.
+ */
+export const wholeDataUrl = (url: string): string => without(SELECTS_DATA, url);
+
+/**
+ * The pages to which an unsafe request for `url` has sent a form, with their data URLs; usually three, and at most 21. None if nothing
+ * shows that it is a form. `referrer` is the URL in its `Referer`.
+ */
+export function twinsOfForm(url: string, referrer: string | undefined, request: Fields): string[] {
+  const { origin } = new URL(url);
+  const own = without(SELECTS_FORM, wholeDataUrl(url));
+  const { path } = partsOfUrl(own);
+  const page = path.replace(DATA_ENDING, "");
+  // The sender may be on an alias, so only its path counts.
+  const from = referrer === undefined ? undefined : { path: partsOfUrl(referrer).path, query: queryOf(referrer) };
+  const sender = from !== undefined && stemOf(from.path) === stemOf(page) ? from : undefined;
+  const isNavigation = request.has("sec-fetch-mode")
+    ? request.get("sec-fetch-mode") === "navigate"
+    : request.get("accept")?.startsWith("text/html,") === true;
+  const isTwin = own !== url || page !== path || request.has("x-sveltekit-action");
+  if (!isTwin && !isNavigation && sender?.query !== queryOf(url)) return [];
+  // A data URL may hide its page's closing slash.
+  const paths = page === path ? [page] : [stemOf(page) || "/", `${stemOf(page)}/`];
+  // A form's action replaces the query of its page.
+  const queries = [queryOf(own)];
+  if (isNavigation) queries.push("");
+  if (sender !== undefined) queries.push(without(SELECTS_FORM, sender.query));
+  const all = new Set([path, ...paths.flatMap((each) => [each, ...dataPathsOf(each)])]);
+  return [...new Set(queries)].flatMap((query) => [...all].map((each) => origin + each + query));
+}
+
+function dataPathsOf(page: string): string[] {
+  const stem = stemOf(page);
+  if (stem === page) return [`${page}.data`, `${page}${page.endsWith(".html") ? "" : "/"}__data.json`];
+  return [stem === "" ? "/_root.data" : `${stem}.data`, `${page}_.data`, `${page}__data.json`];
+}
+
+const stemOf = (path: string): string => path.replace(/\/$/, "");
+
+/** With its "?"; empty if there is none. */
+const queryOf = (url: string): string => (url.includes("?") ? url.slice(url.indexOf("?")) : "");
+
+function without(parameter: RegExp, url: string): string {
+  const start = url.indexOf("?");
+  if (start < 0) return url;
+  const kept = url
+    .slice(start + 1)
+    .split("&")
+    .filter((text) => !parameter.test(text));
+  return url.slice(0, start) + (kept.length === 0 ? "" : `?${kept.join("&")}`);
+}
