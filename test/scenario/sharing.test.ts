@@ -4,7 +4,7 @@
 
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { createServer, type IncomingHttpHeaders } from "node:http";
+import { createServer, get, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -114,6 +114,29 @@ async function besideCopies(path: string, asking: Asking, usual?: Asking): Promi
   } while (!isCopy(await cdn.visit(path, "NL", usual)));
   return answers;
 }
+
+/** Requests exactly this target. The client of `visit` drops a bare "?". */
+async function asWritten(path: string, cookie = "_ga=1"): Promise<{ text: string; cache: unknown }> {
+  const headers = { accept: "text/html", "meridian-from": "NL", cookie };
+  const [response] = (await once(get(cdn.cluster.frontDoor, { path, headers }), "response")) as [IncomingMessage];
+  return { text: await text(response), cache: response.headers["cache-status"] };
+}
+
+test.each([
+  [["/caf%C3%A9", "/caf%c3%a9"]],
+  [["/~a%2Fb", "/%7Ea%2fb"]],
+  [["/%5Bid%5D?a=b%7Cc", "/[id]?a=b|c"]],
+  [["/lab", "/lab?", "/lab?&"]],
+  [["/bound/list?a=1&b", "/bound/list?a=1&&b"]],
+])("each of %j reaches the origin as it was written, and is stored for itself", async (spellings) => {
+  for (const path of spellings) pages.set(path, () => ({ fields: PUBLIC, body: path }));
+  for (const path of spellings) {
+    for (const cookie of ["_ga=1", "sessionid=1"]) expect((await asWritten(path, cookie)).text).toBe(path);
+    await cdn.filled();
+  }
+  for (const path of spellings)
+    expect(await asWritten(path)).toEqual({ text: path, cache: expect.stringMatching(HIT) });
+});
 
 test("a crowd from all regions costs the origin one whole request, and one without any visitor's fields", async () => {
   pages.set("/news", () => ({ fields: PUBLIC, body: PAGE }));
