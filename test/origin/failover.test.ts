@@ -47,7 +47,8 @@ async function ask(kind: FailoverRules<string>["kind"], found: readonly Found[],
     waitUntil: (work) => background.push(work),
   });
   expect(answer).toBe(by);
-  expect(discarded).toEqual(asked.filter((name) => name !== by));
+  // An error page is kept until a better answer comes, so a later failure may be discarded before it.
+  expect(discarded.toSorted()).toEqual(asked.filter((name) => name !== by).sort());
   return { by, asked: asked.join(""), checked: checked.join(""), background: background.length };
 }
 
