@@ -98,8 +98,6 @@ export const EDGE_LIMITS = {
    * layout in several hundred.
    */
   selectingCharacters: 1_024,
-  /** Characters of the field names that an edge remembers as selecting the variants of one URL. */
-  preferenceCharacters: 256,
 
   // --- compression
   /** Shorter plain text fits into one packet without compression. */

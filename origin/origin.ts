@@ -67,6 +67,8 @@ interface Busy {
   readonly cancel: () => void;
 }
 
+const ON_OTHER_SLOT: SlotOutcome = { kind: "admitted", leave: () => undefined };
+
 const wholeSeconds = (wait: Millis): Seconds => seconds(Math.max(1, Math.ceil(wait / 1000)));
 
 /** A path or URL without its query. */
@@ -188,7 +190,7 @@ export class OriginClient<Body, Socket = never> {
       return this.#fail(begun.error, begun.error === "uploads-full" ? millis(1000) : undefined);
     const { request } = begun;
     const { signal, rank, path } = request;
-    const slot = this.#slots.take(signal, rank, this.#sharesOf(request));
+    const slot = request.hasSlot ? ON_OTHER_SLOT : this.#slots.take(signal, rank, this.#sharesOf(request));
     this.#updateLimit();
     const admission = await slot;
     if (admission.kind !== "admitted") return this.#refuse(admission.kind);

@@ -19,6 +19,11 @@ const CAUSES: Readonly<Record<string, CauseText>> = {
       "After a purge, load the URLs with npx meridian prefetch. If many are evicted, raise memoryMiB or shelfMiB.",
   },
   scout: { text: "a first request, sent whole to find out whether its response may be shared" },
+  compared: {
+    text: "sent whole to find out whether the visitor's cookies or credentials change the response",
+    advice:
+      "A few for each URL are normal. npx meridian explain URL names the cookies: list those that change nothing in ignoreCookies.",
+  },
   query: {
     text: "each query is stored by itself",
     advice: "List the parameters that change the response in key.query.only, or those that do not in key.query.except.",
@@ -58,7 +63,7 @@ const CAUSES: Readonly<Record<string, CauseText>> = {
     advice: "Send public or s-maxage if the response is the same for all.",
   },
   cookie: {
-    text: "requests have cookies that are not in the key, and the response may vary by them",
+    text: "requests have cookies that are not in the key, and the response varies by them",
     advice: "List the cookies that change the response in key.cookies, and the others in ignoreCookies.",
   },
   authorization: {
@@ -78,8 +83,12 @@ const CAUSES: Readonly<Record<string, CauseText>> = {
     text: "the URL redirects to another site, and requests have parameters that are not in the key",
     advice: "Let the edge answer it with actions.redirect, or add the parameters to key.query.",
   },
+  "fill-differs": {
+    text: "a request without the visitors' fields and cookies gets another status, type, redirect or form than they do",
+    advice: "Let the origin name the field that it reads in Vary, or list it in variantHeaders.",
+  },
   "fill-fails": {
-    text: "the origin answers visitors, but sends 500 to a request without their fields",
+    text: "the origin answers visitors, but sends an error to a request without their fields",
     advice: "List the field that it needs in variantHeaders, or give it a constant value with actions.request.set.",
   },
   personal: { text: "the response was made for one client" },

@@ -94,6 +94,8 @@ export interface LiveRegion {
   /** The shard that owns the key. */
   readonly shard: number;
   readonly stored: readonly StoredVariant[];
+  /** Absent if no visitor's cookie or credential has been compared. */
+  readonly learned?: LearnedTraits | undefined;
   readonly next: {
     readonly outcome: NextOutcome;
     /** For people. */
@@ -101,6 +103,16 @@ export interface LiveRegion {
     /** Why the origin would get the whole request (causes.ts). */
     readonly cause?: string;
   };
+}
+
+/** What comparisons with the shared response have shown, as names of cookies (with `=`) and of headers. */
+export interface LearnedTraits {
+  /** Visitors who have them get the shared response. */
+  readonly harmless: readonly string[];
+  /** The origin has given a visitor who had them another response. */
+  readonly suspect: readonly string[];
+  /** Some values have made no difference, and new ones are still compared. */
+  readonly compared: readonly string[];
 }
 
 /** Why edges keep no copy of a response. */

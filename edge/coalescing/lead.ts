@@ -37,6 +37,8 @@ import type { Place } from "./line.ts";
 export const LEADERS_OF_OWN = 256;
 /** How long a leader without a client keeps its place. The platform ends it after 30 s; another must be waiting. */
 export const LEADS_WITHOUT_CLIENT_MILLIS = 20_000;
+/** Characters of the field names that an edge remembers as selecting the variants of one URL. */
+const SELECTING_NAMES_CHARACTERS = 256;
 /** The longest body that followers get from their edge. By default, longer ones are stored in segments. */
 const SHARED_BODY_BYTES = 2 * MiB;
 /** How long a leader waits for the end of a body that is stored, and of one that the origin is still sending. */
@@ -205,7 +207,7 @@ export class Lead {
     const vary = varyOf(answer.fields);
     const named = share?.vary ?? (vary.kind === "fields" ? vary.names : []);
     const names = named.length === 0 ? named : learnable(serving.admitted.route, named);
-    if (names.length > 0 && names.join().length <= EDGE_LIMITS.preferenceCharacters)
+    if (names.length > 0 && names.join().length <= SELECTING_NAMES_CHARACTERS)
       setLatest(this.#memory.names, hash32(key), names, CROWD_HINTS);
     return names;
   }

@@ -10,9 +10,11 @@ import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { type CopyRequest, selectingFields } from "../copies/copy.ts";
 import { COLLAPSED_AT_EDGE } from "../http/cache-status.ts";
 import { loopOf } from "../http/forwardable.ts";
+import { isOriginError } from "../http/store.ts";
 import { candidateNames, variantKey } from "../http/vary.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
+import { unclearedTraits } from "../sharing/decision.ts";
 import { type Mismatch, mayAnswer } from "../sharing/recipient.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import { lastOf, type ResponseFacts, type ShareGrant } from "../tier/wire.ts";
@@ -43,8 +45,9 @@ export function questionOf(request: CopyRequest): string | undefined {
   // The boundary between several ranges has the request's id.
   if (upload !== undefined || replaced !== undefined || fields.get("range")?.includes(",")) return undefined;
   if (loopOf(fields.get("cdn-loop")) > 0) return undefined;
-  // Every other fact about a visitor must be equal. Cookies' names are checked by `mayTake`.
-  const { url: _url, cookies: _cookies, clientFields: _ofRoute, parameters, ...visitor } = request.visitor;
+  // Every other fact about a visitor must be equal. Cookies and other traits are checked by `mayTake`.
+  const { url: _url, clientFields: _ofRoute, parameters, ...ofVisitor } = request.visitor;
+  const { cookies: _cookies, traits: _traits, agent: _agent, withheld: _withheld, ...visitor } = ofVisitor;
   const isLoggedIn = visitor.unkeyed === "session" || visitor.unkeyed === "credentials";
   if (visitor.isTrusted || visitor.wants === "events" || (isLoggedIn && visitor.wants === "page")) return undefined;
   const asked = (route.clientCacheControl === "ignore" ? CONDITIONS : WITH_DIRECTIVES).map((name) => fields.get(name));
@@ -71,12 +74,19 @@ export const releasableUntil = ({
   epochMillis(facts.validFor === undefined ? responseAt + SHARD_LIMITS.sentValidMillis : requestAt + facts.validFor);
 
 /** Whether a request with the same question may take the response now, or why not. */
-export function mayTake(shared: SharedAnswer, request: CopyRequest, now: EpochMillis): "yes" | Mismatch | "expired" {
+export function mayTake(
+  shared: SharedAnswer,
+  request: CopyRequest,
+  now: EpochMillis,
+): "yes" | Mismatch | "uncleared" | "expired" {
   const { answer, grant, variant } = shared;
   const { vary, cookies: guestCookies = [] } = grant;
   const pairing = { asked: selectingFields(request, vary), madeFor: { vary, variant } };
   const verdict = mayAnswer({ ...answer, guestCookies }, request.visitor, pairing);
   if (verdict !== "yes") return verdict;
+  const traits = isOriginError(answer.status) ? [] : unclearedTraits(answer, request.visitor, grant.cleared, now);
+  // mutant: followers-without-clearance
+  if (traits.length > 0) return "uncleared";
   return now > releasableUntil(shared) ? "expired" : "yes";
 }
 

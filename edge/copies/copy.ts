@@ -17,7 +17,7 @@ import type { CacheKey } from "../tier/tier.ts";
 import type { CopyGrant } from "../tier/wire.ts";
 
 /** `seen` and `changes` are its stamp. The head of a large object has `segments`, and an empty body. */
-export interface Copy extends Entry, Pick<CopyGrant, "id" | "vary"> {
+export interface Copy extends Entry, Pick<CopyGrant, "id" | "vary" | "cleared"> {
   readonly body: Uint8Array;
   readonly changes: ChangeCount;
   /** The hashes of its `target`. */
@@ -40,13 +40,25 @@ export function mayUseCopies({ handling, route }: Admitted): boolean {
 export function copyOf(
   url: string,
   { status, fields, body, segments }: Pick<StoredResponse, "status" | "fields"> & Pick<Copy, "body" | "segments">,
-  { id, vary, terms, stamp }: CopyGrant,
+  { id, vary, terms, stamp, cleared }: CopyGrant,
   storedAt: EpochMillis,
 ): Copy {
   const target = purgeTarget(url, tagsOf(fields));
   const judged = { target, scopes: scopeHashesOf(target), seen: stamp.vector, changes: stamp.changes };
   const response = { status, fields, terms };
-  return { kind: "entry", id, vary, response, body, segments, ...judged, storedAt, checkedVersion: -1, uses: 0 };
+  return {
+    kind: "entry",
+    id,
+    vary,
+    cleared,
+    response,
+    body,
+    segments,
+    ...judged,
+    storedAt,
+    checkedVersion: -1,
+    uses: 0,
+  };
 }
 
 /** A request's variant among responses that vary by `names`. */

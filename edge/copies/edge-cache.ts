@@ -14,8 +14,9 @@ import { cacheStatusMember } from "../http/cache-status.ts";
 import { decideReuse } from "../http/reuse.ts";
 import { policyOf, ttlOf } from "../http/terms.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { isOwnPage, suits } from "../sharing/decision.ts";
+import { isOwnPage, suits, unclearedTraits } from "../sharing/decision.ts";
 import { isUnvetted } from "../sharing/recipient.ts";
+import { isAsCleared } from "../sharing/traits.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
 import { EntryStore } from "../store/entries.ts";
 import { answerFrom } from "../store/release.ts";
@@ -101,6 +102,8 @@ export class EdgeCache {
     // mutant: edges-ignore-demands
     if (vector === undefined || !coversAll(vector, demanded) || !lease.isAlive(copy)) return undefined;
     const now = this.#now();
+    // mutant: copies-without-clearance
+    if (unclearedTraits(copy.response, request.visitor, copy.cleared, now).length > 0) return undefined;
     const { terms } = copy.response;
     const details = { key: route.showKey ? key : undefined, detail: from === "store" ? from : undefined };
     const facts: ResponseFacts = {
@@ -207,9 +210,11 @@ export class EdgeCache {
 
   #confirm(held: Copy, grant: CopyGrant, request: CopyRequest, askedAt: EpochMillis, ports: CopyPorts): void {
     const wasAlive = this.leaseOf(request.region).isAlive(held);
-    const copy = { ...held, seen: grant.stamp.vector, changes: grant.stamp.changes, checkedVersion: -1 };
-    // Other isolates need the new stamp only if the old one is of no use.
-    if (this.#remember(copy, request, askedAt) && !wasAlive) this.#share(copy, request, ports);
+    const { stamp, cleared } = grant;
+    const copy = { ...held, seen: stamp.vector, changes: stamp.changes, cleared, checkedVersion: -1 };
+    // Other isolates need the new record only if the old one is of no use.
+    const isNews = !wasAlive || !isAsCleared(held.cleared, cleared);
+    if (this.#remember(copy, request, askedAt) && isNews) this.#share(copy, request, ports);
   }
 
   /** Keeps a copy that was requested at `askedAt` in memory. False if it may be from before a change. */

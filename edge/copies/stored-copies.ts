@@ -46,7 +46,7 @@ export async function readStoredCopy(
 export async function writeStoredCopy(
   store: DataCentreStore,
   request: CopyRequest,
-  { id, vary, response, body, segments, seen, changes }: Copy,
+  { id, vary, cleared, response, body, segments, seen, changes }: Copy,
   now: EpochMillis,
 ): Promise<void> {
   const { status, fields, terms } = response;
@@ -54,7 +54,7 @@ export async function writeStoredCopy(
   const keptFor = millis(Math.min(ttlOf(terms, now), EDGE_LIMITS.copyStoredMillis));
   const put = (names: readonly string[], head: RecordHead, bytes: Uint8Array): Promise<boolean> =>
     store.put(nameOf(request, names), { head: JSON.stringify(head), body: bytes }, keptFor);
-  const grant = { id, vary, terms, stamp: { vector: seen, changes } };
+  const grant = { id, vary, cleared, terms, stamp: { vector: seen, changes } };
   const head = { kind: "copy", status, fields: [...fields], grant, segments } as const;
   if (vary.every((name) => BY_CODING.includes(name))) return void (await put(BY_CODING, head, body));
   await Promise.all([put(vary, head, body), put(BY_CODING, { kind: "variants", vary }, new Uint8Array())]);

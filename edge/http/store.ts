@@ -209,14 +209,18 @@ function refuse(
  * personal one. Origins send `no-store` or `no-cache` so that an error does not outlast its cause, and a shared error
  * is not stored.
  */
-function isShareable(request: StoreRequest, response: StoreResponse, { directives }: Selected): boolean {
-  return (
-    isOriginError(response.status) &&
-    (request.method === "GET" || request.method === "HEAD") &&
-    !isPersonal(request) &&
-    !directives.private &&
-    !response.fields.has("set-cookie") &&
-    !isEventStream(response.fields.get("content-type")) &&
-    varyOf(response.fields).kind === "fields"
-  );
+function isShareable(request: StoreRequest, response: StoreResponse, selected: Selected): boolean {
+  const isRead = request.method === "GET" || request.method === "HEAD";
+  return isRead && !isPersonal(request) && isErrorForAll(response, selected);
 }
+
+/** Whether a response is an origin's error, and nothing in it says that it is for one client. */
+export const isErrorForAll = (
+  { status, fields }: Pick<StoreResponse, "status" | "fields">,
+  { directives }: Selected,
+): boolean =>
+  isOriginError(status) &&
+  !directives.private &&
+  !fields.has("set-cookie") &&
+  !isEventStream(fields.get("content-type")) &&
+  varyOf(fields).kind === "fields";

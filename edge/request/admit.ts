@@ -70,7 +70,7 @@ export interface AdmittedRequest {
   /** See `TierRequest`. */
   readonly content?: Uint8Array;
   /** See `RequestContext`. */
-  readonly sharing?: Pick<RequestContext, "fill" | "referable" | "cacheable">;
+  readonly sharing?: Pick<RequestContext, "fill" | "referable" | "cacheable" | "logins">;
   /** See `RequestContext`. */
   readonly replaced?: number;
   readonly requestId: string;

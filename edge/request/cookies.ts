@@ -1,10 +1,12 @@
 // What a request's cookies mean for sharing, by their names. The route's lists come first, then the common names below.
-// A wrong guess leaks nothing, because a shared fill sends only the cookies in its key. A login that is not recognized
-// gets the anonymous page, and a cookie that is mistaken for a login costs hits.
+// The names are only a head start. An unknown cookie is judged by the origin's responses (sharing/traits.ts), and a
+// cookie that is mistaken for a login costs hits. So a name is ignored only in the form in which its maker writes it.
 
 import { memoized } from "../../config/runtime/memoized.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";
+import { parseHttpDate } from "../http/http-date.ts";
 import { purposeOf } from "./static-files.ts";
 
 /**
@@ -19,9 +21,11 @@ export interface Cookie {
   readonly value: string;
 }
 
-/** Names as a route writes them: a `*` at the end stands for any rest. */
+/** A `*` stands for any text, and a `#` for a hexadecimal digit. */
 const anyOf = (...lines: readonly string[]): RegExp =>
-  new RegExp(`^(?:${lines.join(" ").replaceAll(".", "\\.").replaceAll("*", ".*").replaceAll(" ", "|")})$`);
+  new RegExp(
+    `^(?:${lines.join(" ").replaceAll(".", "\\.").replaceAll("*", ".*").replaceAll("#", "[0-9a-f]").replaceAll(" ", "|")})$`,
+  );
 
 /** The cookies that Cloudflare sets (its page "Cloudflare Cookies"). */
 const OF_PLATFORM =
@@ -30,16 +34,18 @@ const PLATFORM = anyOf(OF_PLATFORM);
 
 const IGNORED = anyOf(
   // Analytics.
-  "_ga _ga_* _gid _gat _gat_* __utm* _dc_gtm_* AMP_* FPID FPLC _pk_* mtm_* MATOMO_SESSID _hj* _clck _clsk _ym_*",
-  "ajs_* analytics_session_id* amp_* amplitude_* mp_* ph_* rl_* _hp2_* _sp_* fs_uid fs_lua ai_session ai_user _dd_s",
+  "_ga _ga_* _gid _gat _gat_* __utm* _dc_gtm_* AMP_TOKEN AMP_MKTG_* AMP_######* FPID FPLC _pk_* mtm_* MATOMO_SESSID _hj* _clck _clsk _ym_*",
+  "ajs_* analytics_session_id* amp_######* amplitude_* mp_*_mixpanel ph_*_posthog _hp2_* _sp_* fs_uid fs_lua _dd_s",
+  "rl_anonymous_id rl_user_id rl_trait rl_group_* rl_page_init_* rl_session ai_session ai_user",
   "AMCV_* AMCVS_* s_cc s_sq s_fid s_vi utag_main* sbjs_* tk_ai tk_qs tk_or tk_lr tk_r3d _parsely_* _vwo_* _vis_opt_*",
   // Advertising.
   "_gcl_* _gac_* __gads __gpi __eoi _fbp _fbc _uet* _ttp _tt_* ttcsid* _pin_unauth _rdt_* _scid* li_fat_id __qca",
   // Widgets for marketing, chat, payment and consent.
-  "__hs* hubspotutk _mkto_trk __kla_id intercom-* crisp-client* __zlcmid __stripe_* Optanon* euconsent-v2 didomi_token",
+  "__hstc __hssc __hssrc __hs_* hubspotutk _mkto_trk __kla_id intercom-* crisp-client* __zlcmid __stripe_*",
+  "Optanon* euconsent-v2 didomi_token",
   // The platform and load balancers.
   OF_PLATFORM,
-  "meridian-* __cf* CF_AppSession AWSALB* AWSELB ARRAffinity* GCLB",
+  "meridian-visitor-* __cf* CF_AppSession AWSALB* AWSELB ARRAffinity* GCLB",
 );
 
 const LOCALE = anyOf(
@@ -59,8 +65,13 @@ const SESSION = anyOf(
   "wordpress_sec_* wp-postpass_* woocommerce_items_in_cart woocommerce_cart_hash",
 );
 
-/** Anonymous visitors have these too, whatever other words are in the name: `csrftoken`, `authjs.callback-url`. */
-const ANONYMOUS_WORDS = /[cx]srf|antiforgery|verification|callback|consent|guest|anon/i;
+/** Guests have these too, whatever other words are in the name: `csrftoken`, `authjs.callback-url`. */
+const NO_LOGIN_WORDS = /[cx]srf|antiforgery|verification|callback|consent/i;
+/** These may be parts of a site's name, as in `_guesthouse_session`. */
+const GUEST_WORDS = /guest|anon/i;
+
+/** Whether a name says that its cookie is no login, even if it is `HttpOnly`. */
+export const isNoLogin = (name: string): boolean => NO_LOGIN_WORDS.test(name);
 
 /** The cookies in the lines of a Cookie field (RFC 6265 section 4.2). Values keep their quotes and commas. */
 export function cookiesIn(lines: readonly string[]): Cookie[] {
@@ -74,7 +85,24 @@ export function cookiesIn(lines: readonly string[]): Cookie[] {
 }
 
 /** The name of the cookie that a line of Set-Cookie sets (RFC 6265 section 4.1). */
-export const nameSetBy = (line: string): string => (line.split(/[=;]/, 1)[0] ?? "").trim();
+const nameSetBy = (line: string): string => (line.split(/[=;]/, 1)[0] ?? "").trim();
+
+export interface SetCookie extends Cookie {
+  readonly isHttpOnly: boolean;
+  /** It has expired at `now`, so the browser removes it. */
+  readonly isDeleted: boolean;
+}
+
+/** What a line of Set-Cookie does (RFC 6265 sections 5.2 and 5.3). */
+export function cookieSetBy(line: string, now: EpochMillis): SetCookie {
+  const [{ name, value } = { name: "", value: "" }] = cookiesIn(line.split(";", 1));
+  const attribute = (pattern: RegExp): string | undefined => pattern.exec(line)?.[1]?.trim();
+  const maxAge = attribute(/;\s*max-age\s*=\s*(-?\d+)/i);
+  // Cookies' dates may have hyphens in place of spaces.
+  const expires = parseHttpDate(attribute(/;\s*expires\s*=([^;]*)/i)?.replace(/-(\w{3})-(?=\d{4})/, " $1 "));
+  const isDeleted = maxAge === undefined ? expires !== undefined && expires <= now : Number(maxAge) <= 0;
+  return { name: name.trim(), value: value.trim(), isHttpOnly: /;\s*httponly\s*(?:[;=]|$)/i.test(line), isDeleted };
+}
 
 /**
  * A response's fields without the platform's cookies. An origin that is behind Cloudflare itself seems to set them, but
@@ -93,7 +121,7 @@ export function withoutPlatformCookies(response: Fields): Fields {
 const commonRoleOf = memoized((name) => ({
   isIgnored: IGNORED.test(name),
   isLocale: LOCALE.test(name),
-  isSession: SESSION.test(name) || (SESSION_WORDS.test(name) && !ANONYMOUS_WORDS.test(name)),
+  isSession: SESSION.test(name) || (SESSION_WORDS.test(name) && !isNoLogin(name) && !GUEST_WORDS.test(name)),
 }));
 
 /** A cookie, and what it means on a route. */
@@ -132,8 +160,10 @@ const isListed = (name: string, patterns: readonly string[]): boolean =>
   patterns.some((pattern) => (pattern.endsWith("*") ? name.startsWith(pattern.slice(0, -1)) : name === pattern));
 
 /** Whether the route has said how to treat logins: it trusts the origin's `public`, or it removes all cookies. */
-const handlesLogins = ({ storePersonal, actions }: Route): boolean =>
-  storePersonal === "explicit" || (actions?.request?.remove?.some((name) => name.toLowerCase() === "cookie") ?? false);
+const handlesLogins = (route: Route): boolean => route.storePersonal === "explicit" || removesCookies(route);
+
+export const removesCookies = ({ actions }: Route): boolean =>
+  actions?.request?.remove?.some((name) => name.toLowerCase() === "cookie") ?? false;
 
 /** Whether a request asks for a logged-in user's page. That is always private, so the edge need not ask a shard. */
 export function isLoggedInPage(url: string, fields: Fields, route: Route): boolean {

@@ -1,23 +1,32 @@
-// Tells static files from pages and API responses. A file is the same for every visitor, so logged-in users share it.
-// The URL's extension is only a guess (`/users/vue.js` may be a page), which the response's type has to confirm.
+// Tells static files from pages and API responses. The URL's extension is only a guess (`/users/vue.js` may be a page),
+// which the response's type has to confirm.
 
 import { isEventStream } from "../../config/runtime/event-stream.ts";
 import type { Fields } from "../http/fields.ts";
 
-const EXTENSIONS: ReadonlySet<string> = new Set(
-  [
-    "css js mjs wasm woff woff2 ttf otf eot",
-    "png jpg jpeg gif webp avif jxl svg ico bmp tif tiff",
-    "mp4 m4v m4a m4s webm mkv mov avi ts mp3 aac ogg opus flac wav",
-    "pdf zip gz tgz bz2 xz zst tar 7z rar iso img bin dmg exe msi apk deb rpm jar whl",
-  ].flatMap((line) => line.split(" ")),
+const setOf = (...lines: readonly string[]): ReadonlySet<string> => new Set(lines.flatMap((line) => line.split(" ")));
+
+/** The parts of pages, and the segments of streams. */
+const ASSETS = setOf(
+  "css js mjs wasm woff woff2 ttf otf eot",
+  "png jpg jpeg gif webp avif jxl svg ico bmp tif tiff",
+  "m4s ts aac",
 );
+const DOWNLOADS = setOf(
+  "mp4 m4v m4a webm mkv mov avi mp3 ogg opus flac wav",
+  "pdf zip gz tgz bz2 xz zst tar 7z rar iso img bin dmg exe msi apk deb rpm jar whl",
+);
+
+function extensionOf(url: string): string {
+  const query = url.indexOf("?");
+  const end = query < 0 ? url.length : query;
+  return url.slice(url.lastIndexOf(".", end) + 1, end).toLowerCase();
+}
 
 /** Whether the path of an absolute URL ends like that of a static file. */
 export function namesFile(url: string): boolean {
-  const query = url.indexOf("?");
-  const end = query < 0 ? url.length : query;
-  return EXTENSIONS.has(url.slice(url.lastIndexOf(".", end) + 1, end).toLowerCase());
+  const extension = extensionOf(url);
+  return ASSETS.has(extension) || DOWNLOADS.has(extension);
 }
 
 const PAGE_TYPES = /^(?:text\/(?:html|xml|x-component)|application\/(?:[\w.-]+\+)?(?:json|xml))\b/i;
@@ -27,10 +36,11 @@ export const holdsFile = ({ status, fields }: { readonly status: number; readonl
   status < 300 && !PAGE_TYPES.test(fields.get("content-type") ?? "");
 
 /**
- * `file`: a static file, by its extension. `download`: the same as a navigation. `embedded`: an image, script or the
- * like without an extension. `events`: an event stream. `page`: anything else, API responses included.
+ * `asset`: a script, image or the like, by its extension. `download`: any other static file, or an asset that is opened
+ * by itself. `embedded`: an asset without an extension. `events`: an event stream. `page`: anything else, API responses
+ * included.
  */
-export type RequestPurpose = "file" | "download" | "embedded" | "events" | "page";
+export type RequestPurpose = "asset" | "download" | "embedded" | "events" | "page";
 
 const EMBEDDED = /^(?:image|style|script|font|audio|video|track)$/;
 
@@ -39,6 +49,8 @@ export function purposeOf(url: string, fields: Fields): RequestPurpose {
   const accept = fields.get("accept") ?? "";
   const comma = accept.indexOf(",");
   if (isEventStream(comma < 0 ? accept : accept.slice(0, comma))) return "events";
-  if (namesFile(url)) return fields.get("sec-fetch-mode") === "navigate" ? "download" : "file";
+  const extension = extensionOf(url);
+  if (ASSETS.has(extension)) return fields.get("sec-fetch-mode") === "navigate" ? "download" : "asset";
+  if (DOWNLOADS.has(extension)) return "download";
   return EMBEDDED.test(fields.get("sec-fetch-dest") ?? "") ? "embedded" : "page";
 }

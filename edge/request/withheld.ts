@@ -8,12 +8,12 @@
 //   unlisted   any other field: the whole request goes to the origin, and the response to its client alone.
 //              `Cache-Status` has `detail=vary-withheld`, and a metric counts it by route and field: the route should
 //              list the field. Every request has the fields that Meridian sets for its client (client-fields.ts).
-//   constant   User-Agent, which differs between all clients: the origin gets ours, the response is stored for all, and
-//              it is reported in the same way. `key.device` or `variantHeaders` give an origin what it varies by.
+//   constant   User-Agent, which differs between all clients: the origin gets ours, the response is stored for all whose own
+//              responses turn out the same (sharing/traits.ts), and it is reported in the same way.
+//              `key.device` or `variantHeaders` give an origin what it varies by.
 // **Decided: only Accept-Encoding is sent before a response has named a field.** Some origins vary by Accept without a
 // `Vary`; if it were always sent, one client's Accept would select what all others get. A scout's response names the
-// fields for a page. A static file that varies costs its first client a second request. `variantHeaders` avoids it,
-// because fields listed there are always sent and always select.
+// fields. Those in `variantHeaders` are always sent and always select.
 
 import { whyReserved } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";

@@ -11,6 +11,7 @@ import { EdgeCache } from "../copies/edge-cache.ts";
 import { KnownRegions, type RegionMemory } from "../regions/known-regions.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
 import { Handshakes } from "../request/handshakes.ts";
+import { KnownLogins } from "../sharing/logins.ts";
 import type { Change } from "../tier/wire.ts";
 import { EdgeVersion } from "../version/edge-version.ts";
 import type { EdgePorts } from "./edge-ports.ts";
@@ -27,6 +28,7 @@ export class EdgeIsolate {
   readonly version: EdgeVersion;
   readonly handshakes: Handshakes;
   readonly crowds: Crowds;
+  readonly logins = new KnownLogins();
   /** Copies under the latest version of the configuration: another one may have other keys, and may forbid some. */
   #copies: { readonly version: VersionId | undefined; readonly cache: EdgeCache };
 

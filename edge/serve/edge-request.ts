@@ -272,7 +272,8 @@ export class EdgeRequest {
     const onward = countForward(method, settled.fields);
     if (onward === "final-recipient") return ending(FINAL_RECIPIENT);
     const fields = forNextNode(onward, upload);
-    return this.#toRegions({ ...settled, fields, requestId, arrivedAt, sharing: { referable: true } });
+    const logins = admitted.handling === "lookup" ? this.#edge.logins.of(admitted, fields, arrivedAt) : undefined;
+    return this.#toRegions({ ...settled, fields, requestId, arrivedAt, sharing: { referable: true, logins } });
   }
 
   /** The first state of a request that a region may answer. `mustConfirm`: no copy may answer by itself. */
@@ -290,7 +291,8 @@ export class EdgeRequest {
       return region === undefined ? { at: "reply", query, reply: REGION_FAILURES.noRegion } : this.#firstRegion(query);
     }
     const { waitUntil } = this.#ports;
-    const request = { ...keyed, serving, region, visitor: visitorOf(fields, admitted, admitted.route) };
+    const visitor = visitorOf(fields, { ...admitted, logins: serving.sharing?.logins }, admitted.route);
+    const request = { ...keyed, serving, region, visitor };
     const copies = mayUseCopies(admitted) ? { store: this.#ports.store(admitted), waitUntil, mustConfirm } : undefined;
     const lookup = copies && new CopyLookup(this.#edge.copiesUnder(admitted.config), request, copies, this.#edge.now);
     const asMember = () => this.#edge.crowds.memberOf(request, lookup !== undefined);
@@ -500,6 +502,11 @@ export class EdgeRequest {
 
   /** A cacheable response is reported to the shard that referred its request. If the report is lost, the next follows. */
   #deliver(outcome: Outcome): Delivery {
+    const { admitted } = this.#admission;
+    if (outcome.kind === "response" && admitted.kind === "admitted") {
+      // mutant: logins-unnoticed
+      this.#edge.logins.learn(admitted, this.#arrived.received, outcome.fields, this.#edge.now());
+    }
     const delivery = deliver(this.#arrived, this.#admission, outcome, this.#edge, this.#ports);
     const referral = this.#referral;
     const report = referral && outcome.kind === "response" && reportOf(referral.serving, outcome, this.#edge.now());

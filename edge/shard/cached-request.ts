@@ -18,18 +18,22 @@ import { lengthOf } from "../body/body-parts.ts";
 import { waitFor } from "../body/in-flight.ts";
 import { discard } from "../body/source.ts";
 import { onlyIfCached } from "../http/reuse.ts";
-import { isOriginError } from "../http/store.ts";
+import { isErrorForAll, isOriginError } from "../http/store.ts";
+import { selectDirectives } from "../http/targeted.ts";
 import { ttlOf } from "../http/terms.ts";
 import { SHARD_LIMITS } from "../limits.ts";
-import { type PrivateReason, type SharingDecision, standsForWhole } from "../sharing/decision.ts";
+import { AGREEING_VALUES } from "../sharing/comparisons.ts";
+import { type SharingDecision, standsForWhole } from "../sharing/decision.ts";
 import { mayAnswer } from "../sharing/recipient.ts";
 import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { TierResponse, UpstreamFailure } from "../tier/tier.ts";
+import type { Clearance } from "../tier/wire.ts";
 import { withDemand } from "../upstream/demand.ts";
 import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./answer/copy-grant.ts";
 import type { Relayed, Releaser } from "./answer/releaser.ts";
 import { withShare } from "./answer/share-grant.ts";
+import { isDisagreement } from "./fill/agreement.ts";
 import { type ErrorMadeFor, type FillResult, type Flight, isCurrent, withWholeBody } from "./fill/flight.ts";
 import { type FlightKind, type Flights, type JoinedFlight, joinFailure } from "./fill/flights.ts";
 import { fillForOthers } from "./fill/for-others.ts";
@@ -40,6 +44,7 @@ import { senderOf } from "./fill/selection.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import { type Found, forwardReason, usesOf } from "./request/lookup-result.ts";
 import { impersonal, type ShardRequest, timeLeft } from "./request/shard-request.ts";
+import { presentOf } from "./store/hints.ts";
 import type { Hit } from "./store/shard-store.ts";
 
 /**
@@ -47,8 +52,10 @@ import type { Hit } from "./store/shard-store.ts";
  * made for long polls.
  */
 export const STALE_AFTER_MILLIS = 10_000;
-/** A request waits for this many scouts of other kinds of visitors. Then it goes alone. */
-const SCOUT_WAITS = 3;
+/** A request waits for the first scout of its URL, and for those that clear its traits. Then it goes alone. */
+const SCOUT_WAITS = 1 + AGREEING_VALUES;
+/** After so many fills whose responses could not be shared, a request goes alone. The first may show a change. */
+const UNSHARED_FILLS = 2;
 
 type RequestState =
   | { readonly at: "look" | "lease" }
@@ -59,8 +66,7 @@ interface FillState {
   readonly at: "fill";
   readonly found: Found;
   readonly flightKind: FlightKind;
-  /** Why the request is private, if that is known. */
-  readonly privateBy?: PrivateReason;
+  readonly sharing: SharingDecision;
 }
 
 /**
@@ -71,6 +77,8 @@ interface FillOutcome {
   readonly found: Found;
   readonly joined: JoinedFlight;
   readonly result: FillResult | undefined;
+  /** The request was sent whole only to find out about its traits. */
+  readonly isComparison?: boolean;
 }
 
 /** What to do with the result of a fill. */
@@ -82,6 +90,8 @@ type Decision =
   | { readonly do: "retry"; readonly learned?: readonly string[] | undefined }
   /** The result was not for this request, which needs a fill of this kind unless a lookup finds a better way. */
   | { readonly do: "retry-as"; readonly flightKind: FlightKind; readonly failedFor?: string }
+  /** The result of a fill is for nobody. What the predictor has learned from it decides how the request goes on. */
+  | { readonly do: "look" }
   /** The result is a shared response that does not suit this visitor. */
   | { readonly do: "redecide"; readonly sharing: SharingDecision }
   | { readonly do: "fail"; readonly failure: UpstreamFailure };
@@ -104,6 +114,9 @@ export class CachedRequest {
   /** The kind of its next fill, if an earlier one has decided that. */
   #nextKind: FlightKind | undefined;
   #scoutsLeft: number = SCOUT_WAITS;
+  #unsharedLeft: number = UNSHARED_FILLS;
+  /** The stored response that the request's cookies have kept it from. It answers if the origin does not. */
+  #fallback: Found | undefined;
   #learned: readonly string[] = [];
   /** The fields that selected the variant at the last lookup. */
   #vary: readonly string[] = [];
@@ -156,7 +169,8 @@ export class CachedRequest {
   #look(): RequestState {
     const shardRequest = this.#request;
     const { ports, judge, flights } = this.#parts;
-    const { found, sharing, vary } = judge.plan(shardRequest);
+    const { found, sharing, vary, fallback } = judge.plan(shardRequest);
+    this.#fallback = fallback;
     this.#vary = ports.store.varyOf(shardRequest.key) ?? [];
     this.#joinableAt = ports.now();
     this.#learned = [...new Set([...this.#learned, ...vary])];
@@ -185,7 +199,7 @@ export class CachedRequest {
     const { ports, releaser } = this.#parts;
     const shardRequest = this.#request;
     const { askedAs, has } = shardRequest.request.context;
-    const copy = grantCopy(ports, shardRequest, entry);
+    const copy = grantCopy(ports, shardRequest, entry, this.#clearance());
     // mutant: any-copy-is-confirmed, with copy !== undefined && has !== undefined
     const isConfirmed = copy !== undefined && copy.id === has;
     const source = askedAs === "earlier-owner" ? askedAs : (this.#foundIn ?? from);
@@ -196,6 +210,13 @@ export class CachedRequest {
     if (copy === undefined || !(isWhole || isConfirmed)) return answer;
     const granted = { ...answer, facts: { ...answer.facts, copyable: copy } };
     return isConfirmed ? confirmation(granted) : granted;
+  }
+
+  #clearance(): Clearance | undefined {
+    const { ports } = this.#parts;
+    return this.#request.request.context.tier === "shard"
+      ? ports.predictor.clearanceForEdge(this.#request, presentOf(ports))
+      : undefined;
   }
 
   get #isPending(): boolean {
@@ -211,8 +232,8 @@ export class CachedRequest {
   /** The kind of flight for a request, by the decision on sharing and by what its earlier flights have shown. */
   #toFill(sharing: SharingDecision, found: Found): FillState {
     const shardRequest = this.#request;
-    const as = (flightKind: FlightKind): FillState => ({ at: "fill", found, flightKind });
-    if (sharing.kind === "private") return { ...as("own-request"), privateBy: sharing.reason };
+    const as = (flightKind: FlightKind): FillState => ({ at: "fill", found, flightKind, sharing });
+    if (sharing.kind === "private") return as("own-request");
     if (this.#nextKind === "own-request" || this.#parts.judge.hasUnlistedField(shardRequest, this.#learned))
       return as("own-request");
     if (sharing.kind === "scout" && this.#nextKind === undefined) {
@@ -220,13 +241,14 @@ export class CachedRequest {
       // The response to a HEAD shows nothing that others could wait for.
       return as(this.#scoutsLeft < 0 || shardRequest.request.method === "HEAD" ? "own-request" : "scout");
     }
+    if (this.#unsharedLeft <= 0) return as("own-request");
     return as(
       this.#nextKind === "own-fill" || shardRequest.personal || this.#replaced > 1 ? "own-fill" : "shared-fill",
     );
   }
 
   /** Joins a fill, or begins one, and waits for the header of its response. */
-  async #fill({ found, flightKind, privateBy }: FillState): Promise<RequestState> {
+  async #fill({ found, flightKind, sharing }: FillState): Promise<RequestState> {
     const { ports, judge, flights, releaser } = this.#parts;
     const shardRequest = this.#request;
     const { fields, context } = shardRequest.request;
@@ -234,40 +256,43 @@ export class CachedRequest {
     if (isMoving || onlyIfCached(fields, shardRequest.policy)) return this.#fail(FAILURES.notCached);
     // A shield forwards the request, so that the shard below sees the response and learns from it.
     // mutant: no-referrals
-    if (privateBy !== undefined && context.referable && context.tier === "shard") {
+    if (sharing.kind === "private" && context.referable && context.tier === "shard") {
       ports.predictor.note(shardRequest);
-      return done(releaser.referral(shardRequest, privateBy));
+      return done(releaser.referral(shardRequest, sharing.reason));
     }
     const left = timeLeft(shardRequest, ports.now());
+    const stored = this.#fallback ?? found;
     // After several lookups the client may have given up, so nothing new is begun for it.
-    if (left === 0) return this.#staleOrFail(found, FAILURES.tooLate, "late");
+    if (left === 0) return this.#staleOrFail(stored, FAILURES.tooLate, "late");
     const joined = flights.joinOrBegin(withDemand(shardRequest, { uses: usesOf(found), waits: true }), {
       confirm: judge.entryToConfirm(shardRequest, found),
       flightKind,
       learned: this.#learned,
       how: howToFill(shardRequest, found, flightKind === "shared-fill" ? "shared-fill" : "own-fill", this.#replaced),
     });
-    if (joined === undefined) return this.#staleOrFail(found, joinFailure(shardRequest));
-    const mayLeaveEarly = joined.flight.shared && left > STALE_AFTER_MILLIS && this.#mayServeStale(found);
-    if (mayLeaveEarly && (await this.#isSlow(joined)) && this.#mayServeStale(found)) {
+    if (joined === undefined) return this.#staleOrFail(stored, joinFailure(shardRequest));
+    const traits = sharing.kind === "scout" && joined.isLeader ? sharing.traits : [];
+    if (traits.length > 0) ports.predictor.noteTry(shardRequest, traits, joined.flight.vector, presentOf(ports));
+    const mayLeaveEarly = joined.flight.shared && left > STALE_AFTER_MILLIS && this.#mayServeStale(stored);
+    if (mayLeaveEarly && (await this.#isSlow(joined)) && this.#mayServeStale(stored)) {
       // The fill continues as if its first request still waited. Otherwise a slow page would never be refreshed.
       const rest = joined.isLeader ? timeLeft(shardRequest, ports.now()) : millis(0);
       void flights.wait(joined, rest).then((result) => discardUnused({ found, joined, result }));
       this.#waitedFor(joined.flight);
-      return this.#stale(found.entry, "late");
+      return this.#stale(stored.entry, "late");
     }
     const waitedFor = await flights.wait(joined, timeLeft(shardRequest, ports.now()), this.#signal);
     if (this.#signal?.aborted) return this.#conclude({ found, joined, result: waitedFor });
     // 1. A request arrives under a lease and waits here.
     // 2. The lease expires, and a purge completes without this shard.
     // 3. The fill returns: without a new lease its response could be older than that purge.
-    this.#request = await judge.withLease(shardRequest);
+    this.#request = { ...(await judge.withLease(shardRequest)), hasWaited: true };
     // 1. A fill has its response's header.
     // 2. While this request renews its lease, the body ends and the spool releases the bytes.
     // 3. The result still has them, even if the store has evicted the entry.
     const result = waitedFor && withWholeBody(waitedFor);
     // Must run in this task of the event loop: a body that has ended may no longer be readable in the next.
-    return this.#conclude({ found, joined, result });
+    return this.#conclude({ found, joined, result, isComparison: traits.length > 0 });
   }
 
   /** Notes until when others could have joined a flight. If a change or a purge has closed it, that is not known. */
@@ -309,7 +334,8 @@ export class CachedRequest {
       }
       case "relay": {
         if (joined.isLeader) this.#useForOthers(joined, decision.result);
-        const answer = releaser.relayed(shardRequest, decision.result, why);
+        const relayed = outcome.isComparison ? this.#afterComparison(decision.result) : decision.result;
+        const answer = releaser.relayed(shardRequest, relayed, why);
         // mutant: own-responses-shared
         if (!isForAll || !decision.result.shared) return done(answer);
         const { vary = [], sender } = decision.result.madeFor ?? {};
@@ -334,7 +360,13 @@ export class CachedRequest {
         this.#nextKind = decision.flightKind;
         this.#failedFor = decision.failedFor ?? this.#failedFor;
         return LOOK;
+      case "look":
+        discardUnused(outcome);
+        this.#nextKind = undefined;
+        this.#unsharedLeft -= 1;
+        return LOOK;
       case "redecide":
+        discardUnused(outcome);
         this.#nextKind = undefined;
         return this.#toFill(decision.sharing, { kind: "miss", reason: "vary-miss" });
       case "fail":
@@ -343,6 +375,13 @@ export class CachedRequest {
           return this.#fail(decision.failure);
         return this.#shared(releaser.failed(shardRequest, decision.failure), undefined);
     }
+  }
+
+  /** A scout's cacheable response, with what its comparison has shown as the reason for `Cache-Status`. */
+  #afterComparison(relayed: Relayed): Relayed {
+    if (relayed.reason !== "scout") return relayed;
+    const { ports } = this.#parts;
+    return { ...relayed, reason: ports.predictor.predict(this.#request, presentOf(ports)).privateBy ?? "compared" };
   }
 
   /** Lets the store gain from a response that it does not get. */
@@ -371,13 +410,18 @@ export class CachedRequest {
       return sharing.kind === "stored" ? { do: "release", result } : { do: "redecide", sharing };
     }
     const error = errorOf(result);
-    if (error !== undefined && this.#mayServeStale(found)) {
-      return { do: "serve-stale", entry: found.entry, detail: error };
+    const stored = this.#fallback ?? found;
+    if (error !== undefined && this.#mayServeStale(stored)) {
+      return { do: "serve-stale", entry: stored.entry, detail: error };
     }
     if (result === undefined) return { do: "fail", failure: FAILURES.tooLate };
     // A scout's own input may have caused its error. One shared fill spares a failing origin a request for each client.
-    if (error !== undefined && joined.flight.isWhole && !joined.isLeader)
-      return { do: "retry-as", flightKind: "shared-fill" };
+    if (error !== undefined && joined.flight.isWhole && !joined.isLeader) {
+      const isForAll =
+        result.kind === "failed" ||
+        isErrorForAll(result.answer, selectDirectives(result.answer.fields, shardRequest.policy.targets));
+      return { do: "retry-as", flightKind: isForAll ? "shared-fill" : "own-request" };
+    }
     if (result.kind === "failed") return { do: "fail", failure: result.failure };
     if (judge.isPurgedRelay(shardRequest, result)) return { do: "retry" };
     return this.#decideUnstored(joined, result);
@@ -388,25 +432,32 @@ export class CachedRequest {
     const { flight, isLeader } = joined;
     const shardRequest = this.#request;
     const { visitor } = shardRequest;
-    const { answer, madeFor, vary } = result;
+    const { answer, madeFor, vary, reason } = result;
     const relay = { do: "relay", result } as const;
     const isError = isOriginError(answer.status);
     if (flight.isWhole) return isLeader ? relay : { do: "retry" };
     // mutant: fill-as-own-response
-    const isEnough = standsForWhole(answer, visitor);
+    const isEnough = standsForWhole(visitor);
     if (madeFor !== undefined) {
       const sharing = this.#parts.judge.decideSharing(shardRequest, undefined);
       if (sharing.kind === "private" && !isEnough) return { do: "redecide", sharing };
       return this.#insteadOfError(joined, result, madeFor) ?? relay;
     }
+    const isUnlike = isDisagreement(reason);
+    const lesson = lessonOfAnswer(shardRequest, answer).kind;
     // A HEAD or a part that all may have is only fetched separately.
-    const isForAll = vary === undefined && lessonOfAnswer(shardRequest, answer).kind === "shareable";
+    const isForAll =
+      vary === undefined && !isUnlike && lesson === "shareable" && this.#parts.judge.suits(shardRequest, answer);
     const isOfRange = answer.status === 416;
     if (isLeader && (isEnough || isForAll || isOfRange)) return relay;
     // If the response was for one client only because of a field it varies by, this request may not have that field.
     if (vary !== undefined) return { do: "retry", learned: vary };
     const staysFill = isForAll || isOfRange || visitor.isFill || (isError && isEnough);
-    return { do: "retry-as", flightKind: staysFill ? "own-fill" : "own-request" };
+    if (staysFill) return { do: "retry-as", flightKind: "own-fill" };
+    const isLearned = (isUnlike || lesson === "private") && shardRequest.request.method === "GET";
+    return isLearned && !isEnough && !visitor.isTrusted
+      ? { do: "look" }
+      : { do: "retry-as", flightKind: "own-request" };
   }
 
   /** What a request does that must not take a shared fill's error; undefined if the error is its own too. */
@@ -453,7 +504,10 @@ export class CachedRequest {
 
   /** Ends with a response that other requests would have got, too: from `entry`, or an error of a shared flight. */
   #shared(answer: TierResponse, entry: Entry | undefined, vary = this.#vary): RequestState {
-    return done(withShare(this.#request, answer, { response: entry?.response, vary, joinableAt: this.#joinableAt }));
+    const cleared = entry && (answer.facts.copyable?.cleared ?? this.#clearance());
+    return done(
+      withShare(this.#request, answer, { response: entry?.response, vary, joinableAt: this.#joinableAt, cleared }),
+    );
   }
 
   #fail(failure: UpstreamFailure): RequestState {

@@ -2,7 +2,7 @@
 // looking is not a use: it changes neither the order of eviction nor what is written to disk. The result describes
 // responses without their content.
 
-import type { StoredVariant } from "../../config/runtime/explanation.ts";
+import type { LearnedTraits, StoredVariant } from "../../config/runtime/explanation.ts";
 import { toSeconds } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { matchingPurges } from "../../control-plane/purge/matching-purges.ts";
@@ -10,12 +10,14 @@ import type { CopyPermits } from "../changes/copy-permits.ts";
 import { tagsOf } from "../http/tags.ts";
 import { ageAt, ttlOf } from "../http/terms.ts";
 import { variantKey } from "../http/vary.ts";
+import { learnedFrom } from "../sharing/comparisons.ts";
 import type { Entry } from "../store/entry.ts";
 import { fitsEdge } from "./answer/copy-grant.ts";
 import { siblingOf } from "./coding/siblings.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import type { Trust } from "./purges/cut-off.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
+import { presentOf } from "./store/hints.ts";
 import type { HeldVariant } from "./store/shard-store.ts";
 
 /**
@@ -45,6 +47,7 @@ export interface Inspection {
   readonly lookup: Lookup;
   /** Why the request would be sent whole: `scout`, or why it is private, as a word of `Cache-Status`. */
   readonly wholeBy?: string | undefined;
+  readonly learned?: LearnedTraits | undefined;
   /** Whether a fresh response is stored in some coding, from which the tier that contacts the origin makes others. */
   readonly isInAnyCoding: boolean;
   /** Why edges get no copy, if the reason is the fresh entry's size or a recent change by an unsafe method. */
@@ -78,6 +81,7 @@ export function inspect(
   });
   const own = candidates.find(matches);
   const wholeBy = whyWhole(judge, shardRequest, own?.entry);
+  const comparisons = ports.predictor.comparisonsOf(shardRequest, presentOf(ports));
   const isPrivate = wholeBy !== undefined && wholeBy !== "scout";
   const lookup = isPrivate ? "unshared" : own && lookupOf(judge, shardRequest, own.entry);
   const isLarge = own !== undefined && lookup === "fresh" && !fitsEdge(own.entry);
@@ -88,6 +92,7 @@ export function inspect(
     stored: stored.sort((a, b) => Number(b.matches) - Number(a.matches)),
     lookup: lookup ?? (stored.length > 0 ? "other-variant" : "absent"),
     wholeBy,
+    learned: comparisons && learnedFrom(comparisons),
     isInAnyCoding: siblingOf(ports, { ...shardRequest, coding: undefined }) !== undefined,
     notCopied: isLarge ? "large" : ports.permits.isJustChanged(shardRequest.url, now()) ? "changed" : undefined,
   };

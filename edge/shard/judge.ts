@@ -7,26 +7,24 @@ import { between, type EpochMillis, epochMillis, type Millis, millis } from "../
 import type { Verdict } from "../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
-import { Fields } from "../http/fields.ts";
 import { decideReuse, type Reuse } from "../http/reuse.ts";
 import { tagsOf } from "../http/tags.ts";
-import { learnable, selectingNames, unlistedIn } from "../request/withheld.ts";
-import { decideSharing, type SharingDecision } from "../sharing/decision.ts";
-import { mayAnswer } from "../sharing/recipient.ts";
+import { selectingNames, unlistedIn } from "../request/withheld.ts";
+import { decideSharing, type SharingDecision, standsForWhole, unclearedTraits } from "../sharing/decision.ts";
+import { mayAnswer, mayAnswerOthers } from "../sharing/recipient.ts";
 import type { Entry } from "../store/entry.ts";
-import type { TierRequest } from "../tier/tier.ts";
+import type { TierRequest, UpstreamAnswer } from "../tier/tier.ts";
 import type { FillResult } from "./fill/flight.ts";
 import { answersFromPart } from "./fill/part-wanted.ts";
+import { needsOtherVariant } from "./fill/selection.ts";
 import { isProvenByConfirmation, type Trust, trustOf } from "./purges/cut-off.ts";
 import type { Knowledge, LeaseUse } from "./purges/purge-knowledge.ts";
 import { stampFor } from "./purges/stamp.ts";
 import type { Found } from "./request/lookup-result.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
+import { presentOf } from "./store/hints.ts";
 import type { Predictor } from "./store/predictor.ts";
 import type { ShardStore } from "./store/shard-store.ts";
-
-/** A response that was revalidated for one client's reload also answers the reloads of this long. */
-export const RELOAD_SHARED_MILLIS = 1_000;
 
 export interface JudgePorts {
   readonly store: ShardStore;
@@ -41,6 +39,8 @@ export interface LookupPlan {
   readonly found: Found;
   /** The fields that are expected to select variants of its URL. */
   readonly vary: readonly string[];
+  /** The entry that only its unknown cookies keep from a scout. It may answer if the origin fails. */
+  readonly fallback?: Found | undefined;
 }
 
 export class Judge {
@@ -73,27 +73,48 @@ export class Judge {
   plan(shardRequest: ShardRequest): LookupPlan {
     const found = this.look(shardRequest);
     const { sharing, vary } = this.planWith(shardRequest, found.kind === "entry" ? found.entry : undefined);
-    const isUnsuited = found.kind === "entry" && sharing.kind !== "stored";
-    return { sharing, vary, found: isUnsuited ? { kind: "miss", reason: "vary-miss" } : found };
+    if (found.kind !== "entry" || sharing.kind === "stored") return { sharing, vary, found };
+    const isGuest = sharing.kind === "scout" && sharing.traits.every(({ proof }) => proof === "name");
+    const reason = sharing.kind === "scout" && sharing.traits.length === 0 ? "stale" : "vary-miss";
+    const fallback = isGuest && shardRequest.request.context.tier === "shard" ? usableOnError(found) : undefined;
+    return { sharing, vary, found: { kind: "miss", reason }, fallback };
   }
 
   /** The plan for a request whose lookup finds `stored`. An explanation uses it without counting as a lookup. */
-  planWith(shardRequest: ShardRequest, stored: Entry | undefined): Omit<LookupPlan, "found"> {
-    const { store, predictor, knowledge, now } = this.#ports;
+  planWith(shardRequest: ShardRequest, stored: Entry | undefined): Pick<LookupPlan, "sharing" | "vary"> {
+    const { store, predictor } = this.#ports;
     const { key, route, visitor, policy } = shardRequest;
-    const prediction = predictor.predict(shardRequest, knowledge.purges, now());
+    const present = presentOf(this.#ports);
+    const prediction = predictor.predict(shardRequest, present);
     const vary = selectingNames(route, { known: [], named: prediction.vary, sent: [], isCoded: false });
-    // A bucket has named Origin only in its response to a request that had one, which no fill has had yet.
-    const isOtherVariant =
-      visitor.isCrossOrigin && learnable(route, vary).includes("origin") && !store.varyOf(key)?.includes("origin");
-    return { sharing: decideSharing(visitor, isOtherVariant ? undefined : stored, prediction, policy), vary };
+    const isOtherVariant = needsOtherVariant(shardRequest, vary, store.varyOf(key));
+    const isVoid = isOtherVariant || (stored && prediction.isDoubted && this.#needsFailingFill(shardRequest, stored));
+    const response = isVoid ? undefined : stored?.response;
+    return { sharing: decideSharing(visitor, response, prediction, { policy, now: present.now }), vary };
+  }
+
+  /** Whether an entry can answer only after a fill. If fills fail, a visitor then needs a second request. */
+  #needsFailingFill(shardRequest: ShardRequest, entry: Entry): boolean {
+    const reuse = this.reuse(shardRequest, entry, this.entryVerdict(entry));
+    if (reuse.kind !== "revalidate" || reuse.reason === "request" || standsForWhole(shardRequest.visitor)) return false;
+    return (reuse.usableOnErrorUntil ?? 0) <= this.#ports.now();
   }
 
   /** What a request may share if `entry` is the response for its key and variant, stored or still arriving. */
   decideSharing(shardRequest: ShardRequest, entry: Entry | undefined): SharingDecision {
-    const { predictor, knowledge, now } = this.#ports;
     const { visitor, policy } = shardRequest;
-    return decideSharing(visitor, entry, predictor.predict(shardRequest, knowledge.purges, now()), policy);
+    const present = presentOf(this.#ports);
+    const prediction = this.#ports.predictor.predict(shardRequest, present);
+    return decideSharing(visitor, entry?.response, prediction, { policy, now: present.now });
+  }
+
+  /** Whether a visitor may have a fill's cacheable response that is not stored, such as that to a HEAD. */
+  suits(shardRequest: ShardRequest, answer: UpstreamAnswer): boolean {
+    const { visitor } = shardRequest;
+    const present = presentOf(this.#ports);
+    const { clearance } = this.#ports.predictor.predict(shardRequest, present);
+    const isCleared = unclearedTraits(answer, visitor, clearance, present.now).length === 0;
+    return standsForWhole(visitor) || (isCleared && mayAnswerOthers(answer, visitor));
   }
 
   /** Looks up what is stored for a request, and how it may be used. */
@@ -119,14 +140,10 @@ export class Judge {
 
   /** Whether and how a stored response may answer a request now. */
   reuse(shardRequest: ShardRequest, entry: Entry, verdict: Verdict): Reuse {
-    const { request, policy, visitor } = shardRequest;
+    const { request, policy } = shardRequest;
     // mutant: stale-from-the-shield
     const mayServeStale = request.context.tier === "shard" && request.context.askedAs !== "earlier-owner";
-    const now = this.#ports.now();
-    // Otherwise a crowd that reloads would keep the origin busy with a page that is stored.
-    const isJustReloaded = entry.isReloaded && !visitor.isFill && now - entry.storedAt < RELOAD_SHARED_MILLIS;
-    const demands = isJustReloaded ? { ...request, fields: new Fields() } : request;
-    const reuse = decideReuse(entry.response, demands, now, { verdict, mayServeStale, policy });
+    const reuse = decideReuse(entry.response, request, this.#ports.now(), { verdict, mayServeStale, policy });
     // While cut off, the route may require that everything stored is revalidated.
     if (this.trust(shardRequest) !== "ask" || reuse.kind === "revalidate" || reuse.kind === "unusable") return reuse;
     return { kind: "revalidate", reason: "stale", usableOnErrorUntil: undefined };
@@ -227,4 +244,12 @@ export class Judge {
   stampOfRelay({ url, request }: ShardRequest, { answer, seen }: FillResult & { kind: "relay" }): Vector {
     return stampFor(request.context, this.#ports.knowledge.purges, purgeTarget(url, tagsOf(answer.fields)), seen);
   }
+}
+
+/** A lookup's result, as one that answers only after an error. */
+function usableOnError(found: Found & { readonly kind: "entry" }): Found {
+  if (found.reuse.kind === "revalidate" || found.reuse.kind === "unusable") return found;
+  const { bornAt, freshFor, staleWhileRevalidateFor, staleIfErrorFor } = found.entry.response.terms;
+  const usableOnErrorUntil = epochMillis(bornAt + freshFor + Math.max(staleWhileRevalidateFor, staleIfErrorFor));
+  return { ...found, reuse: { kind: "revalidate", reason: "stale", usableOnErrorUntil } };
 }

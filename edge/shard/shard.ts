@@ -37,11 +37,13 @@ import { CachedRequest } from "./cached-request.ts";
 import { Flights } from "./fill/flights.ts";
 import { fillForOthers } from "./fill/for-others.ts";
 import type { FillPorts } from "./fill/keep.ts";
+import { learnReported } from "./fill/learn.ts";
 import { termsOfPost } from "./fill/store-post.ts";
 import { type Inspection, inspect } from "./inspect.ts";
 import { Judge } from "./judge.ts";
 import { trustOf } from "./purges/cut-off.ts";
 import { HotKeys } from "./request/hot-keys.ts";
+import { Reloads, reloadOf } from "./request/reloads.ts";
 import { type ShardRequest, shardRequestOf, timeLeft, withBudget } from "./request/shard-request.ts";
 import { LargeObjects } from "./segments/large-objects.ts";
 import { segmentResponse } from "./segments/segment-answer.ts";
@@ -78,6 +80,7 @@ export class ShardCore {
   readonly #large: LargeObjects;
   readonly #judge: Judge;
   readonly #releaser: Releaser;
+  readonly #reloads: Reloads;
   readonly #hotKeys = new HotKeys();
   /** When another shard last got a stored response. An instance before this one may have given some until it ended. */
   #readAt: EpochMillis;
@@ -88,6 +91,7 @@ export class ShardCore {
     const upstream = others === undefined ? ports.upstream : behindEarlierOwners(others, ports.upstream);
     this.#ports = { ...ports, upstream: normaliseAnswers(withBodies(upstream)) };
     this.#judge = new Judge(ports);
+    this.#reloads = new Reloads(ports);
     const ways = {
       above: normaliseAnswers(ports.upstream),
       askHead: (request: KeyedRequest) => this.#askHead(request),
@@ -196,9 +200,7 @@ export class ShardCore {
 
   /** An edge reports that the response to a referred request was cacheable, so its URL may be shareable after all. */
   #takeReport(shardRequest: ShardRequest, outline: ResponseOutline): TierResponse {
-    const { predictor, knowledge, now } = this.#ports;
-    predictor.note(shardRequest, outline.vary);
-    predictor.expectShareable(shardRequest, outline, knowledge.purges, now());
+    learnReported(this.#ports, shardRequest, outline);
     const length = outline.length === undefined ? undefined : Number(outline.length);
     fillForOthers({ ports: this.#ports, judge: this.#judge, flights: this.#flights }, shardRequest, length);
     return this.#releaser.referral(shardRequest, "scout");
@@ -249,8 +251,12 @@ export class ShardCore {
   }
 
   #cached(shardRequest: ShardRequest, signal: CancelSignal | undefined): Promise<TierResponse> {
-    const parts = { ports: this.#ports, judge: this.#judge, flights: this.#flights };
-    return new CachedRequest({ ...parts, releaser: this.#releaser }, shardRequest, signal).answer();
+    const parts = { ports: this.#ports, judge: this.#judge, flights: this.#flights, releaser: this.#releaser };
+    const answer = (asked: ShardRequest): Promise<TierResponse> => new CachedRequest(parts, asked, signal).answer();
+    const reload = reloadOf(this.#judge, shardRequest);
+    // Without memory no request may wait, neither for a round nor for a flight.
+    if (reload === undefined || flightMemory.isFull) return answer(shardRequest);
+    return this.#reloads.inRound(shardRequest, reload, signal, answer);
   }
 
   /** Applies a change that an edge reports. Returns undefined, or the failure as a word for `Cache-Status`. */

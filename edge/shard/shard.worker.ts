@@ -403,6 +403,7 @@ function partsFor(common: CommonParts, config: Config, rules: VersionRules): Ver
     ...rules,
     predictor,
     upstream: (request) => upstream.ask(request),
+    followUp: upstream.followUp,
     now,
     after,
     others: { ring, ask },

@@ -1,17 +1,21 @@
 // Pages that are the same for all, but give a cookie to each visitor who lacks it, as middleware does for guests and
 // experiments. A shared fill has no cookies, so its response always sets one. That response is stored without the
 // cookie, and answers only visitors who have a cookie of this name. All others go to the origin and get their own.
-// The origin must give the page a lifetime itself: a form whose token matches the cookie has none.
+// The origin must give the page a lifetime itself, and its body must equal the one that a visitor got with a cookie of
+// their own (shard/fill/agreement.ts): a form's token belongs to one value.
+//
+// Likewise, a response that deletes a cookie is stored without that, and answers only visitors who lack the cookie.
 
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import { INTERNAL_PREFIX } from "../../config/schema/reserved-fields.ts";
 import type { Fields } from "../http/fields.ts";
 import { hasExplicitLifetime } from "../http/freshness.ts";
 import { isToken } from "../http/list.ts";
 import { isOriginError } from "../http/store.ts";
 import type { Policy } from "../http/terms.ts";
-import { nameSetBy } from "../request/cookies.ts";
+import { cookieSetBy, cookiesIn } from "../request/cookies.ts";
 import { holdsFile, namesFile } from "../request/static-files.ts";
-import type { UpstreamAnswer } from "../tier/tier.ts";
+import type { TierRequest, UpstreamAnswer } from "../tier/tier.ts";
 import type { RequestContext } from "../tier/wire.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
@@ -19,14 +23,31 @@ import type { VisitorFacts } from "./visitor.ts";
 const MOST_COOKIE_NAMES = 96;
 const COOKIE_NAME_CHARACTERS = 96;
 
-/** The names of the cookies that were removed from a response. As a field, they reach every tier and the disk. */
+/** The cookies that were removed from a response (`cookiesSetBy`). As a field, they reach every tier and the disk. */
 export const GUEST_COOKIES_FIELD = `${INTERNAL_PREFIX}guest-cookies`;
 
-/** The cookies that a visitor must have to get this stored response. */
 export const guestCookiesOf = (stored: Fields): string[] => stored.get(GUEST_COOKIES_FIELD)?.split(";") ?? [];
 
-/** The names of the cookies that a response sets (RFC 6265 section 4.1). */
-export const cookiesSetBy = (fields: Fields): string[] => fields.all("set-cookie").map(nameSetBy);
+/** The names of the cookies that a response sets. That of a cookie which it deletes ends with `=`. */
+export const cookiesSetBy = (fields: Fields, now: EpochMillis): string[] =>
+  fields.all("set-cookie").map((line) => {
+    const { name, isDeleted } = cookieSetBy(line, now);
+    return isDeleted ? `${name}=` : name;
+  });
+
+export const isDeletion = (name: string): boolean => name.endsWith("=");
+
+/** Whether a shared response came with new cookies, to which its body may belong. */
+export const setsGuestCookies = ({ fields }: { readonly fields: Fields }): boolean =>
+  guestCookiesOf(fields).some((name) => !isDeletion(name));
+
+/** Whether the body of a fill's answer is compared with a visitor's, so that the fill should wait for it. */
+export const isBodyCompared = (answer: UpstreamAnswer, { context }: TierRequest): boolean =>
+  context.fill?.like?.digest !== undefined || setsGuestCookies(answer);
+
+/** Whether a visitor lacks one of these cookies that is set, or has one that is deleted. */
+export const missesCookies = ({ cookies }: Pick<VisitorFacts, "cookies">, names: readonly string[]): boolean =>
+  names.some((name) => (isDeletion(name) ? cookies.includes(name.slice(0, -1)) : !cookies.includes(name)));
 
 /** What a shared fill tells the next tier about its visitor: the names of its cookies, without their values. */
 export function fillFor({ cookies }: VisitorFacts): RequestContext["fill"] {
@@ -35,14 +56,21 @@ export function fillFor({ cookies }: VisitorFacts): RequestContext["fill"] {
 }
 
 /** The answer to a shared fill without its guest cookies; unchanged unless the fill's visitor has all that it sets. */
-export function withoutGuestCookies(answer: UpstreamAnswer, context: RequestContext, policy: Policy): UpstreamAnswer {
-  const names = cookiesSetBy(answer.fields);
+export function withoutGuestCookies(
+  answer: UpstreamAnswer,
+  { context, fields: sent }: TierRequest,
+  policy: Policy,
+): UpstreamAnswer {
+  const names = cookiesSetBy(answer.fields, answer.responseAt);
   if (names.length === 0 || policy.storeSetCookie !== "never" || isOriginError(answer.status)) return answer;
   const isForAll =
     answer.status === 304 ||
     hasExplicitLifetime({ fields: answer.fields, bornAt: answer.responseAt }, policy) ||
     (namesFile(context.url) && holdsFile(answer));
-  if (!isForAll || !names.every((name) => context.fill?.cookies.includes(name))) return answer;
+  const keyed = cookiesIn(sent.all("cookie")).map(({ name }) => `${name}=`);
+  const isNeedless = (name: string) =>
+    isDeletion(name) ? !keyed.includes(name) : context.fill?.cookies.includes(name);
+  if (!isForAll || !names.every(isNeedless)) return answer;
   const fields = answer.fields.only((name) => name !== "set-cookie");
   fields.set(GUEST_COOKIES_FIELD, names.join(";"));
   return { ...answer, fields };

@@ -9,7 +9,7 @@ import { isOutage } from "../http/store.ts";
 import type { StoredResponse } from "../http/terms.ts";
 import { variantKey, varyOf } from "../http/vary.ts";
 import type { ResponseFacts } from "../tier/wire.ts";
-import { guestCookiesOf } from "./guest-cookies.ts";
+import { guestCookiesOf, missesCookies } from "./guest-cookies.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** The request for which a response was fetched: the fields that selected it, sorted, and their values as one text. */
@@ -39,7 +39,7 @@ export type Mismatch =
   /** It was made without the visitor's cookie or credential, and varies by that. */
   | "cookie"
   | "authorization"
-  /** The visitor lacks a cookie that the origin would set. */
+  /** The visitor lacks a cookie that the origin would set, or has one that it would delete. */
   | "set-cookie";
 
 /**
@@ -60,7 +60,7 @@ export function mayAnswer(
   // mutant: any-variant-answers
   if (pairing !== "same-variant" && !isSameVariant(pairing)) return "other-variant";
   // mutant: guest-without-a-cookie
-  if (lacksAny(visitor, guestCookies)) return "set-cookie";
+  if (missesCookies(visitor, guestCookies)) return "set-cookie";
   // An origin that is down must not get a request from each visitor who has a cookie or a credential.
   const isDown = pairing !== "same-variant" && isOutage(response.status);
   if (visitor.isTrusted || isDown) return "yes";
@@ -84,10 +84,6 @@ export const mayAnswerOthers = (response: OfferedResponse, visitor: VisitorFacts
  */
 export const isUnvetted = ({ forward }: Route, facts: ResponseFacts): boolean =>
   forward === "all" && facts.cacheStatus.length > 0 && facts.vetted === undefined;
-
-/** Whether a visitor lacks one of these cookies. */
-export const lacksAny = ({ cookies }: VisitorFacts, names: readonly string[]): boolean =>
-  names.some((name) => !cookies.includes(name));
 
 const isSameVariant = ({ asked, madeFor }: Pairing): boolean => variantKey(madeFor.vary, asked) === madeFor.variant;
 

@@ -22,13 +22,15 @@ export function leavesSite(response: MaybeRedirect, url: string): boolean {
 }
 
 /** The fields of a shared response for the visitor who requested `url`. The target's own parameters take precedence. */
-export function withOwnParameters(response: MaybeRedirect, { url, route }: Pick<Admitted, "url" | "route">): Fields {
+export function withOwnParameters(
+  response: MaybeRedirect,
+  { url, written, route }: Pick<Admitted, "url" | "written" | "route">,
+): Fields {
   const location = locationOf(response);
   if (location === undefined) return response.fields;
-  const parameters = droppedParameters(url, route);
+  const parameters = droppedParameters(written ?? url, route);
   if (parameters.length === 0 || leavesSite(response, url)) return response.fields;
-  const [, path, query, fragment] = /^([^?#]*)\??([^#]*)(.*)$/s.exec(location) ?? [];
-  const own = query ? query.split("&") : [];
+  const { path, own, fragment } = partsOf(location);
   const taken = new Set(own.map(nameOf));
   const all = [...own, ...parameters.filter((parameter) => !taken.has(nameOf(parameter)))];
   const fields = Fields.from(response.fields);
@@ -36,4 +38,17 @@ export function withOwnParameters(response: MaybeRedirect, { url, route }: Pick<
   return fields;
 }
 
+/** A redirect's target without these parameters, however it spells them. */
+export function targetWithout(location: string, parameters: readonly string[]): string {
+  const { path, own, fragment } = partsOf(location);
+  const passed = parameters.map(decoded);
+  return `${path}?${own.filter((parameter) => !passed.includes(decoded(parameter))).join("&")}${fragment}`;
+}
+
+function partsOf(location: string) {
+  const [, path, query, fragment] = /^([^?#]*)\??([^#]*)(.*)$/s.exec(location) ?? [];
+  return { path, own: query ? query.split("&") : [], fragment };
+}
+
+const decoded = (parameter: string): string => new URLSearchParams(parameter).toString();
 const nameOf = (parameter: string): string | undefined => parameter.split("=", 1)[0];

@@ -5,7 +5,8 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { policyOf, type StoredResponse } from "../http/terms.ts";
 import { type AdmittedRequest, handlingWithoutCache } from "../request/admit.ts";
-import { lessonOf, outlineOf } from "./decision.ts";
+import { lessonOf } from "./decision.ts";
+import { outlineOf } from "./outline.ts";
 import { visitorOf } from "./visitor.ts";
 
 /** The request as it is forwarded after a referral. */
@@ -27,5 +28,5 @@ export function reportOf(
   const lesson = lessonOf(response, visitor, policyOf(route, config.maxRetentionSeconds));
   // mutant: no-reports
   if (method !== "GET" || lesson.kind !== "shareable") return undefined;
-  return { ...serving, arrivedAt: now, sharing: { cacheable: outlineOf(response) } };
+  return { ...serving, arrivedAt: now, sharing: { cacheable: outlineOf(response, visitor.parameters) } };
 }

@@ -1,23 +1,38 @@
 // The facts about a request that decide what it may share (decision.ts): what it asks for, and what a shared fill would
 // withhold from the origin. Every tier derives the same facts from the same request.
 
-import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
+import { shortHash } from "../../config/runtime/hash.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { hasOwnCredential, isOwnCredential, kindOfField } from "../http/credentials.ts";
 import type { Fields } from "../http/fields.ts";
 import { droppedParameters } from "../request/cache-key.ts";
 import { clientFieldsOf } from "../request/client-fields.ts";
 import { CONTENT_FIELDS } from "../request/content.ts";
-import { cookiesOf } from "../request/cookies.ts";
-import { purposeOf, type RequestPurpose } from "../request/static-files.ts";
+import { cookiesOf, type JudgedCookie, removesCookies } from "../request/cookies.ts";
+import { namesFile, purposeOf, type RequestPurpose } from "../request/static-files.ts";
 import { isSentByRoute } from "../request/withheld.ts";
 import type { RequestContext } from "../tier/wire.ts";
 
 /**
  * The most telling thing that a shared fill would withhold: a `session` cookie, `credentials` in a field, unknown
- * `cookies`, unusual `fields`, only the `usual` things that every browser sends, or `nothing`.
+ * `cookies`, unusual `fields`, only the `usual` things such as its address and what every browser sends, or `nothing`.
  */
 export type Unkeyed = "session" | "credentials" | "cookies" | "fields" | "usual" | "nothing";
+
+/**
+ * What clears a trait besides a response that agreed for its own value. `name`: enough other values that agreed.
+ * `sample`: the same, while new values keep being tried, because some credentials may open more than others. `value`:
+ * nothing else. `body`: nothing else, and the bodies must have been the same.
+ */
+export type Proof = "name" | "sample" | "value" | "body";
+
+/** What may change a response without being in its key (traits.ts). */
+export interface Trait {
+  /** The name of a cookie and `=`, or that of a field. */
+  readonly name: string;
+  readonly value: string;
+  readonly proof: Proof;
+}
 
 export interface VisitorFacts {
   readonly url: string;
@@ -27,6 +42,12 @@ export interface VisitorFacts {
   readonly cookies: readonly string[];
   /** Whether one of them may mean something to the origin. */
   readonly hasOwnCookie: boolean;
+  /** Its cookies and credentials that may change a response. */
+  readonly traits: readonly Trait[];
+  /** Its User-Agent, unless the route tells the origin what it needs of that. */
+  readonly agent: string | undefined;
+  /** The names of its fields besides Cookie that a shared fill would not have. */
+  readonly withheld: readonly string[];
   /** The names of its fields that are removed from shared fills as credentials. */
   readonly credentials: readonly string[];
   /**
@@ -45,7 +66,12 @@ export interface VisitorFacts {
   readonly isFill: boolean;
 }
 
-type VisitorContext = Pick<RequestContext, "url" | "content" | "fill">;
+type VisitorContext = Pick<RequestContext, "url" | "content" | "fill" | "logins"> & {
+  readonly client?: { readonly address?: string | undefined };
+};
+
+/** Any other name of a trait is remembered as a hash, because `explain` shows it. */
+const PLAIN_NAME = /^[\x21-\x7e]{0,64}$/;
 
 /** The facts about a request on a cached route. */
 export function visitorOf(fields: Fields, context: VisitorContext, route: Route): VisitorFacts {
@@ -55,46 +81,71 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
   const origin = fields.get("origin");
   const isCrossOrigin = origin !== undefined && !url.startsWith(`${origin}/`) && !isSentByRoute(route, "origin");
   const wants = purposeOf(url, fields);
-  const cookies = cookiesOf(fields, route).filter(({ role }) => role !== "key" && role !== "locale");
+  const cookies = cookiesOf(fields, route).filter(
+    ({ role }) => role !== "key" && (role !== "locale" || namesFile(url)),
+  );
   const hasOwnCookie = cookies.some(({ role }) => role !== "ignored");
   const parameters = fill === undefined ? droppedParameters(url, route) : [];
   const withheld = fill === undefined ? withheldNames(fields, context, route) : [];
   const credentials = withheld.filter((name) => isOwnCredential(route, name));
 
-  const unkeyed = (): Unkeyed => {
-    const unusual = withheld.filter((name) => kindOfField(name) !== "usual");
-    if (cookies.some(({ role }) => role === "session")) return "session";
-    if (unusual.some((name) => kindOfField(name) === "credential")) return "credentials";
-    if (hasOwnCookie) return "cookies";
-    if (unusual.length > 0) return "fields";
-    return withheld.length + cookies.length + parameters.length > 0 ? "usual" : "nothing";
-  };
+  const isForwarded = route.forward === "all";
+  const hasAddress = fill === undefined && !isForwarded && context.client?.address !== undefined;
+  const unusual = withheld.filter((name) => kindOfField(name) !== "usual");
+  const tokens = unusual.filter((name) => kindOfField(name) === "credential");
+
+  let unkeyed: Unkeyed = hasAddress || withheld.length + cookies.length + parameters.length > 0 ? "usual" : "nothing";
+  if (cookies.some(({ role }) => role === "session")) unkeyed = "session";
+  else if (tokens.length > 0) unkeyed = "credentials";
+  else if (hasOwnCookie) unkeyed = "cookies";
+  else if (unusual.length > 0) unkeyed = "fields";
+
+  const isTrusted =
+    route.storePersonal === "explicit" &&
+    (hasOwnCookie || hasOwnCredential(fields, route)) &&
+    unkeyed !== "session" &&
+    // A trusted visitor's fill has its cookies and Authorization, but without `forward: "all"` no API key.
+    tokens.every((name) => credentials.includes(name));
+  const traits = (): Trait[] => [
+    ...(removesCookies(route) ? [] : cookies.flatMap((cookie) => traitOf(cookie, context.logins))),
+    ...tokens.map((name): Trait => ({ name: shortened(name), value: fields.get(name) ?? "", proof: "sample" })),
+  ];
   return {
     url,
     wants,
-    unkeyed: unkeyed(),
+    unkeyed,
     cookies: fill?.cookies ?? cookies.map(({ name }) => name),
     hasOwnCookie,
+    traits: isTrusted || !(hasOwnCookie || tokens.length > 0) ? [] : traits(),
+    agent: route.key.device || isSentByRoute(route, "user-agent") ? undefined : (fields.get("user-agent") ?? ""),
+    withheld,
     credentials,
     clientFields: clientFieldsOf(route),
-    isForwarded: route.forward === "all",
+    isForwarded,
     parameters,
     isCrossOrigin,
-    isTrusted:
-      route.storePersonal === "explicit" &&
-      (hasOwnCookie || hasOwnCredential(fields, route)) &&
-      unkeyed() !== "session" &&
-      // A trusted visitor's fill has its cookies and Authorization, but without `forward: "all"` no API key.
-      !withheld.some((name) => !credentials.includes(name) && kindOfField(name) === "credential"),
+    isTrusted,
     isFill: fill !== undefined,
   };
 }
+
+function traitOf({ name: own, value, role }: JudgedCookie, logins: RequestContext["logins"]): Trait | [] {
+  if (role === "ignored") return [];
+  const name = `${shortened(own)}=`;
+  const login = logins?.find((one) => one.name === own);
+  if (login !== undefined) return { name, value: `${value};${login.since ?? ""}`, proof: "body" };
+  return { name, value, proof: role === "session" ? "sample" : "name" };
+}
+
+const shortened = (name: string): string => (PLAIN_NAME.test(name) ? name : shortHash(name));
 
 /** The shared fill that is sent for a visitor. */
 export const asFill = (visitor: VisitorFacts): VisitorFacts => ({
   ...visitor,
   unkeyed: "nothing",
   hasOwnCookie: false,
+  traits: [],
+  withheld: [],
   credentials: [],
   parameters: [],
   isTrusted: false,
@@ -105,7 +156,7 @@ export const asFill = (visitor: VisitorFacts): VisitorFacts => ({
 function withheldNames(fields: Fields, { content }: VisitorContext, route: Route): string[] {
   const names: string[] = [];
   for (const [name, value] of fields) {
-    const saysNothing = (name === "accept" && value === "*/*") || (name === "user-agent" && value === MEASURING_AGENT);
+    const saysNothing = name === "accept" && value === "*/*";
     const isKeyed = isSentByRoute(route, name) || (content !== undefined && CONTENT_FIELDS.some((of) => of === name));
     const isWithheld = !saysNothing && !isKeyed && kindOfField(name) !== "reserved";
     if (isWithheld || name === "authorization") names.push(name);

@@ -22,8 +22,6 @@ export interface Entry {
   readonly seen: Vector;
   readonly target: PurgeTarget;
   readonly storedAt: EpochMillis;
-  /** A client's reload fetched or confirmed it, although its predecessor was fresh. */
-  readonly isReloaded?: true | undefined;
   /**
    * The purge set's version at the last check that found it alive. While the version is unchanged, a check is one
    * comparison.

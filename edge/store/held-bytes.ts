@@ -5,6 +5,7 @@
 
 import type { PurgeTarget } from "../../control-plane/purge/purge-target.ts";
 import type { Fields } from "../http/fields.ts";
+import type { CopyGrant } from "../tier/wire.ts";
 import type { Entry } from "./entry.ts";
 
 /** An item's objects: itself, its bucket, its places in the maps and in the LRU. */
@@ -25,13 +26,13 @@ const DOT_BYTES = 32;
 
 /** Bytes that an item takes under these names. Never less than 1, as `lru-cache` demands. */
 export function bytesHeld(
-  item: Entry,
+  item: Entry & Pick<CopyGrant, "cleared">,
   { key, url, vary }: { readonly key: string; readonly url: string; readonly vary: readonly string[] },
   variant: string,
 ): number {
   const names = stringBytes(key) + stringBytes(url) + stringsBytes(vary) + stringBytes(variant);
   const own = ITEM_BYTES + names + targetBytes(item.target, url) + DOT_BYTES * Object.keys(item.seen).length;
-  return own + entryBytes(item);
+  return own + entryBytes(item) + (item.cleared === undefined ? 0 : STRING_BYTES + stringBytes(item.cleared.tokens));
 }
 
 const entryBytes = ({ response, body, segments }: Entry): number =>

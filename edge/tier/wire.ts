@@ -44,7 +44,13 @@ export interface KeyedContent {
 /** What may be remembered of one client's response: enough to compare it with a shared one. */
 export interface ResponseOutline {
   readonly status: number;
+  /** Its media type, without parameters; empty if it has none, and absent if that is not known. */
+  readonly type?: string;
+  /** The target of a redirect, without the visitor's own parameters. */
+  readonly location?: string;
   readonly etag?: string;
+  /** Of the body as the origin sent it, if that was at hand. */
+  readonly digest?: string;
   /** `Content-Length`, if the body is whole and has no coding. */
   readonly length?: string;
   /** Whether it has `Access-Control-Allow-Origin`. */
@@ -70,9 +76,14 @@ export interface RequestContext {
   readonly privateBy?: string;
   /**
    * The request is a shared fill, and has no credentials. `cookies`: the names of those that its first client had
-   * (edge/sharing/guest-cookies.ts).
+   * (edge/sharing/guest-cookies.ts). `like`: what visitors have got, which its response must agree with.
    */
-  readonly fill?: { readonly cookies: readonly string[] };
+  readonly fill?: { readonly cookies: readonly string[]; readonly like?: ResponseOutline };
+  /**
+   * The request's cookies that its edge has seen the origin treat as logins (edge/sharing/logins.ts). `since`: when a
+   * form last gave the value a new meaning.
+   */
+  readonly logins?: readonly { readonly name: string; readonly since?: EpochMillis }[];
   /** The edge sends a private request to the origin itself, if the shard refers it there. */
   readonly referable?: true;
   /** The edge needs no response. It reports that the origin's response to this referred request was cacheable. */
@@ -178,6 +189,16 @@ export interface LeaseGrant {
   readonly changes?: RegionChanges | undefined;
 }
 
+/** The traits of visitors that make no difference to a response (edge/sharing/traits.ts). */
+export interface Clearance {
+  /** When it was given. */
+  readonly at: EpochMillis;
+  /** When a new credential was last tried. */
+  readonly sampledAt: EpochMillis;
+  /** Hashes of names and values, separated by spaces. */
+  readonly tokens: string;
+}
+
 /** Permits the edge to copy a response, with what the edge must know for that. */
 export interface CopyGrant {
   /** Request fields that select variants of its key, sorted. */
@@ -187,6 +208,7 @@ export interface CopyGrant {
   readonly id: string;
   /** None of these has invalidated it. */
   readonly stamp: CopyStamp;
+  readonly cleared?: Clearance;
 }
 
 /** Permits the edge to give a response to other requests with the same question (coalescing/likeness.ts). */
@@ -197,6 +219,7 @@ export interface ShareGrant {
   readonly joinableFor: Millis;
   /** The names of the cookies that a visitor must have (edge/sharing/guest-cookies.ts). */
   readonly cookies?: readonly string[];
+  readonly cleared?: Clearance;
 }
 
 export interface ResponseFacts {
@@ -255,6 +278,8 @@ export interface ResponseFacts {
   readonly inSegments?: true;
   /** Set on answers that no tier below may store or share. */
   readonly personal?: true;
+  /** From a shield: the response to this fill is unlike what visitors have got, and is for none of them. */
+  readonly differs?: true;
   /** This is no response: the request is private for this reason, and the edge should send it to the origin. */
   readonly referred?: string;
   /** Somebody listens to the region's requests (config/runtime/metrics/tail.ts). */

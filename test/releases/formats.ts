@@ -130,6 +130,17 @@ const extent = { region: "", everywhere: "" } as const;
 const owed = { extent, missed: ["region"] } as const;
 const changeCount = { hub: text, count: "number" } as const;
 const regionChanges = { ...changeCount, scopes: ["number"] } as const;
+const outline = {
+  status: "number",
+  "type?": text,
+  "location?": text,
+  "etag?": text,
+  "digest?": text,
+  "length?": text,
+  allowsOrigins: "boolean",
+  vary: [text],
+} as const;
+const clearance = { at: "instant", sampledAt: "instant", tokens: text } as const;
 const copyStamp = { vector: numbers, changes: changeCount } as const;
 const leaseGrant = {
   validFor: "milliseconds",
@@ -246,9 +257,10 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "content?": { method: { QUERY: "", POST: "" }, digest: text, length: "number" },
     "unkeyed?": text,
     "privateBy?": text,
-    "fill?": { cookies: [text] },
+    "fill?": { cookies: [text], "like?": outline },
+    "logins?": [{ name: text, "since?": "instant" }],
     "referable?": true,
-    "cacheable?": { status: "number", "etag?": text, "length?": text, allowsOrigins: "boolean", vary: [text] },
+    "cacheable?": outline,
     ring: text,
     vector: numbers,
     client: { "address?": text, "country?": text, scheme: { http: "", https: "" }, host: text },
@@ -304,9 +316,10 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
       },
       id: text,
       stamp: copyStamp,
+      "cleared?": clearance,
     },
     "confirmed?": true,
-    "share?": { vary: [text], joinableFor: "milliseconds", "cookies?": [text] },
+    "share?": { vary: [text], joinableFor: "milliseconds", "cookies?": [text], "cleared?": clearance },
     "lease?": leaseGrant,
     "selectedBy?": [text],
     "withheld?": [text],
@@ -325,6 +338,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     },
     "inSegments?": true,
     "personal?": true,
+    "differs?": true,
     "referred?": text,
     "watch?": watch,
     "keptIn?": ["region"],
@@ -369,6 +383,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
       absent: "",
     },
     "wholeBy?": "text",
+    "learned?": { harmless: [text], suspect: [text], compared: [text] },
     isInAnyCoding: "boolean",
     "notCopied?": { large: "", changed: "" },
   },

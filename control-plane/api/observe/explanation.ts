@@ -44,6 +44,14 @@ const liveRegionSchema = z.strictObject({
   drained: z.boolean(),
   shard: z.int().min(0).meta({ description: "The shard that owns the key" }),
   stored: z.array(storedVariantSchema).meta({ description: "The variant for the request comes first" }),
+  learned: z
+    .strictObject({
+      harmless: z.array(z.string()).meta({ description: "Visitors who have them get the shared response" }),
+      suspect: z.array(z.string()).meta({ description: "A visitor who had them got another response" }),
+      compared: z.array(z.string()).meta({ description: "New values are still compared" }),
+    })
+    .optional()
+    .meta({ description: "What visitors' own responses have shown about cookies (`name=`) and headers" }),
   next: z
     .strictObject({
       outcome: z.enum(["hit", "stale", "confirmed", "fetched", "bypass", "error", "elsewhere", "edge"]),

@@ -51,6 +51,7 @@ export async function storedInRegions(
       drained: drained.includes(region),
       shard,
       stored: typeof report === "string" ? [] : report.stored,
+      learned: typeof report === "string" ? undefined : report.learned,
       next: nextResponse(region, report, beyond),
     }),
   );

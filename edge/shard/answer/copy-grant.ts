@@ -13,7 +13,7 @@ import { versionOf } from "../../http/validate.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { type Entry, isHead } from "../../store/entry.ts";
 import type { TierResponse } from "../../tier/tier.ts";
-import type { CopyGrant } from "../../tier/wire.ts";
+import type { Clearance, CopyGrant } from "../../tier/wire.ts";
 import { wholeStatus } from "../../upstream/shadow.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
@@ -37,13 +37,14 @@ export function grantCopy(
   { store, knowledge, permits, now }: CopyPorts,
   { request, leaseState, key }: ShardRequest,
   entry: Entry,
+  cleared: Clearance | undefined,
 ): CopyGrant | undefined {
   const { changes, vector } = knowledge.isolate;
   if (!isFromEdge(request.context) || leaseState.kind !== "leased" || changes === undefined) return undefined;
   if (!fitsEdge(entry) || !permits.permit(entry, now())) return undefined;
   // No purge that is known here invalidates the entry, so the copy may carry all of them (stamp.ts).
   const stamp = { vector: join(entry.seen, vector), changes: { hub: changes.hub, count: changes.count } };
-  return { vary: store.varyOf(key) ?? [], terms: entry.response.terms, id: idOf(entry), stamp };
+  return { vary: store.varyOf(key) ?? [], terms: entry.response.terms, id: idOf(entry), stamp, cleared };
 }
 
 /**

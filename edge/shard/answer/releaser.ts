@@ -12,6 +12,7 @@ import { type Entry, isHead } from "../../store/entry.ts";
 import { factsOf, type ReleaseFacts, releaseEntry, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import { lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
+import { isDisagreement } from "../fill/agreement.ts";
 import type { FillResult } from "../fill/flight.ts";
 import { bodyOf } from "../fill/part-wanted.ts";
 import { selectionFacts } from "../fill/selection.ts";
@@ -85,7 +86,8 @@ export class Releaser {
     // The response to the client's own range is for that client, but every tier on the way may store it. An error that
     // is shared with all requests waiting here is also shared with those waiting below.
     const own = reason === "part" || result.shared ? {} : ({ personal: true } as const);
-    const marks = reason === "settling" ? ({ settling: true } as const) : own;
+    const differs = tier === "shield" && isDisagreement(reason) ? ({ differs: true } as const) : {};
+    const marks = reason === "settling" ? ({ settling: true } as const) : { ...own, ...differs };
     return { status: answer.status, fields: answer.fields, body, facts: { ...facts, ...marks } };
   }
 

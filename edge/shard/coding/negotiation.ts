@@ -36,7 +36,8 @@ import { variantKey, varyOf } from "../../http/vary.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { isPersonal } from "../../request/keyed-fields.ts";
 import { selectingNames } from "../../request/withheld.ts";
-import { withoutGuestCookies } from "../../sharing/guest-cookies.ts";
+import { isBodyCompared, withoutGuestCookies } from "../../sharing/guest-cookies.ts";
+import { withBodyAtHand, withDigest } from "../../sharing/outline.ts";
 import { type MadeFor, mayAnswer, mayAnswerOthers } from "../../sharing/recipient.ts";
 import { visitorOf } from "../../sharing/visitor.ts";
 import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
@@ -109,6 +110,14 @@ export class Negotiation {
     if (!mayShare || hasPassed) return this.#alone(wanted);
     if (knowledge.isPending(route) && siblingOf(this.#ports, wanted) !== undefined) await knowledge.ensure({}, route);
     return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, []);
+  }
+
+  /** An answer of the origin to a shared fill, in the coding that the fill prefers. */
+  async encode(request: UpstreamRequest, route: Route, answer: UpstreamAnswer): Promise<UpstreamAnswer> {
+    if (route.compress === "off") return answer;
+    const wanted = this.#wanted(request, route);
+    const plain = await this.#plainOf(wanted, answer);
+    return plain.kind === "plain" ? this.#inCoding(wanted, plain) : plain;
   }
 
   /** After an unsafe method, no request joins an older fetch. An unaffected object costs one more request. */
@@ -220,11 +229,17 @@ export class Negotiation {
 
   /** Asks the origin. Returns its response as it is, or a plain body that will be stored and can be encoded. */
   async #ask(wanted: CodingRequest): Promise<UpstreamResult | Plain> {
-    const { request, route, coding } = wanted;
+    const { request, route } = wanted;
     const confirm = this.#confirmedBy(wanted);
     const result = await this.#ports.origin(confirm === undefined ? request : withOriginTag(request, confirm), route);
-    if (result.kind === "failure" || request.isOwn) return result;
-    const answer = withoutGuestCookies(result, request.context, wanted.policy);
+    return result.kind === "failure" || request.isOwn ? result : this.#plainOf(wanted, result, confirm);
+  }
+
+  async #plainOf(wanted: CodingRequest, given: UpstreamAnswer, confirm?: Fields): Promise<UpstreamAnswer | Plain> {
+    const { request, coding } = wanted;
+    const cookieless = withoutGuestCookies(given, request, wanted.policy);
+    const isCompared = isBodyCompared(cookieless, request);
+    const answer = isCompared ? await withBodyAtHand(cookieless, this.#ports.after) : cookieless;
     if (answer.status === 304) {
       return confirm === undefined ? answer : { ...answer, fields: confirmedFields(answer.fields, confirm) };
     }
@@ -240,7 +255,7 @@ export class Negotiation {
     }
     const length = lengthOf(body);
     if (body.kind === "none" || (length ?? 0) > EDGE_LIMITS.entryBytes) return answer;
-    const plain = { kind: "plain", answer } as const;
+    const plain = { kind: "plain", answer: encodable ? { ...answer, fields: withDigest(answer) } : answer } as const;
     if (body.kind === "bytes" || !encodable || coding === undefined || length !== undefined)
       return { ...plain, body, encodable };
     // A body of unknown length is worth encoding unless it soon ends below the least length.

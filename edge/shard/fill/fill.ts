@@ -1,31 +1,35 @@
 // Gets a response from the next tier and decides what happens to it (keep.ts). A 304 is checked before it merges,
 // because a body that a purge has invalidated must not become valid again. If an answer varies by a field that was not
-// sent, the fill asks once more.
+// sent, the fill asks once more. An answer that is unlike what visitors got is not shared (agreement.ts).
 
 import { targetOfUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
 import { discard } from "../../body/source.ts";
 import { decideStore } from "../../http/store.ts";
 import { answersFor, conditionsOf, mergeNotModified, withoutOwnFields } from "../../http/validate.ts";
-import { GUEST_COOKIES_FIELD, withoutGuestCookies } from "../../sharing/guest-cookies.ts";
+import { doubtedTraits } from "../../sharing/decision.ts";
+import { GUEST_COOKIES_FIELD, isBodyCompared, withoutGuestCookies } from "../../sharing/guest-cookies.ts";
+import { withBodyAtHand } from "../../sharing/outline.ts";
 import { isUnvetted } from "../../sharing/recipient.ts";
 import type { Entry } from "../../store/entry.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import { staysCurrent } from "../shelf/row.ts";
+import { disagreementOf } from "./agreement.ts";
 import type { FillResult } from "./flight.ts";
 import { type Fetched, type Fill, type FillPorts, keep, listing, relay, wouldReplaceByError } from "./keep.ts";
 import { lessonOfAnswer } from "./learn.ts";
 import { concludePart } from "./part-fill.ts";
 import { ownByVary, selection, withheldOf, withheldToReport, withWithheld } from "./selection.ts";
+import { vouched } from "./vouch.ts";
 
 /** Runs one fill until the head of its answer is known. Never rejects. */
 export async function runFill(ports: FillPorts, fill: Fill): Promise<FillResult> {
   const { vector, selecting = [] } = fill;
   const isOwn = fill.own !== undefined;
-  const request = isOwn ? fill.whole : fill.request;
+  const request = isOwn ? fill.whole : withExpectation(fill);
   // mutant: whole-without-parameters
-  const keyed = isOwn && !fill.visitor.isFill ? { ...fill, forwardPath: targetOfUrl(request.context.url) } : fill;
+  const keyed = isOwn && !fill.visitor.isFill ? { ...fill, forwardPath: wholeTarget(request) } : fill;
   const confirm = isOwn ? undefined : fill.confirm;
   const fields = withoutOwnFields(request.fields);
   if (fill.part !== undefined) fields.set("range", fill.part.range);
@@ -46,15 +50,30 @@ export async function runFill(ports: FillPorts, fill: Fill): Promise<FillResult>
   // The next tier may know more than this one, and answer a whole request with a shared response.
   const own = answer.facts !== undefined && answer.facts.personal !== true ? undefined : fill.own;
   const sent = { ...fill, own, confirm };
-  const received =
-    isOwn || answer.facts !== undefined ? answer : withoutGuestCookies(answer, request.context, fill.policy);
+  const received = isOwn || answer.facts !== undefined ? answer : withoutGuestCookies(answer, request, fill.policy);
+  const lesson = own === "whole" ? lessonOfAnswer(fill, answer) : undefined;
+  const standIn = lesson?.kind === "shareable" ? await vouched(ports, sent, answer) : undefined;
+  if (standIn !== undefined) return conclude(ports, standIn.fill, standIn.answer);
   // Listing a field would not help a response that is private anyway.
-  const isPrivate = own === "whole" && lessonOfAnswer(fill, answer).kind !== "shareable";
+  const isPrivate = lesson !== undefined && lesson.kind !== "shareable";
+  const isCompared = own === undefined ? isBodyCompared(received, request) : !isPrivate && hasTraits(fill, answer);
   return conclude(
     ports,
     { ...sent, withheld: isPrivate ? undefined : withheldToReport(sent, answer, withheld) },
-    received,
+    isCompared ? await withBodyAtHand(received, ports.after) : received,
   );
+}
+
+const hasTraits = ({ visitor }: Fill, answer: UpstreamAnswer): boolean => doubtedTraits(answer, visitor).length > 0;
+
+const wholeTarget = ({ context }: TierRequest): string => context.written ?? targetOfUrl(context.url);
+
+/** A shared fill's request, with what its response should be like: a shield may not have seen the visitors' responses. */
+function withExpectation({ request, expects }: Fill): TierRequest {
+  const { context } = request;
+  const like = expects?.outlines.find(({ digest }) => digest !== undefined) ?? expects?.outlines[0];
+  if (context.fill === undefined || like === undefined) return request;
+  return { ...request, context: { ...context, fill: { ...context.fill, like } } };
 }
 
 /**
@@ -75,6 +94,9 @@ function conclude(ports: FillPorts, fill: Fill, answer: UpstreamAnswer): FillRes
   if (ownBy !== undefined) return relay(ports, fill, fetched, { reason: ownBy, isShareable: false });
   // mutant: scout-stored
   if (fill.own !== undefined) return relay(ports, fill, fetched, { reason: whyOwn(fill, answer), isShareable: false });
+  const disagreement = fill.expects && disagreementOf(answer, fill.expects);
+  // mutant: any-fill-is-shared
+  if (disagreement !== undefined) return relay(ports, fill, fetched, { reason: disagreement, isShareable: false });
   const bornAt = bornAtOfAnswer(answer);
   if (fill.part !== undefined && (answer.status === 206 || answer.status === 416)) {
     return concludePart(ports, { ...fill, part: fill.part }, { ...fetched, bornAt }).then((result) =>

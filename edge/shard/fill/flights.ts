@@ -17,14 +17,21 @@ import { flightMemory } from "../../body/flight-memory.ts";
 import { Cancellation, InFlight, waitFor } from "../../body/in-flight.ts";
 import { discard } from "../../body/source.ts";
 import { loopOf } from "../../http/forwardable.ts";
+import { insistenceOf } from "../../http/reuse.ts";
+import { isOriginError } from "../../http/store.ts";
 import type { Terms } from "../../http/terms.ts";
 import { ownNames, variantKey } from "../../http/vary.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
+import { standsForWhole } from "../../sharing/decision.ts";
 import type { Entry } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import type { Change } from "../../tier/wire.ts";
 import { flightKeyOf, type ShardRequest, timeLeft, withBudget } from "../request/shard-request.ts";
+import { presentOf } from "../store/hints.ts";
+import type { Expectation } from "../store/predictor.ts";
+import { audienceOf, GUESTS } from "../store/private-marks.ts";
+import { expectedAfter } from "./agreement.ts";
 import { runFill } from "./fill.ts";
 import { type FillResult, type Flight, mayJoin } from "./flight.ts";
 import { type Fill, type FillPorts, keep } from "./keep.ts";
@@ -115,8 +122,9 @@ export class Flights {
     const shardRequest = flightKind === "shared-fill" ? withoutUnsent(asked) : asked;
     const stored = this.#ports.store.varyOf(shardRequest.key) ?? [];
     const names = this.#learn(shardRequest.key, [...stored, ...learned]);
-    const key = keyToJoin(shardRequest, flightKind, names);
-    const known = key === undefined ? undefined : this.#inFlight.find(key);
+    const key = this.#keyToJoin(shardRequest, flightKind, names);
+    const arriving = flightKind === "shared-fill" ? this.#inFlight.find(arrivingKeyOf(shardRequest, names)) : undefined;
+    const known = (key === undefined ? undefined : this.#inFlight.find(key)) ?? arriving;
     if (known !== undefined) {
       // 1. A request begins this flight, which asks the origin.
       // 2. The origin asks for the same URL, through here again.
@@ -128,7 +136,31 @@ export class Flights {
     if (this.#inFlight.isFull) return undefined;
     const sent: SentFor =
       flightKind === "own-request" || flightKind === "scout" ? { own: "whole" } : sentFor(shardRequest, names);
-    return { flight: this.#begin(shardRequest, { key, names }, { confirm, ...how, ...sent }), isLeader: true };
+    const expects = sent.own === undefined ? this.#expectation(shardRequest, confirm) : undefined;
+    return { flight: this.#begin(shardRequest, { key, names }, { confirm, expects, ...how, ...sent }), isLeader: true };
+  }
+
+  /** The key under which others find a flight; undefined if it is for one request. */
+  #keyToJoin(shardRequest: ShardRequest, flightKind: FlightKind, names: readonly string[]): string | undefined {
+    if (flightKind !== "scout") return flightKind === "shared-fill" ? flightKeyOf(shardRequest, names) : undefined;
+    const { key, route, request, visitor } = shardRequest;
+    // The first scout of a URL serves all. Later ones serve those whose traits their responses can clear.
+    const { isKnown } = this.#ports.predictor.predict(shardRequest, presentOf(this.#ports));
+    const logins = visitor.traits.filter(({ proof }) => proof === "body").map(({ value }) => value);
+    const audience = isKnown ? [audienceOf(visitor), ...logins] : [GUESTS];
+    // One scout serves all codings and request directives.
+    // mutant: a-scout-for-each
+    return `scout ${key}\n${audience.join("\n")}\n${variantKey(ownNames(route), request.fields)}`;
+  }
+
+  /** What the response to a fill must agree with; undefined if the fill is its visitor's whole request. */
+  #expectation(shardRequest: ShardRequest, stale: Entry | undefined): Expectation | undefined {
+    const { visitor, personal, whole } = shardRequest;
+    if (personal || (standsForWhole(visitor) && !visitor.isFill)) return undefined;
+    const { outlines, isRecent } = this.#ports.predictor.expectationOf(shardRequest, presentOf(this.#ports));
+    const isStaleKnown = stale !== undefined && !isRecent && !isOriginError(stale.response.status);
+    const others = [whole.context.fill?.like ?? [], isStaleKnown ? expectedAfter(stale) : []].flat();
+    return { outlines: [...outlines, ...others], isRecent };
   }
 
   /**
@@ -137,7 +169,8 @@ export class Flights {
    */
   refresh(shardRequest: ShardRequest, stored?: Entry, learned: readonly string[] = []): void {
     if (this.#mayChangeUnreported(shardRequest)) return;
-    const joined = this.joinOrBegin(shardRequest, { confirm: stored, flightKind: "shared-fill", learned });
+    const flightKind = shardRequest.personal ? "own-fill" : "shared-fill";
+    const joined = this.joinOrBegin(shardRequest, { confirm: stored, flightKind, learned });
     // A new flight keeps counting one waiting request, so that it is never abandoned.
     if (joined?.isLeader === false) joined.flight.waiting -= 1;
     if (joined?.isLeader === true) discardUnread(joined.flight);
@@ -212,7 +245,7 @@ export class Flights {
   #begin(
     shardRequest: ShardRequest,
     { key, names }: { readonly key: string | undefined; readonly names: readonly string[] },
-    how: HowToFill & SentFor & Pick<Fill, "confirm">,
+    how: HowToFill & SentFor & Pick<Fill, "confirm" | "expects">,
   ): Flight {
     const state: Pick<Flight, "invalidated" | "abandoned" | "spool"> = {
       invalidated: this.#mayChangeUnreported(shardRequest),
@@ -256,6 +289,9 @@ export class Flights {
       hasHead = true;
       learn(this.#ports, shardRequest, isWhole || shardRequest.personal ? "own" : "all", result);
       if (result.kind === "kept") learned(result.vary);
+      // Now that its `Vary` is known, requests in other codings may read along, also if it began as a scout.
+      if (result.kind === "kept" && shared && this.#inFlight.has(flight))
+        this.#inFlight.list(flight, arrivingKeyOf(shardRequest, ofKey.names));
       if (result.kind === "relay" && result.vary !== undefined) learned(result.vary);
       if (result.kind === "failed") finished();
     });
@@ -289,14 +325,9 @@ export class Flights {
   }
 }
 
-/** The key under which others find a flight; undefined if it is for one request. */
-function keyToJoin(shardRequest: ShardRequest, flightKind: FlightKind, names: readonly string[]): string | undefined {
-  const { key, route, request } = shardRequest;
-  // One scout serves all codings and request directives.
-  // mutant: a-scout-for-each
-  if (flightKind === "scout") return `scout ${key}\n${variantKey(ownNames(route), request.fields)}`;
-  return flightKind === "shared-fill" ? flightKeyOf(shardRequest, names) : undefined;
-}
+/** The key of a flight whose body is arriving, among those that vary by `names`. */
+const arrivingKeyOf = ({ key, request: { method, fields }, policy }: ShardRequest, names: readonly string[]): string =>
+  ["arriving", key, method, insistenceOf(fields, policy), variantKey(names.toSorted(), fields)].join("\n");
 
 const contentOf = ({ request }: ShardRequest): number => request.content?.byteLength ?? 0;
 

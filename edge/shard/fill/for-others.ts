@@ -3,7 +3,7 @@
 
 import { EDGE_LIMITS } from "../../limits.ts";
 import type { Judge, JudgePorts } from "../judge.ts";
-import { impersonal, type ShardRequest } from "../request/shard-request.ts";
+import { impersonal, plainGet, type ShardRequest } from "../request/shard-request.ts";
 import type { Flights } from "./flights.ts";
 
 interface FillingParts {
@@ -17,7 +17,8 @@ export function fillForOthers(parts: FillingParts, own: ShardRequest, length?: n
   const mayBeLarge = own.request.fields.has("range") || (length ?? 0) > EDGE_LIMITS.entryBytes;
   // A large object is fetched when its next client reads it.
   if (mayBeLarge && parts.judge.decideSharing(own, undefined).kind === "fill") return;
-  const shared = impersonal(own);
+  // The origin may refuse a fill without credentials, and the route trusts this visitor's.
+  const shared = own.personal ? { ...own, request: plainGet(own.request) } : impersonal(own);
   parts.flights.scouts.afterwards(() => fillUnlessStored(parts, shared));
 }
 

@@ -22,13 +22,13 @@ import { learnable } from "../../request/withheld.ts";
 import { segmentSetOf } from "../../segments/segments.ts";
 import { type Entry, isHead } from "../../store/entry.ts";
 import { ORIGIN_FAILURES } from "../../tier/failures.ts";
-import type { CacheKey, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
+import type { CacheKey, OriginFollowUp, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
 import { inheritedUses } from "../../upstream/demand.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import { isSettling } from "../purges/settling.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
-import type { Predictor } from "../store/predictor.ts";
+import type { Expectation, Predictor } from "../store/predictor.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import { readErrorBody } from "./error-body.ts";
 import type { FillResult, Flight } from "./flight.ts";
@@ -48,10 +48,10 @@ export interface Fill extends SentFor, CacheKey, Pick<ShardRequest, "whole" | "v
   readonly flight: Pick<Flight, "invalidated"> & { spool: Spool | undefined };
   /** The range it asks for, if not the whole object. */
   readonly part?: PartWanted | undefined;
+  /** What its response must agree with to be shared; absent if the fill is its visitor's whole request. */
+  readonly expects?: Expectation | undefined;
   /** The object is replaced again and again: relay it as one answer, or store it whole. */
   readonly unsegmented?: true | undefined;
-  /** See `HowToFill`. */
-  readonly isReload?: true | undefined;
 }
 
 export interface FillPorts {
@@ -60,6 +60,8 @@ export interface FillPorts {
   readonly predictor: Predictor;
   readonly knowledge: Knowledge;
   readonly upstream: Upstream;
+  /** Without it, the body of a cold file is fetched for its scout, and again for all. */
+  readonly followUp?: OriginFollowUp;
   readonly now: () => EpochMillis;
   readonly after: After;
   readonly hold: Hold;
@@ -226,7 +228,6 @@ export function listing(
     seen,
     target,
     storedAt: ports.now(),
-    isReloaded: fill.isReload,
     checkedVersion: -1,
     uses: inheritedUses(fill.request.context.demand),
     // A confirmed response is not written again: after a restart it is stale, and confirmed once more.

@@ -23,8 +23,6 @@ export type PartWanted =
 export interface HowToFill {
   readonly part?: PartWanted | undefined;
   readonly unsegmented?: true | undefined;
-  /** A client demands that a fresh response is revalidated. */
-  readonly isReload?: true | undefined;
 }
 
 /**
@@ -32,15 +30,12 @@ export interface HowToFill {
  * during the request.
  */
 export function howToFill(
-  { request, route, visitor }: Pick<ShardRequest, "request" | "route" | "visitor">,
+  { request, route }: Pick<ShardRequest, "request" | "route">,
   found: Found,
   flightKind: "shared-fill" | "own-fill",
   replaced: number,
 ): HowToFill {
-  if (found.kind === "entry") {
-    if (found.reuse.kind !== "revalidate") return { part: restToAsk(found.entry) };
-    return found.reuse.reason === "request" && !visitor.isFill ? { isReload: true } : {};
-  }
+  if (found.kind === "entry") return found.reuse.kind === "revalidate" ? {} : { part: restToAsk(found.entry) };
   const part = partToAsk(request, flightKind === "own-fill" ? "all" : route.forward);
   return replaced > 1 ? { part, unsegmented: true } : { part };
 }

@@ -55,7 +55,7 @@ export function sentFor({ route, request }: ShardRequest, vary: readonly string[
  * A request without the fields that no fill sends. If the response varies by one of them, it is stored as the variant
  * without that field, and a client that has the field sends its whole request.
  */
-export function withoutUnsent(shardRequest: ShardRequest): ShardRequest {
+export function withoutUnsent<Of extends Pick<ShardRequest, "request" | "route">>(shardRequest: Of): Of {
   const { request, route } = shardRequest;
   const keyed: string[] = [
     ...(request.content ? CONTENT_FIELDS : []),
@@ -64,6 +64,16 @@ export function withoutUnsent(shardRequest: ShardRequest): ShardRequest {
   const fields = request.fields.only((name) => keyed.includes(name) || !isNeverSent(route, name));
   return { ...shardRequest, request: { ...request, fields } };
 }
+
+/**
+ * Whether a request needs a variant that the store knows nothing of. A bucket names Origin only in its response to a
+ * request that has one, which no fill may have had yet. `named`: the last response's `Vary`.
+ */
+export const needsOtherVariant = (
+  { visitor, route }: Pick<ShardRequest, "visitor" | "route">,
+  named: readonly string[],
+  stored: readonly string[] = [],
+): boolean => visitor.isCrossOrigin && learnable(route, named).includes("origin") && !stored.includes("origin");
 
 const NOTHING: Withheld = { learned: [], unlisted: [], constant: [] };
 

@@ -25,6 +25,10 @@ export interface ShardRequest extends CacheKey {
   readonly personal: boolean;
   readonly leaseState: LeaseState;
   readonly arrivedAt: EpochMillis;
+  /** For a reload: when its round began (reloads.ts). A reload that arrives later must not get its response. */
+  readonly roundBeganAt?: EpochMillis;
+  /** It has waited for a flight, so what that has shown is not yet outdated (store/private-marks.ts). */
+  readonly hasWaited?: boolean;
 }
 
 /** How long the client of a request still waits at `now`; 0 if its time is up. */
@@ -58,7 +62,7 @@ export function shardRequestOf(
 
 /** A request as a shared fill: of its cookies outside the key, only the names travel. */
 function reduced({ request, route, visitor }: Pick<ShardRequest, "request" | "route" | "visitor">): TierRequest {
-  const { cacheable: _reported, ...context } = request.context;
+  const { cacheable: _reported, logins: _ofClient, ...context } = request.context;
   const fill = fillFor(visitor);
   return { ...request, fields: withoutCredentials(request.fields, route, context.url), context: { ...context, fill } };
 }
@@ -83,12 +87,18 @@ export function withoutRange(request: TierRequest): TierRequest {
   return { ...request, fields };
 }
 
+/** A request as a GET without directives for caches. */
+export const plainGet = (request: TierRequest): TierRequest => ({
+  ...request,
+  method: "GET",
+  fields: request.fields.only((name) => name !== "cache-control" && name !== "pragma"),
+});
+
 /**
  * The request as a refresh sends it, for all clients: of the client's own fields it keeps only the cookies that are in
  * the key.
  */
 export function impersonal<Of extends Pick<ShardRequest, "personal" | "route" | "request" | "visitor">>(asked: Of): Of {
-  const request = { ...reduced(asked), method: "GET" };
-  for (const name of ["cache-control", "pragma"]) request.fields.delete(name);
+  const request = plainGet(reduced(asked));
   return { ...asked, personal: false, request, whole: request, visitor: asFill(asked.visitor) };
 }

@@ -43,7 +43,7 @@ export interface Hit {
 
 export interface Miss {
   readonly kind: "miss";
-  readonly reason: "uri-miss" | "vary-miss";
+  readonly reason: "uri-miss" | "vary-miss" | "stale";
   /** How often the purged response was used. */
   readonly uses?: number;
 }

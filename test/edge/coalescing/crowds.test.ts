@@ -203,7 +203,7 @@ describe("a follower does not take", () => {
     const world = new EdgeWorld();
     const guest = (index: number) => withCookie(browser(index), `guest=${index}`);
     await arrive(world, 1, guest);
-    await answer(world, "scout's");
+    await answer(world, "page");
     const [known] = await arrive(world, 1, guest);
     const [unknown] = await arrive(world, 1, (index) => withCookie(browser(index), "theme=dark"));
     await world.pass(100);
@@ -268,8 +268,8 @@ describe("requests that gain nothing from waiting", () => {
   test("go to the shard together once their page is known to be private", async () => {
     const world = new EdgeWorld();
     const clients = await arrive(world, 20, browser);
-    await answer(world, "mine", { "cache-control": "private" });
-    expect(await tally(clients)).toEqual({ "200 mine": 1, referred: 19 });
+    for (const body of ["mine", "yours"]) await answer(world, body, { "cache-control": "private" });
+    expect(await tally(clients)).toEqual({ "200 mine": 1, "200 yours": 1, referred: 18 });
     world.slow = new Promise(() => undefined);
     await arrive(world, 20, browser);
     expect(world.came).toBe(40);

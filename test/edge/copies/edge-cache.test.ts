@@ -227,7 +227,12 @@ test.each([
   ],
 ])("a response with %s stays out of the data centre's store", async (_what, route, fields, asked) => {
   const world = new EdgeWorld(route);
-  await world.copied({ "cache-control": `public, ${FRESH["cache-control"]}`, ...fields }, "ada's", asked);
+  world.upstream = (request) => {
+    const asking = world.asking(request);
+    world.asked.pop()?.answer(200, { "cache-control": `public, ${FRESH["cache-control"]}`, ...fields }, "ada's");
+    return asking;
+  };
+  for (let count = 0; count < 2; count += 1) await world.visit(asked);
   expect(await world.visit(asked)).toBe("edge 200 ada's");
   expect(world.dataCentre.writes).toBe(0);
 });

@@ -162,11 +162,28 @@ describe("the result of a lookup", () => {
     expect(await inspected(world, "/a")).toMatchObject({ lookup: "unproven", trust: "ask" });
   });
 
-  test("is unshared after a response that was for one client only", async () => {
+  test("is unshared after two responses that were for one client only", async () => {
     const world = new ShardWorld();
-    const answer = world.send("/a");
-    (await world.only()).answer(200, { "cache-control": "private" }, "mine");
-    await answer;
-    expect((await inspected(world, "/a")).lookup).toBe("unshared");
+    for (const lookup of ["absent", "unshared"]) {
+      const answer = world.send("/a");
+      (await world.only()).answer(200, { "cache-control": "private" }, "mine");
+      await answer;
+      expect((await inspected(world, "/a")).lookup).toBe(lookup);
+    }
+  });
+
+  test("names the cookies that were compared", async () => {
+    const world = new ShardWorld();
+    const visit = async (cookie: string | undefined, cacheControl = "max-age=60") => {
+      const answer = world.send("/a", cookie === undefined ? {} : { cookie });
+      (await world.only()).answer(200, { "cache-control": cacheControl }, "page");
+      await answer;
+      await world.settle();
+    };
+    await visit(undefined);
+    for (const cookie of ["seen=1", "seen=2", "seen=3; theme=dark"]) await visit(cookie);
+    await visit("seen=4; h3=ann", "private");
+    const learned = { harmless: ["seen="], compared: ["theme="], suspect: ["h3="] };
+    expect((await inspected(world, "/a")).learned).toEqual(learned);
   });
 });

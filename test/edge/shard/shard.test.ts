@@ -85,9 +85,11 @@ describe("storing and coalescing", () => {
 
   test("requests for an uncacheable URL do not queue behind each other for a while", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).answer(200, { "cache-control": "no-store" }, "x");
-    await first;
+    for (let count = 0; count < 2; count += 1) {
+      const earlier = world.send("/a");
+      (await world.only()).answer(200, { "cache-control": "no-store" }, "x");
+      await earlier;
+    }
     void world.send("/a");
     void world.send("/a");
     await world.settle();
@@ -121,7 +123,7 @@ describe("storing and coalescing", () => {
     expect(await textOf(await personal)).toBe("mine");
     expect(await textOf(await other)).toBe("ours");
     await world.settle();
-    expect(await textOf(await world.send("/a", { cookie: "theme=2" }))).toBe("ours");
+    expect(await textOf(await world.send("/a"))).toBe("ours");
   });
 
   test("an origin's error is shared with all waiting requests, and not stored", async () => {

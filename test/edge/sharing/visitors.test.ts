@@ -4,8 +4,9 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { RELOAD_SHARED_MILLIS } from "../../../edge/shard/judge.ts";
-import { PREDICTOR_BYTES, PRIVATE_IDLE_MILLIS, PRIVATE_URLS_OF_PATH } from "../../../edge/shard/store/predictor.ts";
+import { PREDICTOR_BYTES } from "../../../edge/shard/store/predictor.ts";
+import { PRIVATE_IDLE_MILLIS, PRIVATE_URLS_OF_PATH } from "../../../edge/shard/store/private-marks.ts";
+import { AGREEING_VALUES } from "../../../edge/sharing/comparisons.ts";
 import { fetchFields, navigationFields, subresourceFields, withCookie } from "../../fixtures/browser-fields.ts";
 import { ShardWorld, statusOf } from "../../fixtures/shard-world.ts";
 import { type Got, type Said, type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
@@ -30,11 +31,10 @@ describe("a crowd on a cacheable page", () => {
     ["a heuristic", {}, { "last-modified": "Wed, 31 Dec 2025 23:50:00 GMT" }],
     ["the route's default", { ttl: { defaultSeconds: 60 } }, {}],
     ["the route's override", { ttl: { edgeSeconds: 60 } }, {}],
-    ["max-age and Vary", {}, { ...PAGE, vary: "Accept-Language, User-Agent" }],
+    ["max-age and Vary", {}, { ...PAGE, vary: "Accept-Language" }],
   ];
   test.each(lifetimes)("with %s costs two requests, and one for each refresh", async (_, route, fields) => {
     const world = new TwoTiers(route, () => ({ fields, body: "page" }));
-    const mixed = (number: number) => visitor(number, number % 2 ? `own${number}=1` : undefined);
     const costs: number[] = [];
     const steps = [
       () => undefined,
@@ -44,7 +44,7 @@ describe("a crowd on a cacheable page", () => {
     ];
     for (const step of steps) {
       await step();
-      expect(new Set((await crowd(world, mixed)).map(({ text }) => text))).toEqual(new Set(["page"]));
+      expect(new Set((await crowd(world)).map(({ text }) => text))).toEqual(new Set(["page"]));
       costs.push(world.seen.splice(0).length);
     }
     expect(costs).toEqual([2, 1, 1, 1]);
@@ -60,24 +60,14 @@ describe("a crowd on a cacheable page", () => {
     ["an event stream", () => ({ accept: "text/event-stream" }), 0],
     ["unusual fields", (number) => ({ [`x-${number}`]: "1" }), 0],
     ["other origins", (number) => ({ origin: `https://${number}.test` }), 1],
-    ["reloads", (number) => ({ "cache-control": `no-cache, x=${number}` }), 1],
-    ["tokens", (number) => ({ authorization: `Bearer ${number}` }), 1],
+    ["reloads", (number) => ({ "cache-control": `no-cache, x=${number}` }), 2],
+    ["tokens", (number) => ({ authorization: `Bearer ${number}` }), AGREEING_VALUES],
   ])("does not walk past it with %s", async (_, more, cost) => {
     const world = new TwoTiers({}, () => ({ fields: PUBLIC }));
     await world.get("/a");
     for (let round = 0; round < 2; round += 1)
       await crowd(world, (number) => ({ ...visitor(number), ...more(number) }));
     expect(world.seen).toHaveLength(1 + cost);
-  });
-
-  test("gets one more revalidation for its reloads each second", async () => {
-    const world = new TwoTiers({}, () => ({ fields: PAGE }));
-    await world.get("/a");
-    for (const pause of [0, RELOAD_SHARED_MILLIS - 1, 1]) {
-      await world.pass(pause);
-      await world.get("/a", { ...visitor(1), "cache-control": "max-age=0" });
-    }
-    expect(world.seen).toHaveLength(3);
   });
 
   test("does not share the failure of its scout", async () => {
@@ -131,7 +121,8 @@ describe("a private page", () => {
   test.each(["a purge", "a pause"])("needs a scout again after %s", async (event) => {
     let fields = PRIVATE;
     const world = new TwoTiers({}, () => ({ fields }));
-    await world.get("/a", visitor(1));
+    await crowd(world);
+    world.seen.length = 1;
     fields = PAGE;
     if (event === "a purge") world.purge(EVERYTHING);
     else await world.pass(PRIVATE_IDLE_MILLIS);
@@ -174,7 +165,7 @@ describe("a page that sets a guest cookie", () => {
 
   test("gives each new visitor their own, and is shared by those who have one", async () => {
     const world = shop();
-    for (const shared of [2, 0, 1]) {
+    for (const shared of [1 + AGREEING_VALUES, 0, 1 + AGREEING_VALUES]) {
       const cookies = (await crowd(world, mixed)).map((got) => field(got, "set-cookie"));
       expect(new Set(cookies.filter((cookie, number) => number % 2 === 0 && cookie)).size).toBe(6);
       expect(cookies.filter((cookie, number) => number % 2 === 1 && cookie)).toEqual([]);
@@ -186,7 +177,7 @@ describe("a page that sets a guest cookie", () => {
   test("is not shared if only the route gives it a lifetime, because its form may match the cookie", async () => {
     const world = shop({}, { ttl: { defaultSeconds: 60 } });
     await crowd(world, mixed);
-    expect((await world.get("/a", mixed(1))).cache).toContain("detail=set-cookie");
+    expect((await world.get("/a", mixed(1))).cache).toContain("detail=fill-differs");
   });
 
   test("is not shared if it renews the cookie for everyone", async () => {
@@ -249,9 +240,10 @@ test("a locale cookie selects among stored pages, but not among static files", a
       text: locale,
       cache: expect.stringMatching(/;hit/),
     });
-    expect((await world.get("/a.css", withCookie(subresourceFields("style", 1), locale))).text).toBe("");
+    await world.get("/a.css", withCookie(subresourceFields("style", 1), locale));
   }
-  expect(world.seen).toHaveLength(5);
+  expect((await world.get("/a.css", withCookie(subresourceFields("style", 1), "NEXT_LOCALE=fr"))).text).toBe("");
+  expect(world.seen).toHaveLength(6);
 });
 
 test("a bucket's CORS fields reach other sites, although the file was stored without them", async () => {
@@ -347,7 +339,10 @@ test("whatever visitors send and the origin answers, each response is made from 
         const source = world.seen[Number(got.text)] as Seen;
         const { isOwn } = got;
         expect(marksOf(source)).toEqual(isOwn ? [mark, mark, mark] : []);
-        expect(world.seen.filter((seen) => marksOf(seen).some((other) => other === mark))).toHaveLength(isOwn ? 1 : 0);
+        // If the comparison of its cookie gets an error, a visitor gets the stored page.
+        const isSent = isOwn || got.cache.includes("detail=origin-500");
+        const sent = world.seen.filter((seen) => marksOf(seen).some((other) => other === mark));
+        expect(isSent && !isOwn ? [0, 1] : [Number(isOwn)]).toContain(sent.length);
         expect(got.answer.fields.has("set-cookie")).toBe(hasGuests && cookie !== "guest");
         if (cookie === "sessionid" || got.answer.fields.has("set-cookie")) expect(isOwn).toBe(true);
       });
@@ -362,6 +357,7 @@ test("whatever visitors send and the origin answers, each response is made from 
 test("URLs that clients make up push old hints out, instead of filling the memory", async () => {
   const world = new TwoTiers({}, () => ({ fields: PRIVATE }));
   const cacheOfKnown = async () => (await world.get("/known", visitor(1))).cache;
+  await cacheOfKnown();
   await cacheOfKnown();
   expect(await cacheOfKnown()).toContain("fwd=bypass");
   const long = "x".repeat(7_000);

@@ -175,12 +175,16 @@ function storedText(live: readonly LiveRegion[], terminal: Terminal): string {
   const width = Math.max(...live.map(({ region }) => region.length));
   const next = live.map(({ region, next }) => `  ${colours.bold(region.padEnd(width))}  ${next.text}`);
   const advice = new Set(live.flatMap(({ next: { cause } }) => (cause && explainCause(cause).advice) ?? []));
+  const learned = live.flatMap(({ region, learned }) =>
+    learnedLines(learned).map((line) => `  ${region.padEnd(width)}  ${line}`),
+  );
   const purges = purgeLines(live);
   return [
     drawTable(COLUMNS, rows, terminal),
     "",
     "The next request would get:",
     ...next,
+    ...(learned.length === 0 ? [] : ["", "Cookies and credentials, compared with the shared response:", ...learned]),
     ...(advice.size === 0 ? [] : ["", "What to do:", ...[...advice].map((line) => `  ${line}`)]),
     ...(advice.size > 0 || live.some(({ stored, next }) => stored.length > 0 || PASSING.includes(next.outcome))
       ? []
@@ -188,6 +192,14 @@ function storedText(live: readonly LiveRegion[], terminal: Terminal): string {
     ...(purges.length === 0 ? [] : ["", "Purges that match a stored response:", ...purges]),
   ].join("\n");
 }
+
+const LEARNED = { harmless: "no difference", suspect: "another response", compared: "still being compared" } as const;
+
+const learnedLines = (learned: LiveRegion["learned"]): string[] =>
+  (["suspect", "compared", "harmless"] as const).flatMap((kind) => {
+    const names = learned?.[kind].map((name) => (name.endsWith("=") ? `cookie ${name.slice(0, -1)}` : name)) ?? [];
+    return names.length === 0 ? [] : `${LEARNED[kind]}: ${names.join(", ")}`;
+  });
 
 const cellsOf = ({ tiers, ageSeconds, freshSeconds, bytes: length, selectedBy, tags }: StoredVariant): string[] => [
   tiers.join(", "),

@@ -37,7 +37,6 @@ describe("the response to a request with credentials", () => {
     const world = new TwoTiers({}, echo(PUBLIC));
     await world.get("/a", { cookie: "visitor=1" });
     expect(world.values("cookie")).toEqual(["visitor=1", "-"]);
-    expect((await world.get("/a", { cookie: "visitor=2" })).cache).toContain("meridian-shard;hit");
     expect((await world.get("/a")).cache).toContain("meridian-shard;hit");
     expect(world.seen).toHaveLength(2);
   });
@@ -66,7 +65,7 @@ describe("the response to a request with credentials", () => {
     await world.get("/a", { authorization: "Bearer mine" });
     const { text, cache } = await world.get("/a");
     expect([text.includes("Bearer mine"), cache.includes("meridian-shard;hit")]).toEqual([true, true]);
-    expect(world.seen).toHaveLength(1);
+    expect(world.values("authorization")).toEqual(["Bearer mine", "Bearer mine"]);
   });
 
   test("is made with all of the client's fields, because no one else gets it", async () => {
@@ -91,7 +90,7 @@ describe("Accept, Accept-Language and Origin", () => {
       const world = new TwoTiers({}, byAccept);
       expect((await world.get("/a", { accept })).text).toBe(accept);
       expect(await world.get("/a")).toMatchObject({ status: 200, text: "any" });
-      expect(world.values("accept")).toEqual([accept, "-"]);
+      expect(new Set(world.values("accept").slice(1))).toEqual(new Set(["-"]));
     },
   );
 
@@ -271,20 +270,17 @@ describe("a request field that responses vary by and that shared fills do not se
     expect((await world.get("/a")).cache).toContain("meridian-shard;hit");
   });
 
-  test("is constant if it is User-Agent: one response for all, and this is reported", async () => {
+  test("is constant if it is User-Agent: one response for all whose own is the same, and this is reported", async () => {
     const world = new TwoTiers({ detectVary: true }, ({ fields }) => ({
       fields: { ...PUBLIC, vary: "User-Agent" },
-      body: fields.get("user-agent") ?? "",
+      body: fields.get("user-agent")?.includes("Mobi") ? "narrow" : "wide",
     }));
-    expect((await world.get("/a", { "user-agent": "curl" })).answer.facts.withheld).toEqual(["user-agent"]);
-    const got = await world.get("/a.css", { "user-agent": "curl" });
-    expect([got.text, got.cache.includes("stored"), got.cache.includes("vary-withheld")]).toEqual([
-      FILL_AGENT,
-      true,
-      true,
-    ]);
-    expect(got.answer.facts.withheld).toEqual(["user-agent"]);
-    expect((await world.get("/a", { "user-agent": "wget" })).cache).toContain("meridian-shard;hit");
+    const visit = (agent: string) => world.get("/a", { "user-agent": agent });
+    expect((await visit("curl")).answer.facts.withheld).toEqual(["user-agent"]);
+    for (const agent of ["wget", "lynx"]) expect((await visit(agent)).cache).toContain("detail=compared");
+    expect((await visit("links")).cache).toContain("meridian-shard;hit");
+    expect(world.values("user-agent")).toEqual(["curl", FILL_AGENT, "wget", "lynx"]);
+    expect((await visit("Mobile Safari")).text).toBe("narrow");
   });
 
   test.each(["Range", "X-Forwarded-Proto", "Via", "Host", "Connection", "Meridian-Device", "If-None-Match"])(
@@ -309,8 +305,10 @@ describe("a request field that responses vary by and that shared fills do not se
       asked += 1;
       return { fields: { ...PUBLIC, vary: ["Accept", "Accept-Language", "Origin"].slice(0, asked).join() } };
     });
-    const got = await world.get("/a.css", { accept: "text/css", "accept-language": "de", origin: "http://site.test" });
-    expect(got.status).toBe(200);
+    const fields = { accept: "text/css", "accept-language": "de", origin: "http://site.test" };
+    const answer = world.shield.send("/a.css", fields, { tier: "shield", fill: { cookies: [] } });
+    await world.shield.settle();
+    expect((await answer).status).toBe(200);
     expect(world.seen).toHaveLength(3);
   });
 });

@@ -1,0 +1,93 @@
+// Reloads: requests whose directives refuse a stored response (RFC 9111 section 5.2.1). Each one needs a revalidation
+// that began after it arrived, or a client could get a new index together with an old file that the index describes.
+// A crowd of them must not keep the origin busy. So the reloads of a key go in *rounds*, whose requests share one
+// revalidation. A reload that arrives after a round has begun waits for the next one.
+
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import type { After } from "../../../config/runtime/timers.ts";
+import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
+import type { CancelSignal } from "../../../origin/ports.ts";
+import { waitFor } from "../../body/in-flight.ts";
+import { insistenceOf } from "../../http/reuse.ts";
+import type { Judge } from "../judge.ts";
+import { type ShardRequest, timeLeft } from "./shard-request.ts";
+
+/** Reloads revalidate a fresh response at most once in this time. Those in between wait. */
+export const RELOAD_PAUSE_MILLIS = 1_000;
+/** Keys whose last reload a shard remembers. The next reload of a forgotten key does not wait. */
+const RELOADED_KEYS = 1_024;
+
+/** The latest round of a key. */
+interface Round {
+  beganAt: EpochMillis;
+  /** Its requests that have no response yet. */
+  unanswered: number;
+  /** Resolves when the next round begins; absent until a request waits for that. */
+  next?: Promise<EpochMillis> | undefined;
+  onAnswered?: (() => void) | undefined;
+}
+
+/** `fresh`: only its directives keep the request from a hit. `stale`: any request would revalidate the response. */
+export type ReloadOf = "fresh" | "stale";
+
+/** What a request reloads; undefined if it is no reload, or if no shared response is stored for it. */
+export function reloadOf(judge: Judge, shardRequest: ShardRequest): ReloadOf | undefined {
+  const insistence = insistenceOf(shardRequest.request.fields, shardRequest.policy);
+  if (insistence === "none") return undefined;
+  const { found } = judge.plan(shardRequest);
+  if (found.kind !== "entry" || found.reuse.kind !== "revalidate") return undefined;
+  if (found.reuse.reason === "request") return "fresh";
+  return insistence === "reload" ? "stale" : undefined;
+}
+
+export class Reloads {
+  readonly #ports: { readonly now: () => EpochMillis; readonly after: After };
+  readonly #rounds = new Map<string, Round>();
+
+  constructor(ports: { readonly now: () => EpochMillis; readonly after: After }) {
+    this.#ports = ports;
+  }
+
+  /** Calls `answer` when the request's round begins, or when its time is up or its client has left. */
+  async inRound<Answer>(
+    shardRequest: ShardRequest,
+    of: ReloadOf,
+    signal: CancelSignal | undefined,
+    answer: (shardRequest: ShardRequest) => Promise<Answer>,
+  ): Promise<Answer> {
+    const { now, after } = this.#ports;
+    const { key, arrivedAt } = shardRequest;
+    const round = this.#rounds.get(key) ?? { beganAt: now(), unanswered: 0 };
+    setLatest(this.#rounds, key, round, RELOADED_KEYS);
+    if (arrivedAt > round.beganAt) {
+      const pause = of === "fresh" ? round.beganAt + RELOAD_PAUSE_MILLIS - now() : 0;
+      if (round.next === undefined && round.unanswered === 0 && pause <= 0) round.beganAt = now();
+      else {
+        round.next ??= this.#next(round, pause);
+        const beganAt = await waitFor(round.next, timeLeft(shardRequest, now()), after, signal);
+        if (beganAt === undefined) return answer({ ...shardRequest, roundBeganAt: arrivedAt });
+      }
+    }
+    round.unanswered += 1;
+    try {
+      return await answer({ ...shardRequest, roundBeganAt: round.beganAt });
+    } finally {
+      round.unanswered -= 1;
+      if (round.unanswered === 0) round.onAnswered?.();
+    }
+  }
+
+  /** Begins the next round once the pause is over and this one is answered: its revalidation is too old to join. */
+  async #next(round: Round, pause: number): Promise<EpochMillis> {
+    const { now, after } = this.#ports;
+    await new Promise<void>((resolve) => after(millis(Math.max(0, pause)), resolve));
+    if (round.unanswered > 0) {
+      await new Promise<void>((resolve) => {
+        round.onAnswered = resolve;
+      });
+    }
+    round.next = undefined;
+    round.beganAt = now();
+    return round.beganAt;
+  }
+}

@@ -1,0 +1,341 @@
+// Rules 3 to 5 of docs/caching.md: what Meridian learns from visitors' own responses, and for whom and how long that holds.
+
+import { describe, expect, test } from "vitest";
+import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
+import { HELD_MILLIS } from "../../../edge/shard/fill/learn.ts";
+import { COMPARISONS_MILLIS, NEW_COOKIE_MILLIS, NEW_COOKIE_TRIES } from "../../../edge/shard/store/predictor.ts";
+import { FILL_DIFFERS_MILLIS } from "../../../edge/shard/store/private-marks.ts";
+import { AGREEING_VALUES } from "../../../edge/sharing/comparisons.ts";
+import { SAMPLED_MILLIS } from "../../../edge/sharing/traits.ts";
+import { fetchFields, navigationFields, subresourceFields, withCookie } from "../../fixtures/browser-fields.ts";
+import { ShardWorld } from "../../fixtures/shard-world.ts";
+import { type From, type Said, type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
+
+type Fields = Record<string, string>;
+
+const PUBLIC = { "content-type": "text/html", "cache-control": "public, max-age=86400" };
+const PRIVATE = { ...PUBLIC, "cache-control": "private" };
+const EVERYTHING = { kind: "everything" } as const;
+const HOME = { address: "192.0.2.1" };
+
+const visitor = (cookie?: string) => (cookie ? withCookie(navigationFields(1), cookie) : navigationFields(1));
+const numbers = (count: number) => Array.from({ length: count }, (_, number) => number);
+const crowd = (world: TwoTiers, fieldsOf: (number: number) => Fields = () => visitor(), path = "/a") =>
+  Promise.all(numbers(20).map((number) => world.get(path, fieldsOf(number), "GET", HOME)));
+const isFill = ({ fields }: Seen) => fields.get("user-agent") === FILL_AGENT;
+const cookieOf = ({ fields }: Seen, name: string) =>
+  new RegExp(`\\b${name}=([^;]*)`).exec(fields.get("cookie") ?? "")?.[1];
+
+/** The origin's requests that `work` causes. */
+async function costOf(world: TwoTiers, work: () => Promise<unknown>): Promise<number> {
+  const before = world.seen.length;
+  await work();
+  return world.seen.length - before;
+}
+
+describe("a fill that is unlike what visitors got", () => {
+  const ways: [string, Said, Said][] = [
+    ["status", { status: 403, fields: PUBLIC }, { fields: PUBLIC }],
+    ["media type", { fields: { ...PUBLIC, "content-type": "text/javascript" } }, { fields: PUBLIC }],
+    ["redirect", { status: 302, fields: { ...PUBLIC, location: "/en" } }, { fields: PUBLIC }],
+    [
+      "redirect target",
+      { status: 302, fields: { ...PUBLIC, location: "/en" } },
+      { status: 302, fields: { ...PUBLIC, location: "/de" } },
+    ],
+  ];
+  const originOf = (toFill: Said, toVisitor: Said) => (seen: Seen) =>
+    isFill(seen) ? { ...toFill, body: "fill" } : { ...toVisitor, body: "own" };
+
+  test.each(ways)("in its %s reaches nobody, and Cache-Status says so", async (_, toFill, toVisitor) => {
+    const world = new TwoTiers({}, originOf(toFill, toVisitor));
+    const all = [...(await crowd(world)), ...(await crowd(world))];
+    expect(new Set(all.map(({ text }) => text))).toEqual(new Set(["own"]));
+    expect(all.at(-1)?.cache).toContain("detail=fill-differs");
+    expect(world.seen.filter(isFill).length).toBeLessThanOrEqual(2);
+  });
+
+  test.each(ways)("in its %s is not shared by a refresh either", async (_, toFill, toVisitor) => {
+    let origin = originOf(toVisitor, toVisitor);
+    const world = new TwoTiers({}, (seen) => origin(seen));
+    await crowd(world);
+    origin = originOf(toFill, toVisitor);
+    world.purge(EVERYTHING);
+    expect(new Set((await crowd(world)).map(({ text }) => text))).toEqual(new Set(["own"]));
+  });
+
+  test.each(["a pause", "a purge"])("is tried again after %s", async (event) => {
+    let status = 403;
+    const world = new TwoTiers({}, (seen) => ({ status: isFill(seen) ? status : 200, fields: PUBLIC }));
+    await crowd(world);
+    status = 200;
+    if (event === "a purge") world.purge(EVERYTHING);
+    else await world.pass(FILL_DIFFERS_MILLIS);
+    expect(await costOf(world, () => crowd(world))).toBeLessThanOrEqual(2);
+  });
+
+  test("costs a crowd one scout more if the page was really deleted", async () => {
+    let status = 200;
+    const world = new TwoTiers({}, () => ({ status, fields: PUBLIC }));
+    await crowd(world);
+    status = 404;
+    world.purge(EVERYTHING);
+    world.seen.length = 0;
+    expect(new Set((await crowd(world)).map((got) => got.status))).toEqual(new Set([404]));
+    expect(world.seen).toHaveLength(3);
+  });
+
+  test("includes a form whose token belongs to the cookie that the fill was given", async () => {
+    let secrets = 0;
+    const world = new TwoTiers({}, (seen) => {
+      const secret = cookieOf(seen, "form") ?? `${++secrets}`;
+      const fields = { ...PUBLIC, etag: '"same"', ...(!cookieOf(seen, "form") && { "set-cookie": `form=${secret}` }) };
+      return { fields, body: `token ${secret}` };
+    });
+    for (const secret of "abcdef")
+      expect((await world.get("/a", visitor(`form=${secret}`))).text).toBe(`token ${secret}`);
+    expect((await world.get("/a", visitor("form=g"))).cache).toContain("detail=fill-differs");
+  });
+});
+
+describe("a cookie that no list knows", () => {
+  const MEMBERS: [string, Said, Said][] = [
+    ["a private page", { fields: PUBLIC }, { fields: PRIVATE }],
+    ["another public page", { fields: PUBLIC }, { fields: PUBLIC }],
+    [
+      "a page in place of the login redirect",
+      { status: 302, fields: { ...PUBLIC, location: "/in" } },
+      { fields: PUBLIC },
+    ],
+    ["a logout", { fields: PUBLIC }, { fields: { ...PUBLIC, "set-cookie": "h3=; Max-Age=0" } }],
+  ];
+  const site = (guests: Said = { fields: PUBLIC }, members: Said = { fields: PRIVATE }) =>
+    new TwoTiers({}, (seen) => {
+      const member = cookieOf(seen, "h3")?.match(/^member.*/)?.[0];
+      return member ? { ...members, body: member } : { ...guests, body: "guest" };
+    });
+  const textFor = async (world: TwoTiers, cookie?: string, from: From = HOME, path = "/a") =>
+    (await world.get(path, visitor(cookie), "GET", from)).text;
+
+  test.each(MEMBERS)("gets its owner %s, among expired ones in any order", async (_, guests, members) => {
+    const cookies = [undefined, "h3=old", "h3=older", "h3=member-a", "h3=member-b; seen=1"];
+    for (const first of cookies.keys()) {
+      const world = site(guests, members);
+      const edge = world.newEdge();
+      const order = [...cookies.slice(first), ...cookies.slice(0, first), ...numbers(5).map((n) => `h3=x${n}`)];
+      for (const cookie of [...order, ...order, "h3=member-c"]) {
+        expect(await textFor(world, cookie, { edge })).toBe(cookie?.match(/member-./)?.[0] ?? "guest");
+      }
+    }
+  });
+
+  test("gets its owner their own download, but a page's images are shared", async () => {
+    const world = new TwoTiers({}, (seen) => ({
+      fields: { ...(seen.fields.has("cookie") ? PRIVATE : PUBLIC), "content-type": "application/octet-stream" },
+      body: seen.fields.has("cookie") ? "full" : "preview",
+    }));
+    for (const cookie of ["h3=1", "PHPSESSID=1"]) {
+      for (const [path, expected] of Object.entries({ "/a.pdf": "full", "/a.png": "preview" })) {
+        await world.get(path, subresourceFields("image"));
+        expect((await world.get(path, withCookie(subresourceFields("image"), cookie))).text).toBe(expected);
+      }
+    }
+  });
+
+  test("costs a few comparisons if it changes nothing, and is then answered at the edge", async () => {
+    const world = site();
+    expect(await costOf(world, () => crowd(world, (number) => visitor(`seen=${number}`)))).toBe(1 + AGREEING_VALUES);
+    const edge = world.newEdge();
+    await textFor(world, undefined, { edge });
+    expect((await world.get("/a", visitor("seen=new"), "GET", { edge })).cache).toMatch(/^meridian-edge;hit/);
+    expect(await textFor(world, "seen=new; h3=member", { edge })).toBe("member");
+  });
+
+  test("keeps its hits on a page that differs with every request", async () => {
+    const world: TwoTiers = new TwoTiers({}, () => ({ fields: PUBLIC, body: `nonce ${world.seen.length}` }));
+    for (const number of numbers(2 * AGREEING_VALUES)) await textFor(world, `seen=${number}`);
+    expect((await world.get("/a", visitor("seen=new"))).cache).toMatch(/shard;hit/);
+  });
+
+  test("is not blamed for the login beside it", async () => {
+    const world = site();
+    await textFor(world);
+    await textFor(world, "seen=m; h3=member");
+    expect(await costOf(world, () => crowd(world, (number) => visitor(`seen=${number}`)))).toBe(AGREEING_VALUES);
+  });
+
+  test("that one client invents leads few requests past the stored page, and hides no other client's login", async () => {
+    const world = site();
+    await textFor(world);
+    for (const round of [1, 2]) {
+      const invented = (number: number) => visitor(`made-up-${round}-${number}=1`);
+      expect(await costOf(world, () => crowd(world, invented))).toBe(NEW_COOKIE_TRIES);
+      expect(await textFor(world, "h3=member", { address: "192.0.2.2" })).toBe("member");
+      expect(await textFor(world, "h3=member-of-the-same-office")).toBe("member-of-the-same-office");
+      expect(await costOf(world, () => crowd(world))).toBe(0);
+      await world.pass(NEW_COOKIE_MILLIS);
+    }
+  });
+
+  test.each(["an hour", "a purge"])("that seemed harmless is compared again after %s", async (event) => {
+    const world = site();
+    for (const number of numbers(AGREEING_VALUES)) await textFor(world, `h3=${number}`);
+    expect(await textFor(world, "h3=member")).toBe("guest");
+    if (event === "a purge") world.purge(EVERYTHING, "soft");
+    else await world.pass(COMPARISONS_MILLIS);
+    expect(await textFor(world, "h3=member")).toBe("member");
+  });
+
+  test("does not cost its owner the stored page while the origin is down", async () => {
+    let status = 200;
+    const world = new TwoTiers({}, () => ({ status, fields: PUBLIC, body: `${status}` }));
+    await textFor(world);
+    status = 503;
+    expect(await textFor(world, "seen=1")).toBe("200");
+  });
+
+  describe("that guests have too", () => {
+    /** Sessions that have logged in, by a form that sets `login` or leaves the cookie as it is. */
+    async function shop(attributes: string, login?: string) {
+      const members = new Set<string | undefined>();
+      const world = new TwoTiers({}, (seen) => {
+        const session = cookieOf(seen, "key");
+        if (seen.path === "/start") return { fields: { ...PRIVATE, "set-cookie": `key=0${attributes}` } };
+        if (seen.method === "POST") members.add(login ?? session);
+        if (seen.method === "POST") return { fields: login === undefined ? {} : { "set-cookie": `key=${login}` } };
+        return { fields: PUBLIC, body: members.has(session) ? "member" : "guest" };
+      });
+      const from = { edge: world.newEdge() };
+      await textFor(world, undefined, from, "/start");
+      for (const number of numbers(2 * AGREEING_VALUES)) await textFor(world, `key=${number}`, from);
+      return { world, from, members };
+    }
+
+    test("is compared value by value if it is HttpOnly", async () => {
+      const { world, from, members } = await shop("; HttpOnly");
+      members.add("ann");
+      expect(await textFor(world, "key=ann", from)).toBe("member");
+      expect(await costOf(world, () => textFor(world, "key=1", from))).toBe(0);
+    });
+
+    test("is compared again after a form, which may have logged its session in", async () => {
+      const { world, from } = await shop("; HttpOnly");
+      await world.get("/login", visitor("key=1"), "POST", from);
+      expect(await textFor(world, "key=1", from)).toBe("member");
+    });
+
+    test("is compared if a form has set its value, and others keep their hits until it differs", async () => {
+      const { world, from } = await shop("", "ann");
+      await world.get("/login", visitor("key=1"), "POST", from);
+      expect(await costOf(world, () => textFor(world, "key=other", from))).toBe(0);
+      expect(await textFor(world, "key=ann", from)).toBe("member");
+    });
+  });
+});
+
+test("a response that deletes a cookie is shared by those who lack it, and deletes it for the others", async () => {
+  const deletion = "DW=deleted; expires=Thu, 01-Jan-1970 00:00:01 GMT";
+  const world = new TwoTiers({}, () => ({ fields: { ...PUBLIC, "set-cookie": deletion } }));
+  expect(await costOf(world, () => crowd(world))).toBe(2);
+  expect((await world.get("/a", visitor("DW=1"))).answer.fields.get("set-cookie")).toBe(deletion);
+});
+
+describe("wrong credentials", () => {
+  const token = (value: string) => ({ ...fetchFields(1), authorization: `Bearer ${value}` });
+  const api = (toOthers: Said, toRight: Said) =>
+    new TwoTiers({}, ({ fields }) =>
+      fields.get("authorization") === "Bearer right" ? { ...toRight, body: "all" } : { ...toOthers, body: "little" },
+    );
+
+  test.each([401, 404])("do not give the right ones a stored %i, however many there are", async (status) => {
+    const world = api({ status, fields: PUBLIC }, { fields: PUBLIC });
+    for (const round of [1, 2]) {
+      await crowd(world, (number) => token(`${round}-${number}`));
+      expect((await world.get("/a", token("right"))).text).toBe("all");
+    }
+  });
+
+  test("do not give the right ones a public teaser once one of those was seen", async () => {
+    const world = api({ fields: PUBLIC }, { fields: PRIVATE });
+    for (const value of ["expired", "right", ...numbers(9).map(String), "right"]) {
+      expect((await world.get("/a", token(value))).text).toBe(value === "right" ? "all" : "little");
+    }
+  });
+
+  test("that came first decide only until the next sample", async () => {
+    const world = api({ fields: PUBLIC }, { fields: PRIVATE });
+    await crowd(world, (number) => token(`${number}`));
+    await world.pass(SAMPLED_MILLIS);
+    expect((await world.get("/a", token("right"))).text).toBe("all");
+  });
+});
+
+describe("the next crowd costs a scout and a fill", () => {
+  test.each<[string, Said, number]>([
+    ["early 404s", { status: 404 }, 3],
+    ["a refused robot", { status: 403 }, 1],
+    ["a robot's cacheable refusal", { status: 403, fields: PUBLIC }, 1],
+    ["a redirect", { status: 302, fields: { location: "/elsewhere" } }, 2],
+    ["one private page", { fields: PRIVATE }, 1],
+  ])("after %s", async (_, toRobot, count) => {
+    const world = new TwoTiers({}, ({ fields }) =>
+      fields.get("user-agent") === "robot" ? toRobot : { fields: PUBLIC },
+    );
+    for (const _ of numbers(count)) await world.get("/a", { "user-agent": "robot" });
+    expect(await costOf(world, () => crowd(world))).toBe(2);
+  });
+
+  test("if a refused robot leads it", async () => {
+    const world = new ShardWorld();
+    const robot = world.send("/a", { ...visitor(), "user-agent": "robot" });
+    const asked = await world.only();
+    const all = [robot, ...numbers(9).map(() => world.send("/a", visitor()))];
+    await world.settle();
+    asked.answer(403, {});
+    for (const _ of ["scout", "fill"]) (await world.only()).answer(200, PUBLIC);
+    expect((await Promise.all(all)).map(({ status }) => status)).toEqual([403, ...numbers(9).map(() => 200)]);
+  });
+});
+
+test("a refusal that a robot and its fill got does not answer a browser", async () => {
+  const world = new TwoTiers({}, ({ fields }) => ({
+    status: fields.has("accept-language") ? 200 : 403,
+    fields: PUBLIC,
+  }));
+  await world.get("/a", { "user-agent": "robot", "accept-encoding": visitor()["accept-encoding"] as string });
+  expect((await world.get("/a", visitor())).status).toBe(200);
+});
+
+describe("an origin in maintenance", () => {
+  async function site(error: Fields) {
+    let isDown = false;
+    const world = new TwoTiers({}, ({ fields }) =>
+      isDown && fields.get("x-forwarded-for") !== "192.0.2.9"
+        ? { status: 503, fields: error }
+        : { fields: { "cache-control": "s-maxage=1", etag: '"1"' } },
+    );
+    await world.get("/a", visitor());
+    isDown = true;
+    await world.pass(2_000);
+    await world.get("/a", visitor());
+    return world;
+  }
+
+  test.each([{}, PRIVATE, { "set-cookie": "lb=1" }])("gets at most one request for each visitor: %o", async (error) => {
+    const world = await site(error);
+    expect(await costOf(world, () => world.get("/a", visitor()))).toBe(1);
+    expect(await costOf(world, () => crowd(world))).toBeLessThanOrEqual(20);
+  });
+
+  test("still answers the addresses of its staff", async () => {
+    const world = await site({});
+    expect((await world.get("/a", visitor(), "GET", { address: "192.0.2.9" })).status).toBe(200);
+  });
+});
+
+test("the next round of a shared long poll needs no scout, but another kind of URL does", async () => {
+  const world = new TwoTiers({}, () => ({ fields: PUBLIC, tookMillis: HELD_MILLIS }));
+  await crowd(world, fetchFields, "/changes?cursor=1");
+  expect(await costOf(world, () => crowd(world, fetchFields, "/changes?cursor=2"))).toBe(1);
+  expect(await costOf(world, () => crowd(world, fetchFields, "/changes?ticket=2"))).toBe(2);
+});
