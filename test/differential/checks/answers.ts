@@ -9,7 +9,8 @@ import type { Site } from "../sites/site.ts";
 
 /**
  * `wrong`: the answer differs from the origin's. `foreign`: it has a cookie or an echoed value that was made for
- * somebody else. `excepted`: a member got the guests' version of a script, style sheet or image without `Vary`.
+ * somebody else. `excepted`: a limit that docs/caching.md states, at a site without `Vary`. A member got the guests'
+ * script, style sheet or image, or a visitor got what a request without a needed field gets, with the same status and type.
  */
 export interface Difference {
   readonly kind: "wrong" | "foreign" | "excepted";
@@ -37,10 +38,14 @@ export function differenceIn(site: Site, exchange: Exchange): Difference | undef
 }
 
 function isExcepted(site: Site, exchange: Exchange): boolean {
-  if (site.declaration !== "members" || !site.resource.isEmbedded) return false;
+  const isAsset = site.declaration === "members" && site.resource.isEmbedded;
+  if (!isAsset && !(site.declaration === "silent" && site.input.name.startsWith("required"))) return false;
   const { request, answer } = exchange;
   const forGuests = rightResponse(site, { ...exchange, request: { ...request, fields: {} } });
-  return mismatch(request, answer, forGuests) === undefined;
+  const right = rightResponse(site, exchange);
+  const isAlike = (name: string) => right.fields[name] === forGuests.fields[name];
+  const differsOnlyInBody = right.status === forGuests.status && ["content-type", "location"].every(isAlike);
+  return (isAsset || differsOnlyInBody) && mismatch(request, answer, forGuests) === undefined;
 }
 
 /** The first aspect in which an answer is not this response. */

@@ -67,13 +67,19 @@ function allowanceOf({ site, exchanges }: Run): number {
   const variants = [...Map.groupBy(exchanges, (exchange) => variantOf(site, exchange)).values()];
   const each = REQUESTS_PER_VARIANT + (site.hasIdleCookies ? REQUESTS_FOR_IDLE_COOKIES : 0);
   const odd = exchanges.filter(({ visitor }) => visitor.trait.isOdd);
-  return variants.length * each + odd.length + variants.flatMap(coldHeadsIn).length;
+  return variants.length * each + odd.length + variants.flatMap(coldPartsIn).length;
 }
 
-/** The HEAD requests that began before a GET of their variant had ended. They bring no body that a cache could store. */
-function coldHeadsIn(variant: readonly Exchange[]): Exchange[] {
-  const firstGet = variant.find(({ request }) => request.method === "GET")?.step ?? Number.POSITIVE_INFINITY;
-  return variant.filter(({ request, step }) => request.method === "HEAD" && step <= firstGet);
+/**
+ * The requests for a head or a range that began before a whole GET of their variant had ended, and those that came with a
+ * range and may have waited for it. They bring no body that a cache could store.
+ */
+function coldPartsIn(variant: readonly Exchange[]): Exchange[] {
+  const isWhole = ({ request }: Exchange) => request.method === "GET" && request.fields.range === undefined;
+  const firstGet = variant.find(isWhole)?.step ?? Number.POSITIVE_INFINITY;
+  const parts = variant.filter((exchange) => !isWhole(exchange) && exchange.step <= firstGet);
+  const rangeSteps = parts.filter(({ request }) => request.method === "GET").map(({ step }) => step);
+  return [...new Set([...parts, ...variant.filter(({ step }) => rangeSteps.includes(step))])];
 }
 
 function variantOf({ route, input }: Site, { request, edition }: Exchange): string {

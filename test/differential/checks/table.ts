@@ -51,6 +51,11 @@ const ROWS: readonly Row[] = [
     includes: isUndeclared,
     cellOf: sitesWith("wrong"),
   },
+  {
+    title: "visitors get the body for a request without that field, with the right status and type",
+    includes: isUndeclared,
+    cellOf: sitesWith("excepted"),
+  },
   { title: "another visitor's cookie or echoed value", includes: () => true, cellOf: sitesWith("foreign") },
   {
     title: "requests for plain content that spared the origin",
