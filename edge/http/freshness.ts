@@ -89,10 +89,12 @@ const RENDERED_TYPES = /^(?:text|application)\/[^;]*(?:html|json|xml|x-component
 /** Whether a response is a static file, by its type and its validators. */
 function isStaticFile(fields: Fields): boolean {
   if (plainFacts(fields)?.file || isFromFileServer(fields)) return true;
-  if (RENDERED_TYPES.test(fields.get("content-type") ?? "")) return false;
-  // Express and Rails add a weak tag to each body that they render, such as a user's avatar. A file has a date too.
-  return fields.has("last-modified") || !isWeak(originTag(fields) ?? "");
+  return !RENDERED_TYPES.test(fields.get("content-type") ?? "") && !hasRenderedTag(fields);
 }
+
+/** Express and Rails add a weak tag to each body that they render, such as a user's avatar. A file has a date too. */
+export const hasRenderedTag = (fields: Fields): boolean =>
+  !fields.has("last-modified") && isWeak(originTag(fields) ?? "");
 
 const SILENT: Lifetime = { freshFor: millis(0), source: "silent" };
 const atMost = (limit: Seconds | undefined, freshFor: Millis): Millis =>

@@ -6,6 +6,7 @@
 // (traits.ts). A wrong prediction never lets one client's response reach another.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { hasRenderedTag } from "../http/freshness.ts";
 import { decideStore, isOriginError, permitsOthers, type StoreRefusal, type StoreResponse } from "../http/store.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import type { Policy, StoredResponse } from "../http/terms.ts";
@@ -137,7 +138,7 @@ function objectionTo(response: StoredResponse, visitor: VisitorFacts, policy: Po
   if (verdict !== "yes" && verdict !== "other-variant") return verdict;
   if (unkeyed === "nothing" || visitor.isTrusted) return undefined;
   if (visitor.parameters.length > 0 && leavesSite(response, visitor.url)) return "parameters";
-  if (isFileFor(visitor, response)) return undefined;
+  if (isFileFor(visitor, response) && isForBrowsers(response, visitor, policy)) return undefined;
   if (unkeyed === "session" && !(visitor.wants === "embedded" && holdsFile(response))) return "bypass-cookie";
   if (unkeyed === "credentials" && !isPublic(response, policy)) return "authorization";
   return isMeantForCaches(response, policy) ? undefined : "no-freshness";
@@ -175,7 +176,7 @@ export function lessonOf(answer: StoreResponse, visitor: VisitorFacts, policy: P
 
 /** Whether a stored response shows that browsers may share its URL. */
 export const isForBrowsers = (response: StoredResponse, visitor: VisitorFacts, policy: Policy): boolean =>
-  isFileFor(visitor, response) || isMeantForCaches(response, policy);
+  (isFileFor(visitor, response) && !hasRenderedTag(response.fields)) || isMeantForCaches(response, policy);
 
 /**
  * RFC 9111 lets a cache store a page that has only a validator. But servers add an entity tag to every personal page,
