@@ -17,6 +17,7 @@ import type { CancelSignal } from "../../origin/ports.ts";
 import { lengthOf } from "../body/body-parts.ts";
 import { waitFor } from "../body/in-flight.ts";
 import { discard } from "../body/source.ts";
+import { equalsStrongly } from "../http/entity-tag.ts";
 import { onlyIfCached } from "../http/reuse.ts";
 import { isErrorForAll, isOriginError } from "../http/store.ts";
 import { selectDirectives } from "../http/targeted.ts";
@@ -24,10 +25,11 @@ import { ttlOf } from "../http/terms.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { AGREEING_VALUES } from "../sharing/comparisons.ts";
 import { type SharingDecision, standsForWhole } from "../sharing/decision.ts";
+import { COMPARED_BYTES } from "../sharing/outline.ts";
 import { mayAnswer } from "../sharing/recipient.ts";
 import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
-import type { TierResponse, UpstreamFailure } from "../tier/tier.ts";
+import type { TierResponse, UpstreamAnswer, UpstreamFailure } from "../tier/tier.ts";
 import type { Clearance } from "../tier/wire.ts";
 import { withDemand } from "../upstream/demand.ts";
 import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./answer/copy-grant.ts";
@@ -394,7 +396,7 @@ export class CachedRequest {
     }
   }
 
-  #decide({ found, joined, result }: FillOutcome): Decision {
+  #decide({ found, joined, result, isComparison }: FillOutcome): Decision {
     const { judge } = this.#parts;
     const shardRequest = this.#request;
     if (this.#signal?.aborted) return { do: "fail", failure: FAILURES.clientGone };
@@ -424,7 +426,16 @@ export class CachedRequest {
     }
     if (result.kind === "failed") return { do: "fail", failure: result.failure };
     if (judge.isPurgedRelay(shardRequest, result)) return { do: "retry" };
+    if (isComparison && this.#hasStoredTwin(result.answer)) return { do: "retry" };
     return this.#decideUnstored(joined, result);
+  }
+
+  /** Whether a large response has just turned out to be the stored one. Then the origin need not send its body. */
+  #hasStoredTwin({ fields, body }: UpstreamAnswer): boolean {
+    if ((lengthOf(body) ?? 0) <= COMPARED_BYTES) return false;
+    const { found } = this.#parts.judge.plan(this.#request);
+    if (found.kind !== "entry" || found.reuse.kind !== "fresh") return false;
+    return equalsStrongly(fields.get("etag") ?? "", found.entry.response.fields.get("etag") ?? "W/");
   }
 
   /** Who gets a response that is not stored. */

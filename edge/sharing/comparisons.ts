@@ -102,7 +102,10 @@ export function agreeing(before: Comparisons, traits: readonly Tried[]): Compari
   }
   // Invented names have one value each, so they push out no name that visitors really have.
   const ranked = [...names].reverse().sort(([, one], [, other]) => other - one);
-  return { ...before, names: ranked.slice(0, MOST_NAMES), values: [...news, ...before.values].slice(0, MOST_VALUES) };
+  const counted = { ...before, names: ranked.slice(0, MOST_NAMES) };
+  const harmless = harmlessNames(counted);
+  const values = [...news, ...before.values].filter(({ name, proof }) => proof !== "name" || !harmless.includes(name));
+  return { ...counted, values: values.slice(0, MOST_VALUES) };
 }
 
 /** Adds that a visitor with these traits got another response than guests do. Cookies that are cleared stay so. */
@@ -123,6 +126,12 @@ const isWithin = (some: readonly string[], all: readonly string[]): boolean => s
 const clearedNames = ({ names }: Comparisons): string[] =>
   names.filter(([, agreed]) => agreed >= AGREEING_VALUES).map(([name]) => name);
 
+/** The cleared names that are not suspect for a visitor with these traits; without `traits`, for any visitor. */
+function harmlessNames(comparisons: Comparisons, traits?: readonly Trait[]): string[] {
+  const suspects = suspectNames(comparisons, traits);
+  return clearedNames(comparisons).filter((name) => !suspects.includes(name));
+}
+
 /** The suspect names of a visitor with these traits; without `traits`, all. */
 export function suspectNames({ suspects }: Comparisons, traits?: readonly Trait[]): string[] {
   const own = traits?.map(({ name }) => name);
@@ -136,11 +145,8 @@ export function suspectNames({ suspects }: Comparisons, traits?: readonly Trait[
  * the values of logins.
  */
 export function clearanceOf(comparisons: Comparisons, at: EpochMillis, traits?: readonly Trait[]): Clearance {
-  const suspects = suspectNames(comparisons, traits);
-  // mutant: suspects-are-cleared, with clearedNames(comparisons)
-  const names = clearedNames(comparisons).filter((name) => !suspects.includes(name));
-  const isListed = ({ name, proof }: Tried) =>
-    traits !== undefined || ((proof === "name" || name === CROSS_ORIGIN.name) && !names.includes(name));
+  const names = harmlessNames(comparisons, traits);
+  const isListed = ({ name, proof }: Tried) => traits !== undefined || proof === "name" || name === CROSS_ORIGIN.name;
   const tokens = [...names.map(nameToken), ...comparisons.values.filter(isListed).map(({ token }) => token)];
   return { at, sampledAt: comparisons.sampledAt, tokens: tokens.join(" ") };
 }
@@ -148,7 +154,7 @@ export function clearanceOf(comparisons: Comparisons, at: EpochMillis, traits?: 
 /** The comparisons as `explain` shows them; undefined if there were none. */
 export function learnedFrom(comparisons: Comparisons): LearnedTraits | undefined {
   const suspect = suspectNames(comparisons);
-  const harmless = clearedNames(comparisons).filter((name) => !suspect.includes(name));
+  const harmless = harmlessNames(comparisons);
   const tried = new Set(comparisons.values.map(({ name }) => name));
   const others = [...tried].filter((name) => !suspect.includes(name) && !harmless.includes(name));
   return suspect.length + harmless.length + others.length === 0 ? undefined : { harmless, suspect, compared: others };

@@ -5,6 +5,7 @@
 // would have to be taken from the scout.
 
 import { millis } from "../../../config/runtime/units.ts";
+import { Cancellation, waitFor } from "../../body/in-flight.ts";
 import { discard } from "../../body/source.ts";
 import { equalsStrongly } from "../../http/entity-tag.ts";
 import { Fields } from "../../http/fields.ts";
@@ -22,12 +23,12 @@ import type { Fill, FillPorts } from "./keep.ts";
 import { lessonOfAnswer } from "./learn.ts";
 import { withoutUnsent } from "./selection.ts";
 
-/** The scout's client waits for the HEAD. */
-const VOUCH_MILLIS = 2_000;
+/** The scout's client waits for the HEAD: as long as its own response took, and this much longer. */
+export const VOUCH_MILLIS = 2_000;
 
 /** The shared fill and its answer that a scout's cacheable answer stands for; undefined if it stands for none. */
 export async function vouched(
-  { followUp, predictor, store, now }: FillPorts,
+  { followUp, predictor, store, now, after }: FillPorts,
   scout: Fill,
   answer: UpstreamAnswer,
 ): Promise<{ readonly fill: Fill; readonly answer: UpstreamAnswer } | undefined> {
@@ -42,8 +43,15 @@ export async function vouched(
   const fill = { ...withoutUnsent(scout), selecting, own: undefined, part: undefined, confirm: undefined };
   const request = { ...fill.request, fields: withoutOwnFields(fill.request.fields), keyed: fill, vector, selecting };
   const ask = normaliseAnswers((asked) => followUp.ask(asked, route));
-  const head = await ask({ ...withBudget(request, millis(VOUCH_MILLIS)), method: "HEAD", hasSlot: true });
-  if (head.kind === "failure") return undefined;
+  const patience = millis(VOUCH_MILLIS + (answer.timings.origin ?? 0));
+  const signal = new Cancellation();
+  const head = await waitFor(
+    ask({ ...withBudget(request, patience), method: "HEAD", hasSlot: true, signal }),
+    patience,
+    after,
+  );
+  if (head === undefined) signal.abort();
+  if (head?.kind !== "answer") return undefined;
   discard(head.body);
   if (!vouchesFor(head, answer, scout)) return undefined;
 
@@ -69,6 +77,7 @@ function mayBeVouchedFor(scout: Fill, answer: UpstreamAnswer): boolean {
   if (facts !== undefined || request.method !== "GET" || tag === undefined || !equalsStrongly(tag, tag)) return false;
   if (visitor.wants === "page" || personal || visitor.unkeyed === "session" || visitor.unkeyed === "credentials")
     return false;
+  if (visitor.unkeyed !== "usual" && lengthOf(answer) === undefined) return false;
   const range = status === 206 ? readContentRange(fields.get("content-range")) : undefined;
   const isWhole = status === 200 || (range?.first === 0 && range.last === range.total - 1);
   return isWhole && holdsFile(answer) && !withoutPlatformCookies(fields).has("set-cookie");

@@ -1,7 +1,10 @@
 // The first request for a static file goes whole, and its body still crosses the network once.
 
 import { describe, expect, test } from "vitest";
+import { VOUCH_MILLIS } from "../../../../edge/shard/fill/vouch.ts";
+import { COMPARED_BYTES } from "../../../../edge/sharing/outline.ts";
 import { subresourceFields, withCookie } from "../../../fixtures/browser-fields.ts";
+import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
 import { type Said, type Seen, TwoTiers } from "../../../fixtures/two-tiers.ts";
 
 const FILE = { "content-type": "image/png", "cache-control": "max-age=60", etag: '"1"' };
@@ -56,4 +59,24 @@ test.each([
   const world = new TwoTiers({}, () => ({ status: 302, fields: { "cache-control": "no-store", location: "/there" } }));
   await world.get(path, fields, "GET", { country: "JP" });
   expect(world.values("meridian-country")).toEqual(["JP"]);
+});
+
+test("a HEAD that is not answered is cancelled, and the scout gets its own response", async () => {
+  const world = new ShardWorld(undefined, undefined, undefined, undefined, true);
+  const answer = world.send("/a.png", IMAGE);
+  (await world.only()).answer(200, FILE, "own");
+  const head = await world.only();
+  await world.pass(VOUCH_MILLIS);
+  expect([await textOf(await answer), head.request.signal?.aborted]).toEqual(["own", true]);
+});
+
+test("a member's large download is cancelled at the origin once it has turned out to be the stored one", async () => {
+  const world = new ShardWorld();
+  const body = "x".repeat(COMPARED_BYTES + 1);
+  const first = world.send("/a.zip");
+  (await world.only()).answer(200, FILE, body);
+  await textOf(await first);
+  const answer = world.send("/a.zip", { cookie: "PHPSESSID=1" });
+  const pipe = (await world.only()).stream(200, FILE, body.length);
+  expect([statusOf(await answer), pipe.cancelled]).toEqual([expect.stringContaining(";hit"), true]);
 });
