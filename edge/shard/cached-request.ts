@@ -257,8 +257,10 @@ export class CachedRequest {
     const isMoving = context.askedAs === "earlier-owner";
     if (isMoving || onlyIfCached(fields, shardRequest.policy)) return this.#fail(FAILURES.notCached);
     // A shield forwards the request, so that the shard below sees the response and learns from it.
+    // An edge has nothing to answer with if the origin fails.
+    const isReferable = context.referable && context.tier === "shard" && !this.#hasFallback();
     // mutant: no-referrals
-    if (sharing.kind === "private" && context.referable && context.tier === "shard") {
+    if (sharing.kind === "private" && isReferable) {
       ports.predictor.note(shardRequest);
       return done(releaser.referral(shardRequest, sharing.reason));
     }
@@ -501,6 +503,10 @@ export class CachedRequest {
     return (
       usableOnErrorUntil !== undefined && usableOnErrorUntil > ports.now() && judge.entryVerdict(found.entry) !== "hard"
     );
+  }
+
+  #hasFallback(): boolean {
+    return this.#fallback !== undefined && this.#mayServeStale(this.#fallback);
   }
 
   /** The answer to a request that gets no fill. */

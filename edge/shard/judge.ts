@@ -10,7 +10,14 @@ import type { Vector } from "../../control-plane/purge/vector.ts";
 import { decideReuse, type Reuse } from "../http/reuse.ts";
 import { tagsOf } from "../http/tags.ts";
 import { selectingNames, unlistedIn } from "../request/withheld.ts";
-import { decideSharing, type SharingDecision, standsForWhole, unclearedTraits } from "../sharing/decision.ts";
+import {
+  decideSharing,
+  doubtedTraits,
+  type SharingDecision,
+  standsForWhole,
+  suits,
+  unclearedTraits,
+} from "../sharing/decision.ts";
 import { mayAnswer, mayAnswerOthers } from "../sharing/recipient.ts";
 import type { Entry } from "../store/entry.ts";
 import type { TierRequest, UpstreamAnswer } from "../tier/tier.ts";
@@ -39,7 +46,7 @@ export interface LookupPlan {
   readonly found: Found;
   /** The fields that are expected to select variants of its URL. */
   readonly vary: readonly string[];
-  /** The entry that only its unknown cookies keep from a scout. It may answer if the origin fails. */
+  /** The entry from which only its unknown cookies keep the request. It may answer if the origin fails. */
   readonly fallback?: Found | undefined;
 }
 
@@ -74,10 +81,21 @@ export class Judge {
     const found = this.look(shardRequest);
     const { sharing, vary } = this.planWith(shardRequest, found.kind === "entry" ? found.entry : undefined);
     if (found.kind !== "entry" || sharing.kind === "stored") return { sharing, vary, found };
-    const isGuest = sharing.kind === "scout" && sharing.traits.every(({ proof }) => proof === "name");
     const reason = sharing.kind === "scout" && sharing.traits.length === 0 ? "stale" : "vary-miss";
-    const fallback = isGuest && shardRequest.request.context.tier === "shard" ? usableOnError(found) : undefined;
+    const fallback = this.#isFallback(shardRequest, found.entry, { sharing, vary }) ? usableOnError(found) : undefined;
     return { sharing, vary, found: { kind: "miss", reason }, fallback };
+  }
+
+  /** Whether only unknown cookies keep a request from an entry. A fill that has failed may be the start of an outage. */
+  #isFallback(shardRequest: ShardRequest, { response }: Entry, { sharing, vary }: Omit<LookupPlan, "found">): boolean {
+    const { key, request, visitor, policy } = shardRequest;
+    if (request.context.tier !== "shard" || (sharing.kind === "private" && sharing.reason !== "fill-fails"))
+      return false;
+    if (!suits(response, visitor, policy) || needsOtherVariant(shardRequest, vary, this.#ports.store.varyOf(key)))
+      return false;
+    const traits =
+      sharing.kind === "scout" && sharing.traits.length > 0 ? sharing.traits : doubtedTraits(response, visitor);
+    return sharing.kind !== "fill" && traits.every(({ proof }) => proof === "name");
   }
 
   /** The plan for a request whose lookup finds `stored`. An explanation uses it without counting as a lookup. */
@@ -223,13 +241,14 @@ export class Judge {
   }
 
   /**
-   * Whether a purge has, or may have, invalidated a relayed response: one that comes from the next tier's store, or
-   * that several requests share. A response that the origin made for one client is that client's own, and purges
-   * promise nothing about it.
+   * Whether a purge has, or may have, invalidated a relayed response: one that comes from the next tier's store, that
+   * several requests share, or that was made for all and is only unlike what visitors got. A response that the origin
+   * made for one client is that client's own, and purges promise nothing about it.
    */
   isPurgedRelay(shardRequest: ShardRequest, result: FillResult & { kind: "relay" }): boolean {
-    const { answer, seen, shared } = result;
-    if (!shared && (answer.facts === undefined || answer.facts.personal === true)) return false;
+    const { answer, seen, shared, reason } = result;
+    const isForAll = shared || reason === "fill-differs" || answer.facts?.differs === true;
+    if (!isForAll && (answer.facts === undefined || answer.facts.personal === true)) return false;
     if (this.#isTooOld(shardRequest, result)) return true;
     return this.#ports.knowledge.purges.verdict(purgeTarget(shardRequest.url, tagsOf(answer.fields)), seen) === "hard";
   }

@@ -8,7 +8,7 @@ import { FILL_DIFFERS_MILLIS } from "../../../edge/shard/store/private-marks.ts"
 import { AGREEING_VALUES } from "../../../edge/sharing/comparisons.ts";
 import { SAMPLED_MILLIS } from "../../../edge/sharing/traits.ts";
 import { fetchFields, navigationFields, subresourceFields, withCookie } from "../../fixtures/browser-fields.ts";
-import { ShardWorld } from "../../fixtures/shard-world.ts";
+import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 import { type From, type Said, type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
 
 type Fields = Record<string, string>;
@@ -72,6 +72,18 @@ describe("a fill that is unlike what visitors got", () => {
     if (event === "a purge") world.purge(EVERYTHING);
     else await world.pass(FILL_DIFFERS_MILLIS);
     expect(await costOf(world, () => crowd(world))).toBeLessThanOrEqual(2);
+  });
+
+  test("is not released by a shield that has heard of a purge meanwhile", async () => {
+    const world = new ShardWorld();
+    const like = { status: 200, allowsOrigins: false, vary: [] };
+    const asked = world.send("/a", {}, { tier: "shield", fill: { cookies: [], like } });
+    const fill = await world.only();
+    world.purge(EVERYTHING);
+    world.push();
+    fill.answer(404, PUBLIC, "before");
+    (await world.only()).answer(404, PUBLIC, "after");
+    expect(await textOf(await asked)).toBe("after");
   });
 
   test("costs a crowd one scout more if the page was really deleted", async () => {
@@ -192,6 +204,21 @@ describe("a cookie that no list knows", () => {
     await textFor(world);
     status = 503;
     expect(await textFor(world, "seen=1")).toBe("200");
+  });
+
+  test("does not cost it either if the outage begins between its comparison and the fill", async () => {
+    let isFillRefused = false;
+    let isDown = false;
+    const fields = { ...PUBLIC, "cache-control": "max-age=1, stale-if-error=600" };
+    const world = new TwoTiers({}, (seen) => {
+      isDown ||= isFillRefused && isFill(seen);
+      return isDown ? { status: 503, body: "503" } : { fields, body: "200" };
+    });
+    await textFor(world);
+    await world.pass(20_000);
+    isFillRefused = true;
+    for (const number of numbers(4)) expect(await textFor(world, `seen=${number}`)).toBe("200");
+    expect(isDown).toBe(true);
   });
 
   describe("that guests have too", () => {
