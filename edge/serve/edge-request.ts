@@ -504,7 +504,6 @@ export class EdgeRequest {
   #deliver(outcome: Outcome): Delivery {
     const { admitted } = this.#admission;
     if (outcome.kind === "response" && admitted.kind === "admitted") {
-      // mutant: logins-unnoticed
       this.#edge.logins.learn(admitted, this.#arrived.received, outcome.fields, this.#edge.now());
     }
     const delivery = deliver(this.#arrived, this.#admission, outcome, this.#edge, this.#ports);

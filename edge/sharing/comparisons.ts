@@ -129,6 +129,7 @@ const clearedNames = ({ names }: Comparisons): string[] =>
 /** The cleared names that are not suspect for a visitor with these traits; without `traits`, for any visitor. */
 function harmlessNames(comparisons: Comparisons, traits?: readonly Trait[]): string[] {
   const suspects = suspectNames(comparisons, traits);
+  // mutant: suspects-are-cleared, with clearedNames(comparisons)
   return clearedNames(comparisons).filter((name) => !suspects.includes(name));
 }
 

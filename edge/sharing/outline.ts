@@ -15,7 +15,7 @@ import type { ResponseOutline } from "../tier/wire.ts";
 import { targetWithout } from "./redirects.ts";
 
 /** The digest of the body as the origin sent it. As a field, it outlives an encoding, and reaches every tier. */
-const DIGEST_FIELD = `${INTERNAL_PREFIX}digest`;
+export const DIGEST_FIELD = `${INTERNAL_PREFIX}digest`;
 /** A body is compared if it has at most so many bytes, and arrives so soon after its header. Its client waits for it. */
 export const COMPARED_BYTES = 512 * KiB;
 const COMPARED_MILLIS = 200;

@@ -55,7 +55,6 @@ export function isCleared(trait: Trait, clearance: Clearance | undefined, now: E
   if (clearance === undefined || Math.abs(now - clearance.at) >= CLEARANCE_MILLIS) return false;
   const { tokens, sampledAt } = clearance;
   const isSampled = trait.proof === "sample" && now - sampledAt < SAMPLED_MILLIS;
-  // mutant: any-value-is-cleared, with true
   const mayGoByName = trait.proof === "name" || isSampled;
   return (mayGoByName && tokens.includes(nameToken(trait.name))) || tokens.includes(valueToken(trait));
 }

@@ -1,6 +1,7 @@
 // Calm runs, in which no message or node is lost: many visitors request one page, in both regions at once. So the
 // origin's requests can be counted exactly, and a stored response must outlast every error of the origin.
 
+import { AGREEING_VALUES } from "../../edge/sharing/comparisons.ts";
 import type { Chance } from "./chance.ts";
 import type { ObjectKind } from "./origin.ts";
 import type { LinkPlan, Plan, Step } from "./plan.ts";
@@ -22,8 +23,11 @@ function crowd(chance: Chance, at: number, kinds: readonly VisitorKind[]): Visit
   }));
 }
 
-/** One visitor in each region, from whom the region learns that the page is private. */
-const FIRST_VISITS: readonly Step[] = [asks(2_000, NEAR), asks(4_000, FAR)];
+/** Two visitors in each region, from whom the region learns that the page is private. */
+const FIRST_VISITS: readonly Step[] = [asks(2_000, NEAR), asks(3_200, NEAR), asks(4_400, FAR), asks(5_600, FAR)];
+
+/** Those who have no cookie that needs a comparison. */
+const PLAIN = ANONYMOUS.filter((kind) => kind !== "guest");
 
 /** Cacheable pages, and who needs a response of their own from each. */
 const OUTSIDERS: readonly (readonly [ObjectKind, readonly VisitorKind[]])[] = [
@@ -34,16 +38,22 @@ const OUTSIDERS: readonly (readonly [ObjectKind, readonly VisitorKind[]])[] = [
   ["guest", ["session", "new", "analytics", "campaign"]],
 ];
 
-/** A cacheable page costs two origin requests, one for its refresh, and one for each visitor who cannot share it. */
+/**
+ * A cacheable page costs two origin requests, one for its refresh, and one for each visitor who cannot share it. Each
+ * region compares the guests' cookie before and after the purge.
+ */
 function cacheable(chance: Chance): Partial<Plan> {
   const [object, outsiders] = chance.pick(OUTSIDERS);
-  const sharers = ANONYMOUS.filter((kind) => !outsiders.includes(kind));
+  const sharers = (object === "guest" || chance.is(0.3) ? ANONYMOUS : PLAIN).filter(
+    (kind) => !outsiders.includes(kind),
+  );
+  const comparisons = sharers.includes("guest") ? 2 * 2 * AGREEING_VALUES : 0;
   const kinds = chance.is(0.5) ? sharers : [...sharers, chance.pick(outsiders)];
   const visits = [...crowd(chance, 2_000, kinds), ...crowd(chance, LATER, kinds)];
   const purge = { ...purges(BEGINS, NEAR, chance), severity: chance.pick(["hard", "soft"] as const) };
   return {
     objects: [object],
-    mostFetches: { all: 3 + visits.filter(({ visitor }) => outsiders.includes(visitor)).length },
+    mostFetches: { all: 3 + comparisons + visits.filter(({ visitor }) => outsiders.includes(visitor)).length },
     steps: [...visits, purge],
   };
 }
@@ -64,7 +74,7 @@ function becomesCacheable(chance: Chance): Partial<Plan> {
   return {
     objects: ["fickle"],
     mostFetches: { all: FIRST_VISITS.length + (isPurged ? 2 : 3) },
-    steps: [...FIRST_VISITS, ...change, ...crowd(chance, LATER, ANONYMOUS)],
+    steps: [...FIRST_VISITS, ...change, ...crowd(chance, LATER, PLAIN)],
   };
 }
 

@@ -10,6 +10,7 @@ import { heldClocks, withBusyMachines } from "./busy-machines.ts";
 import { Chance } from "./chance.ts";
 import { crowds, followers, outages } from "./crowds.ts";
 import { edgesOf, withPages } from "./edge-plans.ts";
+import { evidence } from "./evidence.ts";
 import { longLeases } from "./long-leases.ts";
 import { PARTITIONS } from "./partitions.ts";
 import { quiet, quietAndCutOff } from "./pauses.ts";
@@ -61,6 +62,7 @@ export const FAMILIES = [
   "away-writes",
   "replaced-shards",
   "first-after-version",
+  "evidence",
 ] as const;
 
 /**
@@ -92,6 +94,7 @@ export const FAMILIES = [
  * `held-clocks`: late timers hold back the clock of a hub, a shard or an edge during a purge (busy-machines.ts).
  * `away-writes`, `replaced-shards`: a client writes while a region is away, or a shard runs twice (writes.ts).
  * `first-after-version`: edges learn of a version from the answers to their clients' requests (version-changes.ts).
+ * `evidence`: members have a cookie that no list knows, or the origin refuses fills (evidence.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
@@ -140,6 +143,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
   "away-writes": awayWrites,
   "replaced-shards": (chance) => replacedShards(chance, common(0, chance).links),
   "held-clocks": (chance) => heldClocks(chance, common(0, chance).links),
+  evidence: (chance) => evidence(chance, common(0, chance).links),
   "long-leases": longLeases,
   followers: (chance) => followers(chance, common(0, chance).links),
 

@@ -4,10 +4,11 @@
 
 import type { Body, ByteSource } from "../../edge/body/source.ts";
 import { Fields } from "../../edge/http/fields.ts";
+import { DIGEST_FIELD } from "../../edge/sharing/outline.ts";
 import type { Chance } from "./chance.ts";
 import { isOverQuota, OF_MERIDIAN, type Selector } from "./customers.ts";
 import type { Scheduler } from "./scheduler.ts";
-import { type HttpRequest, hasCookie, unkeyedInputOf } from "./visitors.ts";
+import { type HttpRequest, hasCookie, MEMBER, unkeyedInputOf } from "./visitors.ts";
 
 export const SITE = "site.test";
 
@@ -19,7 +20,8 @@ export const SITE = "site.test";
  * private for those who are logged in; `by-cookie`: it depends on the guest cookie, and says so in `Vary`;
  * `by-customer`: it depends on the plan's `selector`; `public-by-customer`: the same, but public, and without a validator
  * that tells its variants apart; `metered`: by customer, and one of them and anonymous callers get errors; `throttled`: the same for all, but
- * one address gets errors that have no `Vary`.
+ * one address gets errors that have no `Vary`; `club`: private for the visitor `member`; `picky`: a cacheable 404 for
+ * requests without Accept-Language, and no `Vary`.
  */
 export type ObjectKind =
   | "tagged"
@@ -36,7 +38,9 @@ export type ObjectKind =
   | "by-customer"
   | "public-by-customer"
   | "metered"
-  | "throttled";
+  | "throttled"
+  | "club"
+  | "picky";
 
 /** One request that reached the origin, or was sent to it. */
 export interface Fetch {
@@ -105,6 +109,8 @@ export class Origin {
   readonly fetches: Fetch[] = [];
   /** The time of each version, by object. */
   readonly #published: number[][];
+  /** The statuses other than errors that each object has had, as `object status`. */
+  readonly #statuses = new Set<string>();
   readonly #plan: OriginPlan;
   readonly #chance: Chance;
   readonly #scheduler: Scheduler;
@@ -150,11 +156,18 @@ export class Origin {
   isPersonal(object: number, request: Fields): boolean {
     const kind = this.kindOf(object);
     if (kind === "by-cookie") return hasCookie(request, "guest");
+    if (kind === "club") return request.get("cookie")?.includes(MEMBER) === true;
+    if (kind === "picky") return request.has("accept-language");
     return kind === "members" && (hasCookie(request, "PHPSESSID") || request.has("authorization"));
   }
 
   setsGuestCookie(object: number, request: Fields): boolean {
     return this.kindOf(object) === "guest" && !hasCookie(request, "guest");
+  }
+
+  /** Whether an object has been both found and missing, so that a fill may be unlike what visitors got. */
+  hasWavered(object: number): boolean {
+    return [200, 404].every((status) => this.#statuses.has(`${object} ${status}`));
   }
 
   /** Returns the new version. */
@@ -221,9 +234,11 @@ export class Origin {
     const customer = kind === "metered" || kind === "throttled" ? this.variantFor(object, request) : undefined;
     const isAnonymous = kind === "metered" && customer === "none";
     if (customer !== undefined && (isAnonymous || isOverQuota(customer))) return this.#error(fetch, fields, customer);
-    const status = kind === "missing" && isOdd ? 404 : 200;
+    const isPersonal = this.isPersonal(object, request);
+    const status = (kind === "missing" && isOdd) || (kind === "picky" && !isPersonal) ? 404 : 200;
+    this.#statuses.add(`${object} ${status}`);
     const isPrivate =
-      kind === "private" || (kind === "fickle" && isOdd) || (kind === "members" && this.isPersonal(object, request));
+      kind === "private" || (kind === "fickle" && isOdd) || ((kind === "members" || kind === "club") && isPersonal);
     if (isPrivate) fetch.audience = "one";
     fields.set("cache-control", cacheControlOf(kind, isPrivate));
     fields.set("cache-tag", tagsOf(object).join(","));
@@ -231,6 +246,8 @@ export class Origin {
     if (object % 2 === 0) fields.set("content-type", "text/plain");
     if (kind === "by-cookie") fields.set("vary", "Cookie");
     if (this.setsGuestCookie(object, request)) fields.set("set-cookie", `guest=fetch-${fetch.id}`);
+    // Each body names its fetch, like a page with a nonce. These stand for pages that are the same each time.
+    if ((kind === "guest" || kind === "club") && !isPrivate) fields.set(DIGEST_FIELD, `/v${version}`);
     if (kind === "dated") fields.set("last-modified", new Date(EPOCH - 86_400_000).toUTCString());
     else if (kind !== "public-by-customer") fields.set("etag", tag);
     if (isConfirmed(request, kind, tag) && status === 200) return { status: 304, fields, pieces: [], breaks: false };

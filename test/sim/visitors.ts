@@ -12,6 +12,9 @@ import {
 
 /** The cookie of the visitor `regular`. */
 export const REGULAR = "guest=regular";
+/** How the cookie of a `member` begins. */
+export const MEMBER = "h3=member-";
+const LAPSED = ["h3=lapsed-0", "h3=lapsed-1"] as const;
 
 const FIELDS = {
   /** A first visit, without cookies. */
@@ -27,13 +30,19 @@ const FIELDS = {
   session: (number) => withCookie(navigationFields(number), `PHPSESSID=${number}`),
   /** A member's request for an image. Unlike one for a page, it waits for others at the edge. */
   "session-image": (number) => withCookie(subresourceFields("image", number), `PHPSESSID=${number}`),
+  /** Has logged in at a site whose cookie no list knows. */
+  member: (number) => withCookie(navigationFields(number), `${MEMBER}${number}`),
+  /** Has a value of that cookie which the origin no longer knows. */
+  expired: (number) => withCookie(navigationFields(number), `h3=expired-${number}`),
+  /** The same, with one of only two values. */
+  lapsed: (number) => withCookie(navigationFields(number), LAPSED[number % 2] as string),
   token: (number) => ({ ...fetchFields(number), authorization: `Bearer ${number}` }),
   /** Sends nothing that a shared fill would withhold. */
   program: () => ({ "accept-encoding": navigationFields()["accept-encoding"] ?? "" }),
 } satisfies Record<string, (number: number) => BrowserFields>;
 
 export type VisitorKind = keyof typeof FIELDS;
-const RARE: readonly VisitorKind[] = ["regular", "session-image"];
+const RARE: readonly VisitorKind[] = ["regular", "session-image", "member", "expired", "lapsed"];
 /** Those who may come in any run, once. */
 export const VISITORS = (Object.keys(FIELDS) as VisitorKind[]).filter((kind) => !RARE.includes(kind));
 /** Those who get a cacheable page from the store. */

@@ -300,7 +300,6 @@ export class Predictor {
 
   #variant(request: Predicted, { purges, now }: Present, place = this.#placeOf(request)): VariantHint | undefined {
     const hint = this.#variants.get(place);
-    // mutant: comparisons-outlast-purges, with hint !== undefined
     const isValid = hint !== undefined && now - hint.at < COMPARISONS_MILLIS && isUnpurged(hint, request.url, purges);
     return isValid ? hint : undefined;
   }

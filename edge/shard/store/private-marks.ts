@@ -139,7 +139,6 @@ function holdsFor({ weight, isConfirmed, at }: Mark, { hasWaited = false }: Pred
     case "success":
       return isConfirmed || hasWaited;
     case "status":
-      // mutant: one-404-decides, with true
       return isConfirmed && hasWaited;
     case "visitor":
       return hasWaited;

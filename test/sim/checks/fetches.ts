@@ -104,6 +104,7 @@ export class FetchChecks {
       landed: ({ fields }) => {
         const isUnshared =
           fetch.audience === "one" ||
+          this.#origin.hasWavered(fetch.object) ||
           fields.has("set-cookie") ||
           /private|no-store/.test(fields.get("cache-control") ?? "");
         if (isUnshared || fetch.audience !== "all") others.delete(own);

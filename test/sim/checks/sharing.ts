@@ -107,7 +107,7 @@ export class SharingChecks {
     const detail = `gets fetch ${fetch.id} for ${fetch.client}, made from "${fetch.input}"`;
     const { object, fields } = visit;
     const hasOwnPage =
-      status === 200 && (this.#origin.isPersonal(object, fields) || this.#origin.setsGuestCookie(object, fields));
+      status < 429 && (this.#origin.isPersonal(object, fields) || this.#origin.setsGuestCookie(object, fields));
     if (fetch.input !== "" && fetch.client !== visit.id) this.#report("unkeyed-input-shared", visit, detail);
     else if (fetch.audience === "one" || hasOwnPage) this.#report("not-from-whole-request", visit, detail);
   }

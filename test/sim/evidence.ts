@@ -1,0 +1,50 @@
+// Calm runs in which only visitors' own responses show that a shared one does not fit them: the origin knows its members
+// by a cookie that no list has, or refuses the requests that no browser made.
+
+import type { Chance } from "./chance.ts";
+import type { LinkPlan, Plan, Step } from "./plan.ts";
+import { asks, BEGINS, FAR, inOrder, NEAR, purges } from "./steps.ts";
+import { ANONYMOUS, type VisitorKind } from "./visitors.ts";
+
+/** Three crowds of eight, most of them at one edge. */
+const crowds = (chance: Chance, kinds: readonly VisitorKind[]): Step[] =>
+  [5_000, BEGINS + 1_000, BEGINS + 3_500].flatMap((at) => {
+    const within = chance.pick([5, 150, 1_000]);
+    return Array.from({ length: 8 }, () => ({
+      ...asks(at + chance.between(0, within), chance.pick([NEAR, NEAR, FAR])),
+      visitor: chance.pick(kinds),
+    }));
+  });
+
+/**
+ * Three expired logins in a row make a cookie look harmless (docs/caching.md). So either there are only two, or a member
+ * has been in each region before them, and no purge makes the regions forget that.
+ */
+function club(chance: Chance): Partial<Plan> {
+  if (chance.is(0.5)) {
+    const purge = chance.is(0.5) ? [purges(BEGINS, NEAR, chance)] : [];
+    return { objects: ["club"], steps: [...crowds(chance, ["new", "lapsed", "lapsed", "member"]), ...purge] };
+  }
+  const first = [NEAR, FAR].map((region): Step => ({ ...asks(2_000, region), visitor: "member" }));
+  return { objects: ["club"], steps: [...first, ...crowds(chance, ["new", "expired", "expired", "member"])] };
+}
+
+const picky = (chance: Chance): Partial<Plan> => ({
+  objects: ["picky"],
+  steps: [...crowds(chance, ANONYMOUS), purges(BEGINS, NEAR, chance)],
+});
+
+/** The family `evidence`. Over a long link, requests wait for each other at the edge. */
+export function evidence(chance: Chance, links: LinkPlan): Partial<Plan> {
+  const { steps = [], ...plan } = chance.pick([club, club, club, picky])(chance);
+  const edge = chance.pick([1, 100]);
+  return {
+    ...plan,
+    isCalm: true,
+    answersAll: edge === 1,
+    coalesces: chance.is(0.7),
+    edges: { isolates: 1, churn: 0 },
+    links: { ...links, edge },
+    steps: inOrder(steps),
+  };
+}
