@@ -49,6 +49,7 @@ import { ofOtherRelease, readTierRequest, toNodeResponse } from "../tier/message
 import type { ShardReply, TierRequest } from "../tier/tier.ts";
 import type { Change, EdgeLeaseRequest, EdgeLeaseResponse, EdgesBefore, ShardChange } from "../tier/wire.ts";
 import { askShard } from "../upstream/ask-shard.worker.ts";
+import { factsForSender } from "../upstream/exactness.ts";
 import { fetchVersion } from "../version/fetch-version.worker.ts";
 import {
   countFolds,
@@ -246,7 +247,8 @@ export class Shard extends NodeObject {
       if (!("status" in answer)) return Response.json(answer, { status: 409 });
       if (answer.facts.head !== undefined && !takesHead(tierRequest.context)) return ofOtherRelease();
       const version = this.#versions.newsFor(tierRequest.context);
-      const told = version === undefined ? answer : { ...answer, facts: { ...answer.facts, version } };
+      const facts = factsForSender(tierRequest, answer, configOf(this.env));
+      const told = { ...answer, facts: version === undefined ? facts : { ...facts, version } };
       return toNodeResponse(this.#isolate.observed.released(tierRequest, told, now()));
     } catch (cause) {
       // A tier that throws looks lost, so the request would be tried in other regions and reach the origin each time.

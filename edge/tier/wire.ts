@@ -65,6 +65,11 @@ export interface RequestContext {
   readonly url: string;
   /** Its path and query as the client wrote them, if that differs. The origin and the cache key get these. */
   readonly written?: string | undefined;
+  /**
+   * The sender keeps spellings and selecting values exact (upstream/exactness.ts), and asks a receiver in this role.
+   * Shards of earlier releases copy the context, but the role then differs.
+   */
+  readonly exactFor?: Tier | "earlier-owner";
   readonly route: string;
   /** No cache takes part, because of the route, the method or the request's fields. */
   readonly passes: boolean;
@@ -258,6 +263,8 @@ export interface ResponseFacts {
    * response there. So what they send during a deployment is neither stored nor copied.
    */
   readonly vetted?: true;
+  /** The answering node keeps spellings and selecting values exact. Releases up to 0.5.0 do not. */
+  readonly exact?: true;
   /** The purges that the answering tier knew at release. */
   readonly vector?: Vector;
   readonly drained?: readonly RegionId[];

@@ -4,7 +4,7 @@
 
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { nodesOf } from "../../config/runtime/node/nodes.worker.ts";
+import { configOf, nodesOf } from "../../config/runtime/node/nodes.worker.ts";
 import { now } from "../../config/runtime/node/timers.worker.ts";
 import { STORAGE_FAILED_STATUS, storageFault } from "../../config/runtime/storage-fault.ts";
 import { sendAlong } from "../observe/tally.worker.ts";
@@ -12,6 +12,7 @@ import type { ShardPlace } from "../ring/known-rings.ts";
 import { readNodeAnswer, toNodeInit } from "../tier/message.worker.ts";
 import { type ShardReply, type TierRequest, timeOnTheWay } from "../tier/tier.ts";
 import { type BehindResponse, OTHER_RELEASE_STATUS } from "../tier/wire.ts";
+import { factsFromReceiver, sentExactly } from "./exactness.ts";
 import { knownNodes } from "./known-nodes.worker.ts";
 import { type NodeRequest, reach } from "./reach.worker.ts";
 
@@ -37,7 +38,7 @@ export async function askShard(
   // Each download waits for its segment before it requests another, and refusing one would waste all before it.
   const isContinued = segment !== undefined && demand?.waits !== false;
   if (!isContinued && !isForAll && !load.admits(requestAt)) return overloaded(request, tally);
-  const { init, arrived } = sendAlong(place, toNodeInit(request));
+  const { init, arrived } = sendAlong(place, toNodeInit(sentExactly(request)));
   const isAnswering = (): boolean => load.isAnswering(now());
   const call = { path: "/request", init, budgetMillis, patience, signal, after, isAnswering };
   const reached = await reach(() => nodesOf(env).shard(region, shard), call);
@@ -56,12 +57,13 @@ export async function askShard(
   }
   const { response } = reached;
   const answer = readNodeAnswer(response, requestAt, now());
-  if (answer !== undefined) {
+  if (answer?.facts !== undefined) {
     arrived();
     // How long an upload takes depends on its client.
     const onTheWay = request.upload === undefined ? timeOnTheWay(answer) : undefined;
     if (onTheWay !== undefined) load.answered(onTheWay, answer.responseAt);
-    return { kind: "answer", answer };
+    const facts = factsFromReceiver(request, { fields: answer.fields, facts: answer.facts }, configOf(env));
+    return { kind: "answer", answer: { ...answer, facts } };
   }
   if (response.status === 409) {
     const behind = await response.json<BehindResponse>().catch(() => undefined);
