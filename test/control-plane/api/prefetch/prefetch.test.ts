@@ -227,6 +227,14 @@ describe("a sitemap", () => {
     expect(world.of("passed-over")).toHaveLength(listed.length - paths.length);
   });
 
+  test("has its pages requested as they are spelt, which is how visitors will request them", async () => {
+    const listed = ["https://a.example/caf%c3%a9", "https://a.example/%C3%A4"];
+    const redirect = "https://a.example/%c3%a4";
+    const world = siteWith({ "/sitemap.xml": urlset(...listed), "/%C3%A4": { redirect } });
+    expect(await world.run({ sitemap })).toMatchObject({ warm: 2 });
+    expect(pagesOf(world)).toEqual([...listed, redirect]);
+  });
+
   test("is found after redirects, and so are its pages, within the site and the token's limits", async () => {
     const world = siteWith({
       "/sitemap.xml": { redirect: "https://public.test/wp.xml" },
