@@ -45,7 +45,7 @@ export interface Inspection {
   /** The variant for this request comes first. */
   readonly stored: readonly StoredVariant[];
   readonly lookup: Lookup;
-  /** Why the request would be sent whole: `scout`, or why it is private, as a word of `Cache-Status`. */
+  /** Why the request would be sent whole, as a word of `Cache-Status`. Unless it is `unshared`, it is a scout. */
   readonly wholeBy?: string | undefined;
   readonly learned?: LearnedTraits | undefined;
   /** Whether a fresh response is stored in some coding, from which the tier that contacts the origin makes others. */
@@ -80,10 +80,9 @@ export function inspect(
     };
   });
   const own = candidates.find(matches);
-  const wholeBy = whyWhole(judge, shardRequest, own?.entry);
+  const whole = whyWhole(ports, judge, shardRequest, own?.entry);
   const comparisons = ports.predictor.comparisonsOf(shardRequest, presentOf(ports));
-  const isPrivate = wholeBy !== undefined && wholeBy !== "scout";
-  const lookup = isPrivate ? "unshared" : own && lookupOf(judge, shardRequest, own.entry);
+  const lookup = whole?.isPrivate ? "unshared" : own && lookupOf(judge, shardRequest, own.entry);
   const isLarge = own !== undefined && lookup === "fresh" && !fitsEdge(own.entry);
   return {
     v: 1,
@@ -91,7 +90,7 @@ export function inspect(
     drained: knowledge.isolate.drained,
     stored: stored.sort((a, b) => Number(b.matches) - Number(a.matches)),
     lookup: lookup ?? (stored.length > 0 ? "other-variant" : "absent"),
-    wholeBy,
+    wholeBy: whole?.cause,
     learned: comparisons && learnedFrom(comparisons),
     isInAnyCoding: siblingOf(ports, { ...shardRequest, coding: undefined }) !== undefined,
     notCopied: isLarge ? "large" : ports.permits.isJustChanged(shardRequest.url, now()) ? "changed" : undefined,
@@ -99,12 +98,21 @@ export function inspect(
 }
 
 /** The same decisions as those of a request (cached-request.ts), in the same order. */
-function whyWhole(judge: Judge, shardRequest: ShardRequest, own: Entry | undefined): string | undefined {
+function whyWhole(
+  ports: JudgePorts,
+  judge: Judge,
+  shardRequest: ShardRequest,
+  own: Entry | undefined,
+): { readonly cause: string; readonly isPrivate: boolean } | undefined {
   const usable = own !== undefined && judge.entryVerdict(own) !== "hard" ? own : undefined;
   const { sharing, vary } = judge.planWith(shardRequest, usable);
-  if (sharing.kind === "private") return sharing.reason;
-  if (sharing.kind !== "stored" && judge.hasUnlistedField(shardRequest, vary)) return "vary-withheld";
-  return sharing.kind === "scout" ? "scout" : undefined;
+  if (sharing.kind === "private") return { cause: sharing.reason, isPrivate: true };
+  if (sharing.kind !== "stored" && judge.hasUnlistedField(shardRequest, vary))
+    return { cause: "vary-withheld", isPrivate: true };
+  if (sharing.kind !== "scout") return undefined;
+  // One private response does not end the scouts, but the next one is likely to be private for the same reason.
+  const last = ports.predictor.lastPrivateBy(shardRequest, presentOf(ports));
+  return { cause: last ?? (sharing.traits.length > 0 ? "compared" : "scout"), isPrivate: false };
 }
 
 function lookupOf(judge: Judge, shardRequest: ShardRequest, entry: Entry): Lookup {

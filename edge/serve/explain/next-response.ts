@@ -82,9 +82,10 @@ export function nextResponse(region: RegionId, report: InspectedRegion, beyond: 
 /** The response to a request that reaches the origin whole; undefined if it does not. */
 function wholeResponse(report: Inspection, { isAtShield, wholeAtShield }: Beyond): LiveRegion["next"] | undefined {
   // The shield decides again about a region's scout, and may know more.
-  const cause = report.wholeBy === "scout" ? wholeAtShield : report.wholeBy;
+  const isScout = report.wholeBy !== undefined && report.lookup !== "unshared";
+  const cause = isScout ? wholeAtShield : report.wholeBy;
   if (cause === undefined) {
-    const isPassedOver = report.wholeBy === "scout" && (report.lookup === "fresh" || report.lookup === "stale");
+    const isPassedOver = isScout && (report.lookup === "fresh" || report.lookup === "stale");
     const text = `A response from the ${isAtShield ? "shield" : "origin"}, to compare with the one that is stored here.`;
     return isPassedOver ? { outcome: "fetched", text } : undefined;
   }

@@ -126,6 +126,11 @@ export class Predictor {
     return { ...known, clearance, waived: isSpent ? newCookies(hint.comparisons, traits) : undefined };
   }
 
+  /** Why the last response for such a request was private. Only explanations use it. */
+  lastPrivateBy(request: Predicted, present: Present): PrivateReason | undefined {
+    return this.#marks.lastReason(request, this.#placeOf(request), present);
+  }
+
   /** The comparisons for a request's variant, if there are any. */
   comparisonsOf(request: Predicted, present: Present): Comparisons | undefined {
     return this.#variant(request, present)?.comparisons;

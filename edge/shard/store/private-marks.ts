@@ -76,6 +76,11 @@ export class PrivateMarks {
     return { privateBy: live.reason, isMarked: true };
   }
 
+  /** Why the last response for such a request was private, even if its mark lets nobody pass. */
+  lastReason(request: Predicted, place: string, present: Present): PrivateReason | undefined {
+    return this.#marksFor(request, place).find(([, mark]) => isRecent(mark, request, present))?.[1].reason;
+  }
+
   /** Long polls and beacons never repeat a URL. So a new URL counts as private if all others of its path were. */
   guessByPath(request: Predicted, present: Present): PrivateReason | undefined {
     const mark = this.#paths.get(pathIdOf(request) ?? "");

@@ -172,6 +172,25 @@ describe("the result of a lookup", () => {
     }
   });
 
+  test.each([200, 404])("names the reason after one private %i, until a purge", async (status) => {
+    const world = new ShardWorld();
+    const visitor = { "user-agent": "a browser" };
+    const answer = world.send("/a", visitor);
+    (await world.only()).answer(status, { "cache-control": "no-store" }, "mine");
+    await answer;
+    expect(await inspected(world, "/a", visitor)).toMatchObject({ lookup: "absent", wholeBy: "no-store" });
+    world.purge({ kind: "url", url: "http://site.test/a" });
+    world.push();
+    expect((await inspected(world, "/a", visitor)).wholeBy).toBe("scout");
+  });
+
+  test("tells a comparison from a first request", async () => {
+    const world = new ShardWorld();
+    expect(await inspected(world, "/a", { cookie: "h3=1" })).toMatchObject({ lookup: "absent", wholeBy: "scout" });
+    await stored(world, "/a");
+    expect(await inspected(world, "/a", { cookie: "h3=1" })).toMatchObject({ lookup: "fresh", wholeBy: "compared" });
+  });
+
   test("names the cookies that were compared", async () => {
     const world = new ShardWorld();
     const visit = async (cookie: string | undefined, cacheControl = "max-age=60") => {

@@ -60,6 +60,16 @@ test("the tier that contacts the origin makes a response from one in another cod
   expect(nextResponse("weur", report("expired", { isInAnyCoding: true }), BEYOND).outcome).toBe("confirmed");
 });
 
+test("the shield decides about a comparison, and the region about a private request", () => {
+  const comparing = report("fresh", { wholeBy: "compared" });
+  expect(nextResponse("weur", comparing, { ...BEYOND, wholeAtShield: "compared" }).cause).toBe("compared");
+  expect(nextResponse("weur", comparing, { ...BEYOND, isAtShield: true })).toEqual({
+    outcome: "fetched",
+    text: "A response from the shield, to compare with the one that is stored here.",
+  });
+  expect(nextResponse("weur", report("unshared", { wholeBy: "no-store" }), BEYOND).cause).toBe("no-store");
+});
+
 test("no region serves what the edge answers by itself", () => {
   const edgeAnswer = { status: 403, reason: "country-denied", text: "" };
   const { outcome, text } = nextResponse("enam", report("fresh"), { ...BEYOND, edgeAnswer });
