@@ -311,7 +311,8 @@ describe("signed URLs", () => {
     const [one, other] = [await sign("/images/7.svg"), await sign("/images/7.svg", "--prefix")];
     await cdn.prime(one, "DE");
     expect(cacheStatusOf(await cdn.visit(other, "DE"))).toMatch(HIT);
-    expect(await cdn.originRequests("/images/7.svg")).toBe(1);
+    // The scout and its HEAD.
+    expect(await cdn.originRequests("/images/7.svg")).toBe(2);
   });
 
   test("a folder is signed once, and its signature may come in a cookie beside others", async () => {

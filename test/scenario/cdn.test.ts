@@ -89,11 +89,12 @@ describe("caching", () => {
     const socket = connect(Number(new URL(cdn.cluster.frontDoor).port), "127.0.0.1");
     socket.write(`GET /slow?ms=600 HTTP/1.1\r\nHost: ${new URL(cdn.cluster.frontDoor).host}\r\n\r\n`);
     await expect.poll(() => cdn.originRequests("/slow?ms=600")).toBe(1);
-    // A bare request like the first, so that it joins that fill.
     const staying = cdn.ask(`${cdn.cluster.frontDoor}/slow?ms=600`);
     socket.resetAndDestroy();
     expect((await staying).status).toBe(200);
-    expect(await cdn.originRequests("/slow?ms=600")).toBe(1);
+    await cdn.filled();
+    // The scout of the client that has left, and the fill.
+    expect(await cdn.originRequests("/slow?ms=600")).toBe(2);
   });
 
   test("a browser that already has the page gets 304", async () => {

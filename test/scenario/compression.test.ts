@@ -1,5 +1,5 @@
 // An origin without compression, over real sockets through shard and shield: the decoded bytes are the origin's,
-// whichever client comes first, and the origin gets one request.
+// whichever client comes first, and one fill serves all codings.
 
 import { randomBytes } from "node:crypto";
 import {
@@ -14,7 +14,7 @@ import {
 import { Agent, request } from "undici";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
-import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
+import { type Page, type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 
 const TEXT = Buffer.from(
   Array.from({ length: 3000 }, (_, line) => `<li>${line} ${(line * 7919) % 1013} sheep</li>\n`).join(""),
@@ -71,15 +71,45 @@ async function get(
   return { status: response.statusCode, headers: response.headers, bytes };
 }
 
+/**
+ * Publishes a page at a URL that has had its scout, and of which nothing is stored. So its next request is a fill, whose
+ * response may be encoded. Returns a function that counts the origin's requests from then on.
+ */
+async function publish(path: string, page: Page): Promise<() => number> {
+  origin.pages.set(path, { ...page, ends: "well" });
+  await cdn.prime(path, "DE");
+  await purge(path);
+  origin.pages.set(path, page);
+  const before = origin.requests(path);
+  return () => origin.requests(path) - before;
+}
+
+async function purge(path: string): Promise<void> {
+  const { json } = await cdn.api("/v1/purges", { urls: [`${cdn.cluster.frontDoor}${path}`], wait: "applied" });
+  expect(json).toMatchObject({ state: "complete" });
+}
+
 describe("text that the origin sends plain", () => {
+  test("reaches its scout as it is, and the fill that follows serves every coding", async () => {
+    origin.pages.set("/cold", { body: TEXT });
+    const scout = await get("/cold", "br");
+    expect([scout.headers["content-encoding"], scout.bytes.equals(TEXT)]).toEqual([undefined, true]);
+    await cdn.filled();
+    for (const [coding, accepts, decode] of CODINGS) {
+      const got = await get("/cold", accepts);
+      expect([got.headers["content-encoding"], decode(got.bytes).equals(TEXT)]).toEqual([coding, true]);
+    }
+    expect(origin.requests("/cold")).toBe(2);
+  });
+
   const sized = [TEXT, SHORT].flatMap((body) => CODINGS.map((coding) => [...coding, body] as const));
   test.each(sized)(
     "is sent as %s to a client with %j, on misses and hits, and the origin is asked once",
     async (...row) => {
       const [coding, accepts, decode, body] = row;
       const path = `/once/${coding}/${body.byteLength}`;
-      origin.pages.set(path, { body, fields: { etag: '"v1"' } });
-      for (const outcome of [/fwd=uri-miss/, HIT, HIT]) {
+      const requests = await publish(path, { body, fields: { etag: '"v1"' } });
+      for (const outcome of [/fwd=(?:uri|vary)-miss;.*stored/, HIT, HIT]) {
         const got = await get(path, accepts);
         expect(cacheStatusOf({ ...got, text: "" })).toMatch(outcome);
         expect(got.headers["content-encoding"]).toBe(coding);
@@ -89,23 +119,26 @@ describe("text that the origin sends plain", () => {
         if (coding !== undefined) expect(got.bytes.byteLength).toBeLessThan(body.byteLength / 3);
         expect(Object.keys(got.headers).filter((name) => name.startsWith("meridian-internal"))).toEqual([]);
       }
-      expect(origin.requests(path)).toBe(1);
+      expect(requests()).toBe(1);
     },
   );
 
-  test("costs one request to the origin for two hundred clients of every kind at once", async () => {
+  test("costs a scout and a fill for two hundred clients of every kind at once", async () => {
     origin.pages.set("/crowd", { body: TEXT });
     const kinds = Array.from({ length: 200 }, (_, index) => CODINGS[index % CODINGS.length] ?? CODINGS[0]);
     const answers = await Promise.all(kinds.map(([, accepts]) => get("/crowd", accepts)));
-    for (const [index, [coding, , decode]] of kinds.entries()) {
-      expect(answers[index]?.headers["content-encoding"]).toBe(coding);
-      expect(decode(answers[index]?.bytes ?? Buffer.alloc(0)).equals(TEXT)).toBe(true);
+    const isScout = (got: Got): boolean => cacheStatusOf({ ...got, text: "" }).endsWith("detail=scout");
+    expect(answers.filter(isScout)).toHaveLength(1);
+    for (const [index, got] of answers.entries()) {
+      const [coding, , decode] = (isScout(got) ? undefined : kinds[index]) ?? CODINGS[3];
+      expect([got.headers["content-encoding"], decode(got.bytes).equals(TEXT)]).toEqual([coding, true]);
     }
-    expect(origin.requests("/crowd")).toBe(1);
+    await cdn.filled();
+    expect(origin.requests("/crowd")).toBe(2);
   });
 
   test("has its length on a hit, and HEAD has the same fields as GET", async () => {
-    origin.pages.set("/head", { body: TEXT, fields: { etag: '"v1"' } });
+    await publish("/head", { body: TEXT, fields: { etag: '"v1"' } });
     const cold = await get("/head", "br", {}, "HEAD");
     await get("/head", "br");
     const hit = await get("/head", "br");
@@ -120,7 +153,7 @@ describe("text that the origin sends plain", () => {
   });
 
   test("gets a 304 for a client that already has it, by the tag that the client got", async () => {
-    origin.pages.set("/known", { body: TEXT, fields: { etag: '"v1"' } });
+    await publish("/known", { body: TEXT, fields: { etag: '"v1"' } });
     const { headers } = await get("/known", "br");
     const again = await get("/known", "br", { "if-none-match": String(headers.etag) });
     expect([again.status, again.headers.etag, again.bytes.byteLength]).toEqual([304, 'W/"v1"', 0]);
@@ -128,17 +161,19 @@ describe("text that the origin sends plain", () => {
   });
 
   test("is revalidated with the origin's own tag, and keeps its coding", async () => {
-    origin.pages.set("/stale", { body: TEXT, fields: { etag: '"v1"', "cache-control": "max-age=0" } });
-    const first = await get("/stale", "br");
-    const again = await get("/stale", "br");
-    expect(origin.lastRequest("/stale")?.["if-none-match"]).toBe('"v1"');
+    // A file, because a page without a lifetime is private.
+    const fields = { "content-type": "text/css", etag: '"v1"', "cache-control": "max-age=0" };
+    await publish("/stale.css", { body: TEXT, fields });
+    const first = await get("/stale.css", "br");
+    const again = await get("/stale.css", "br");
+    expect(origin.lastRequest("/stale.css")?.["if-none-match"]).toBe('"v1"');
     expect(cacheStatusOf({ ...again, text: "" })).toContain("fwd-status=304");
     expect(again.bytes.equals(first.bytes)).toBe(true);
     expect(brotliDecompressSync(again.bytes).equals(TEXT)).toBe(true);
   });
 
   test("supports ranges if it is plain, and none if it is encoded", async () => {
-    origin.pages.set("/range", { body: TEXT, fields: { etag: '"v1"' } });
+    await publish("/range", { body: TEXT, fields: { etag: '"v1"' } });
     await get("/range", "br");
     await get("/range", "identity");
     const encoded = await get("/range", "br", { range: "bytes=5-9" });
@@ -150,7 +185,7 @@ describe("text that the origin sends plain", () => {
   });
 
   test("has all requested ranges, also from an edge's copy", async () => {
-    origin.pages.set("/ranges", { body: TEXT, fields: { etag: '"v1"' } });
+    await publish("/ranges", { body: TEXT, fields: { etag: '"v1"' } });
     const lengths: number[] = [];
     const atEdge = async () => {
       // Only whole responses are copied.
@@ -164,7 +199,7 @@ describe("text that the origin sends plain", () => {
   });
 
   test("is never assembled from parts, whichever was requested first", async () => {
-    origin.pages.set("/part-first", { body: TEXT, fields: { etag: '"v1"' } });
+    await publish("/part-first", { body: TEXT, fields: { etag: '"v1"' } });
     const part = await get("/part-first", "br", { range: "bytes=5-9" });
     if (part.status === 206) expect(part.bytes.equals(TEXT.subarray(5, 10))).toBe(true);
     const whole = await get("/part-first", "br");
@@ -173,11 +208,10 @@ describe("text that the origin sends plain", () => {
   });
 
   test("is purged in all codings at once", async () => {
-    origin.pages.set("/purged", { body: TEXT });
+    const requests = await publish("/purged", { body: TEXT });
     for (const [, accepts] of CODINGS) await get("/purged", accepts);
     origin.pages.set("/purged", { body: Buffer.concat([Buffer.from("new "), TEXT]) });
-    const { json } = await cdn.api("/v1/purges", { urls: [`${cdn.cluster.frontDoor}/purged`], wait: "applied" });
-    expect((json as { state?: string }).state).toBe("complete");
+    await purge("/purged");
     for (const [, accepts, decode] of CODINGS) {
       expect(
         decode((await get("/purged", accepts)).bytes)
@@ -185,12 +219,12 @@ describe("text that the origin sends plain", () => {
           .toString(),
       ).toBe("new ");
     }
-    expect(origin.requests("/purged")).toBe(2);
+    expect(requests()).toBe(2);
   });
 
   test("of unknown length is encoded, and stays plain if it is short", async () => {
-    origin.pages.set("/chunked", { body: TEXT, ends: "chunked" });
-    origin.pages.set("/short", { body: Buffer.from("short"), ends: "chunked" });
+    await publish("/chunked", { body: TEXT, ends: "chunked" });
+    await publish("/short", { body: Buffer.from("short"), ends: "chunked" });
     expect(brotliDecompressSync((await get("/chunked", "br")).bytes).equals(TEXT)).toBe(true);
     const short = await get("/short", "br");
     expect([short.headers["content-encoding"], short.bytes.toString()]).toEqual([undefined, "short"]);
@@ -202,8 +236,8 @@ describe("text that the origin sends plain", () => {
     ["zstd", createZstdDecompress],
   ] as const)("in %s can be read as far as the origin has sent it", async (coding, decoder) => {
     const path = `/held/${coding}`;
-    origin.pages.set(path, { body: TEXT, ends: "held" });
-    const headers = { "accept-encoding": coding };
+    await publish(path, { body: TEXT, ends: "held" });
+    const headers = { "meridian-from": "DE", "accept-encoding": coding };
     const { body } = await request(`${cdn.cluster.frontDoor}${path}`, { headers, dispatcher: agent });
     const decoded = body.pipe(decoder());
     let text = "";
@@ -216,7 +250,7 @@ describe("text that the origin sends plain", () => {
   });
 
   test("is sent plain to clients that refuse every coding, even identity", async () => {
-    origin.pages.set("/refuses", { body: TEXT });
+    await publish("/refuses", { body: TEXT });
     const got = await get("/refuses", "identity;q=0, *;q=0");
     expect([got.status, got.bytes.equals(TEXT)]).toEqual([200, true]);
   });
@@ -235,7 +269,7 @@ describe("responses that must not be encoded", () => {
     ["event streams", TEXT, { "content-type": "text/event-stream" }],
   ])("%s: bytes, tag and length are the origin's", async (name, body, fields) => {
     const path = `/alone/${encodeURIComponent(name)}`;
-    origin.pages.set(path, { body, fields });
+    await publish(path, { body, fields });
     for (const _time of ["miss", "again"]) {
       const got = await get(path, "br, gzip");
       expect(got.bytes.equals(body)).toBe(true);
@@ -245,7 +279,7 @@ describe("responses that must not be encoded", () => {
   });
 
   test("text on a route that turns compression off", async () => {
-    origin.pages.set("/untouched/page", { body: TEXT, fields: { etag: '"v1"' } });
+    await publish("/untouched/page", { body: TEXT, fields: { etag: '"v1"' } });
     const got = await get("/untouched/page", "br");
     expect([got.headers["content-encoding"], got.headers.etag, got.bytes.equals(TEXT)]).toEqual([
       undefined,
@@ -262,7 +296,7 @@ describe("a truncated body", () => {
     ["truncated-chunked", 200_000],
   ] as const)("breaks off when it is encoded, too (%s, %d bytes), and is not kept", async (ends, length) => {
     const path = `/${ends}/${length}`;
-    origin.pages.set(path, { body: Buffer.from(randomBytes(length).toString("hex")), ends });
+    await publish(path, { body: Buffer.from(randomBytes(length).toString("hex")), ends });
     for (const accepts of ["br", "gzip", "zstd"]) await expect(get(path, accepts)).rejects.toThrow();
     origin.pages.set(path, { body: TEXT });
     expect(brotliDecompressSync((await get(path, "br")).bytes).equals(TEXT)).toBe(true);

@@ -212,7 +212,8 @@ test("segments of a large object never come from both origins: a response in pro
     const { status, text, headers } = await cdn.visit("/file", "DE", { headers: { range } });
     return status === 206 ? { status, letters: [...new Set(text)].join(""), etag: headers.etag } : status;
   };
-  expect(await get("bytes=0-9")).toMatchObject({ status: 206, letters: "a" });
+  for (const _ of ["scout", "fill"]) expect(await get("bytes=0-9")).toMatchObject({ status: 206, letters: "a" });
+  await cdn.filled();
   await a.kill();
   const parts: unknown[] = [];
   // The stored segment is from a. Until it has been invalidated everywhere, further responses break off, or fail before

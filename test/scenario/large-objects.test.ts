@@ -11,7 +11,7 @@ import { answerFilm } from "../fixtures/film-origin.node.ts";
 
 let cdn: Running;
 let origin: Server;
-/** The origin's requests, as path and Range. */
+/** The origin's requests, as path and Range, or `HEAD`. */
 const asked: string[] = [];
 let version = 1;
 
@@ -60,7 +60,7 @@ const bytesOf = (of: number, first: number, last: number): Uint8Array =>
 function answer(request: IncomingMessage, response: ServerResponse): void {
   const { pathname } = new URL(request.url ?? "/", "http://origin");
   const fields = { "cache-control": "max-age=600", "content-type": "application/octet-stream" };
-  asked.push(`${pathname} ${request.headers.range ?? "whole"}`);
+  asked.push(`${pathname} ${request.method === "HEAD" ? "HEAD" : (request.headers.range ?? "whole")}`);
   if (pathname === "/film.mp4") return void answerFilm(request, response);
   if (pathname.startsWith("/short/")) {
     const length = pathname.endsWith("length") ? { "content-length": 100_000 } : {};
@@ -101,18 +101,24 @@ const same = (bytes: Uint8Array, of: number, first: number, last: number): boole
 const askedFor = (path: string): string[] =>
   asked.filter((entry) => entry.startsWith(`${path} `)).map((entry) => entry.slice(path.length + 1));
 
+/** Sends the first request for a URL. Its range goes to the origin as it is, and nothing is stored. */
+async function scout(path: string): Promise<void> {
+  expect((await get(path, "bytes=0-0")).headers.get("cache-status")).toMatch(/detail=scout$/);
+}
+
 describe("ranges of a large object", () => {
-  test("cost the origin their segment, once for all regions", async () => {
+  test("cost the origin a scout and their segment, once for all regions", async () => {
     const first = 2 * MiB + 10;
-    for (const from of ["DE", "US", "DE"]) {
+    for (const from of ["DE", "DE", "US", "DE"]) {
       const got = await get("/whole/range.mp4", `bytes=${first}-${first + 99}`, from);
       expect([got.status, got.headers.get("content-range")]).toEqual([206, `bytes ${first}-${first + 99}/${TOTAL}`]);
       expect(same(got.bytes, 1, first, first + 99)).toBe(true);
     }
-    expect(askedFor("/whole/range.mp4")).toEqual([`bytes=${2 * MiB}-${3 * MiB - 1}`]);
+    expect(askedFor("/whole/range.mp4")).toEqual([`bytes=${first}-${first + 99}`, `bytes=${2 * MiB}-${3 * MiB - 1}`]);
   });
 
   test("over several segments, from the end and in several parts have their bytes", async () => {
+    await scout("/whole/ranges.mp4");
     const over = await get("/whole/ranges.mp4", `bytes=${MiB - 5}-${3 * MiB + 5}`);
     expect(same(over.bytes, 1, MiB - 5, 3 * MiB + 5)).toBe(true);
     const end = await get("/whole/ranges.mp4", "bytes=-7");
@@ -127,7 +133,7 @@ describe("ranges of a large object", () => {
     expect([beyond.status, beyond.headers.get("content-range")]).toEqual([416, `bytes */${TOTAL}`]);
   });
 
-  test("fifty clients asking for overlapping ranges of a cold object cost each segment once", async () => {
+  test("fifty clients asking for overlapping ranges of a cold object cost a scout, and each segment once", async () => {
     const got = await Promise.all(
       Array.from({ length: 50 }, async (_, index) => {
         const first = (index % 10) * 300_000;
@@ -137,9 +143,8 @@ describe("ranges of a large object", () => {
       }),
     );
     expect(new Set(got)).toEqual(new Set([true]));
-    const ranges = askedFor("/whole/many.mp4");
-    expect(new Set(ranges).size).toBe(ranges.length);
-    expect(ranges).toHaveLength(4);
+    const [_scout, ...fills] = askedFor("/whole/many.mp4");
+    expect(fills.sort()).toEqual([0, 1, 2, 3].map((index) => `bytes=${index * MiB}-${(index + 1) * MiB - 1}`));
   });
 });
 
@@ -181,7 +186,7 @@ describe("a whole large object", () => {
     expect(cacheStatusOf(again)).toMatch(HIT);
     for (const from of ["DE", "US"])
       expect(same((await get("/whole/all.mp4", undefined, from)).bytes, 1, 0, TOTAL - 1)).toBe(true);
-    expect(askedFor("/whole/all.mp4")).toEqual(["whole"]);
+    expect(askedFor("/whole/all.mp4")).toEqual(["whole", "HEAD"]);
   });
 
   test("without an extension costs a scout as well", async () => {
@@ -193,6 +198,7 @@ describe("a whole large object", () => {
   });
 
   test("that changed between two segments is never mixed", async () => {
+    await scout("/whole/changes.mp4");
     await get("/whole/changes.mp4", "bytes=0-0");
     version = 2;
     try {
@@ -248,11 +254,13 @@ describe("a truncated body", () => {
   test.each(["/short/length", "/short/chunked", "/short-large"])(
     "from %s is an error for its client, and is not stored",
     async (path) => {
-      for (const count of [1, 2]) {
+      for (const _ of ["scout", "fill", "again"]) {
+        const before = askedFor(path).length;
         const { head, body, clean } = await raw(path);
         expect(head).toMatch(/^HTTP\/1\.1 (200|502)/);
         if (head.startsWith("HTTP/1.1 200")) expect([body.length > 0, clean]).toEqual([true, false]);
-        expect(askedFor(path).length).toBeGreaterThanOrEqual(count);
+        await cdn.filled();
+        expect(askedFor(path).length).toBeGreaterThan(before);
       }
     },
   );

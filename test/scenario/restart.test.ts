@@ -91,7 +91,7 @@ test("a file that is larger than memory costs the origin one download", async ()
     const response = await fetch(`${cdn.cluster.frontDoor}/film.mp4`, { headers: { "meridian-from": country } });
     expect(body.equals(await response.bytes())).toBe(true);
   }
-  expect(origin.requests("/film.mp4")).toBe(1);
+  expect(["GET", "HEAD"].map((method) => origin.requests("/film.mp4", method))).toEqual([1, 1]);
 }, 120_000);
 
 test("a page that changed while shards stored nothing on disk does not return with the earlier configuration", async () => {

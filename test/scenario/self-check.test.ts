@@ -49,7 +49,10 @@ test("a page that changed at its origin without a purge is named, and then serve
 test("a check sends none of its client's cookies, and is not reported as the client's request", async () => {
   publish("/member", "same");
   await cdn.prime("/member");
-  const { headers } = await cdn.visit("/member", undefined, { headers: { cookie: "theme=dark" } });
+  const member = { headers: { cookie: "theme=dark" } };
+  // The first request with this cookie is compared with the stored page.
+  await cdn.prime("/member", undefined, member);
+  const { headers } = await cdn.visit("/member", undefined, member);
   await expect.poll(() => origin.lastRequest("/member")?.["if-none-match"]).toBe('"same"');
   expect(origin.lastRequest("/member")?.cookie).toBeUndefined();
   const { json } = await cdn.api(`/v1/requests/${headers["meridian-request-id"]}`);

@@ -195,11 +195,11 @@ describe("private requests", () => {
       headers: { cookie: `shopper=${visitor}`, ...(asking.body && { "content-type": "application/json" }) },
     });
     pages.set(path, () => ({ fields: PRIVATE, body: "" }));
-    // Each region learns from one response that the URL is private.
-    await crowd(PLACES.length, path, askingOf);
+    // Each region learns from two responses that the URL is private.
+    for (const _ of ["first", "second"]) await crowd(PLACES.length, path, askingOf);
     const allArrived = Promise.withResolvers<void>();
     pages.set(path, async (arrival) => {
-      if (arrivalsAt(path).length === PLACES.length + visitors) allArrived.resolve();
+      if (arrivalsAt(path).length === 2 * PLACES.length + visitors) allArrived.resolve();
       await allArrived.promise;
       return { fields: PRIVATE, body: `${arrival.method} ${arrival.content} ${cookieIn(arrival, "shopper")}` };
     });
@@ -208,12 +208,12 @@ describe("private requests", () => {
     expect(answers.map(({ text }) => text)).toEqual(answers.map((_, visitor) => `${method} ${body} ${visitor}`));
     for (const answer of answers) expect(cacheStatusOf(answer)).toMatch(/^meridian-edge;fwd=[^,]*$/);
     await cdn.filled();
-    expect(arrivalsAt(path)).toHaveLength(PLACES.length + visitors);
+    expect(arrivalsAt(path)).toHaveLength(2 * PLACES.length + visitors);
   });
 
   test("on a route with residency pass through its region, and never through the origin's shield", async () => {
     pages.set("/bound/record", (arrival) => ({ fields: PRIVATE, body: `${cookieIn(arrival, "patient")}` }));
-    for (const kind of ["the scout", "a referred request"]) {
+    for (const kind of ["the scout", "the second scout", "a referred request"]) {
       const secret = randomBytes(12).toString("hex");
       const answer = await cdn.visit(`${cdn.cluster.edges.apac}/bound/record`, "JP", having(`patient=${secret}`));
       expect([answer.text, regionOf(answer)], kind).toEqual([secret, "weur"]);
@@ -223,20 +223,20 @@ describe("private requests", () => {
         "weur>origin:site",
       ]);
     }
-    expect(arrivalsAt("/bound/record")).toHaveLength(2);
+    expect(arrivalsAt("/bound/record")).toHaveLength(3);
   });
 
   test("end when an edge reports that the page has become cacheable", async () => {
     pages.set("/draft", () => ({ fields: PRIVATE, body: "a draft" }));
-    await cdn.prime("/draft", "NL");
+    for (const _ of ["first", "second"]) await cdn.prime("/draft", "NL");
     pages.set("/draft", () => ({ fields: PUBLIC, body: PAGE }));
     expect(cacheStatusOf(await cdn.visit("/draft", "NL"))).toMatch(/^meridian-edge;fwd=/);
     // The report follows the response, and only it can cause this fill.
-    await expect.poll(() => arrivalsAt("/draft").length).toBe(3);
+    await expect.poll(() => arrivalsAt("/draft").length).toBe(4);
     await cdn.filled();
     const next = await cdn.visit("/draft", "NL");
     expect([next.text, cacheStatusOf(next)]).toEqual([PAGE, expect.stringMatching(HIT)]);
-    expect(arrivalsAt("/draft").map(({ headers }) => "cookie" in headers)).toEqual([true, true, false]);
+    expect(arrivalsAt("/draft").map(({ headers }) => "cookie" in headers)).toEqual([true, true, true, false]);
   });
 });
 
@@ -317,11 +317,12 @@ describe("a compressed page that sets a guest cookie", () => {
     for (const region of ["enam", "weur"] as const) await (await faults.kill(region, "kept"))();
     // The front door may not have noticed yet that the region is back.
     const url = `${cdn.cluster.edges.weur}/sale`;
-    const first = await cdn.visit(url, "NL", GUEST);
-    expectShared(first);
-    expect(cacheStatusOf(first)).toContain("detail=shelf");
+    // Comparisons are kept only in memory.
+    expect(cacheStatusOf(await cdn.prime(url, "NL", GUEST))).toMatch(/detail=compared$/);
+    expectShared(await cdn.visit(url, "NL", GUEST));
     expectOwnCookie(await cdn.prime(url, "NL"));
     expectShared(await cdn.visit(url, "NL", GUEST));
-    expect(arrivalsAt("/sale")).toHaveLength(3);
+    // The only fill is the one from before.
+    expect(arrivalsAt("/sale").map(({ headers }) => "cookie" in headers)).toEqual([true, false, true, true]);
   }, 180_000);
 });
