@@ -66,7 +66,8 @@ test("downloads, event streams, uploads and waiting requests of a drained region
     const form = request(at(`${route}/form`), { method: "POST", headers, body: upload });
     begun.push({ download, events, late, form, upload });
   }
-  await expect.poll(() => held.length).toBe(6);
+  // For each route: three responses to clients, and the fill that follows the download.
+  await expect.poll(() => held.length).toBe(8);
   expect((await cdn.api("/v1/regions/weur/drain", {})).status).toBe(200);
   let page = 0;
   const next = async () => regionOf(await cdn.visit(`/new/${page++}`, "NL"));

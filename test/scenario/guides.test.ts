@@ -66,8 +66,9 @@ const site = createServer((request: IncomingMessage, response: ServerResponse) =
   const { pathname, searchParams } = new URL(request.url ?? "/", "http://site.test");
   const fields: Record<string, string> = { "x-powered-by": "site", "surrogate-key": "product-7" };
   if (pathname.endsWith(".jpg")) fields.vary = "Accept";
+  const accept = fields.vary && request.headers.accept;
   if (pathname !== "/silent") fields["cache-control"] = "public, max-age=60";
-  const body = JSON.stringify([request.method, request.url, request.headers.accept, request.headers["x-site"]]);
+  const body = JSON.stringify([request.method, request.url, accept, request.headers["x-site"]]);
   response.writeHead(pathname === "/missing" ? 404 : Number(searchParams.get("status") ?? 200), fields).end(body);
 });
 
@@ -167,9 +168,10 @@ test.each([
   expect(await isShared("graphql", path, path, { [name]: value })).toBe(false);
 });
 
-test("an API's clients share a stored answer once the origin has given the same one to a token", async () => {
-  expect(await isShared("an-api", "/a", "/a", { authorization: "Bearer a" })).toBe(false);
-  expect(await isShared("an-api", "/a", "/a", { authorization: "Bearer b" })).toBe(true);
+test("an API's clients share a stored answer once the origin has given the same one to three tokens", async () => {
+  const shared: boolean[] = [];
+  for (const token of "abcd") shared.push(await isShared("an-api", "/a", "/a", { authorization: `Bearer ${token}` }));
+  expect(shared).toEqual([false, false, false, true]);
 });
 
 describe("a configuration changes what its page says", () => {
