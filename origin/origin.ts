@@ -196,7 +196,10 @@ export class OriginClient<Body, Socket = never> {
     if (admission.kind !== "admitted") return this.#refuse(admission.kind);
 
     let holder: Promise<unknown> | undefined;
-    const connection = await this.#connections?.take({ to: `origin ${this.name}`, page: pageOf(path), rank, signal });
+    // The response that holds this request's slot waits for it, and so does that response's client.
+    const urgency = request.hasSlot ? Number.POSITIVE_INFINITY : rank;
+    const wanted = { to: `origin ${this.name}`, page: pageOf(path), rank: urgency, signal };
+    const connection = await this.#connections?.take(wanted);
     try {
       if (connection !== undefined && connection.kind !== "admitted") return this.#refuse(connection.kind);
       if (request.until !== undefined && this.#ports.now() >= request.until)
