@@ -12,6 +12,7 @@ import { Fields } from "../../http/fields.ts";
 import { readContentRange } from "../../http/range.ts";
 import { withoutOwnFields } from "../../http/validate.ts";
 import { varyOf } from "../../http/vary.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
 import { withoutPlatformCookies } from "../../request/cookies.ts";
 import { holdsFile } from "../../request/static-files.ts";
 import { learnable, unlistedIn } from "../../request/withheld.ts";
@@ -22,9 +23,6 @@ import { withBudget } from "../request/shard-request.ts";
 import type { Fill, FillPorts } from "./keep.ts";
 import { lessonOfAnswer } from "./learn.ts";
 import { withoutUnsent } from "./selection.ts";
-
-/** The scout's client waits for the HEAD: as long as its own response took, and this much longer. */
-export const VOUCH_MILLIS = 2_000;
 
 /** The shared fill and its answer that a scout's cacheable answer stands for; undefined if it stands for none. */
 export async function vouched(
@@ -43,7 +41,7 @@ export async function vouched(
   const fill = { ...withoutUnsent(scout), selecting, own: undefined, part: undefined, confirm: undefined };
   const request = { ...fill.request, fields: withoutOwnFields(fill.request.fields), keyed: fill, vector, selecting };
   const ask = normaliseAnswers((asked) => followUp.ask(asked, route));
-  const patience = millis(VOUCH_MILLIS + (answer.timings.origin ?? 0));
+  const patience = millis(SHARD_LIMITS.vouchMillis + (answer.timings.origin ?? 0));
   const signal = new Cancellation();
   const head = await waitFor(
     ask({ ...withBudget(request, patience), method: "HEAD", hasSlot: true, signal }),

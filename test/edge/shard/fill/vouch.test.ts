@@ -1,7 +1,7 @@
 // The first request for a static file goes whole, and its body still crosses the network once.
 
 import { describe, expect, test } from "vitest";
-import { VOUCH_MILLIS } from "../../../../edge/shard/fill/vouch.ts";
+import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import { COMPARED_BYTES } from "../../../../edge/sharing/outline.ts";
 import { subresourceFields, withCookie } from "../../../fixtures/browser-fields.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
@@ -66,7 +66,7 @@ test("a HEAD that is not answered is cancelled, and the scout gets its own respo
   const answer = world.send("/a.png", IMAGE);
   (await world.only()).answer(200, FILE, "own");
   const head = await world.only();
-  await world.pass(VOUCH_MILLIS);
+  await world.pass(SHARD_LIMITS.vouchMillis);
   expect([await textOf(await answer), head.request.signal?.aborted]).toEqual(["own", true]);
 });
 
