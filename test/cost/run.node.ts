@@ -54,6 +54,8 @@ const POPULAR = 20;
 /** How long after a miss the same object is requested again in the same place, in milliseconds. */
 const AGAIN_AFTER = 2_000;
 const BODY = "x".repeat(2_000);
+/** Web servers give a static file a strong entity tag. */
+const FILE = { "content-type": "image/jpeg", etag: '"1"' };
 
 /** Starts a world with this many isolates of the edge. */
 export function newWorld(start: StartIsolate, isolates: number): World {
@@ -99,13 +101,14 @@ export class Run {
         regions: Object.fromEntries(load.regions.map((region) => [region, { shards: load.shards }])),
         routes: [{ name: "all", origin: "site", compress: "off" }],
       },
-      origin: () => new Response(BODY, { headers }),
+      origin: ({ method, url }) =>
+        new Response(method === "HEAD" ? null : BODY, { headers: { ...headers, ...(url.endsWith(".jpg") && FILE) } }),
     });
   }
 
   /**
    * Puts the popular objects into every data centre, and `regional` others into every region. Each is requested twice,
-   * because a fill is neither copied nor written to disk. Nothing of that is counted.
+   * because a first response is neither copied nor written to disk. Nothing of that is counted.
    */
   async warmUp(regional = 0): Promise<void> {
     const centres = this.#edges.slice(0, COLOS.length);
@@ -191,7 +194,7 @@ export class Run {
   }
 
   #newPath({ colo }: Edge): string {
-    // Every second miss is for a new page, which costs a scout before its fill. A static file needs none.
+    // Every second miss is for a new page, which costs a scout and a fill. A static file costs a scout and a HEAD.
     const path = `unique/${this.#unique}${this.#unique++ % 2 === 0 ? "" : ".jpg"}`;
     const before = this.#requestedOnce.get(colo) ?? [];
     this.#requestedOnce.set(colo, [...before, { path, at: this.time.now }]);
