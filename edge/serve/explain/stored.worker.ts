@@ -20,6 +20,12 @@ import { knownNodes } from "../../upstream/known-nodes.worker.ts";
 import { type Beyond, type InspectedRegion, nextResponse } from "./next-response.ts";
 
 /**
+ * Every client has an address, which a fill withholds. Without one, a request that has no fields would be explained as a
+ * fill. This one is reserved for documentation (RFC 5737).
+ */
+const SOME_ADDRESS = "192.0.2.1";
+
+/**
  * What every region has, in the order of `regionsOf`, and the shards' own reports. `shield`: the region through which
  * fills reach the origin.
  */
@@ -64,7 +70,8 @@ async function inspect(
   { region, shard }: ShardPlace,
 ): Promise<InspectedRegion> {
   const timeout = millis(LIMITS.gatherTimeoutMillis);
-  const context = contextOf(serving, knownNodes.rings.of(serving.admitted.config, region).version, timeout);
+  const asked = contextOf(serving, knownNodes.rings.of(serving.admitted.config, region).version, timeout);
+  const context = { ...asked, client: { ...asked.client, address: asked.client.address ?? SOME_ADDRESS } };
   const { method, fields, content } = serving;
   const init = toNodeInit({ method, fields, context, content });
   try {
