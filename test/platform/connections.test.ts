@@ -17,7 +17,7 @@ test.each([
   const { platform } = site;
   await platform.set({ rules: { callsAreConnections } });
   site.serve("/stored", (_, response) => response.writeHead(200, CACHEABLE).end("stored"));
-  await platform.fetch("/stored");
+  await platform.store("/stored");
   const answer = (response: ServerResponse) => response.writeHead(200, CACHEABLE).end("late");
   const waiting: ServerResponse[] = [];
   const paths = Array.from({ length: 12 }, (_, index) => `/slow/${callsAreConnections}/${index}`);

@@ -33,6 +33,9 @@ async function download(path: string, from: "weur" | "enam", first = 0) {
   return got.headers["cache-status"];
 }
 
+/** What a cold file costs the origin: the scout, and the HEAD that lets its body be shared. */
+const sentOnce = (path: string): string[] => [`GET ${path}`, `HEAD ${path}`];
+
 /** The requests for responses and segments that shards have sent to other shards. */
 async function callsBetweenShards() {
   const { all, refused } = await platform.calls();
@@ -42,23 +45,23 @@ async function callsBetweenShards() {
   );
 }
 
-test("sixteen downloads of 40 MiB at once arrive whole, cost the origin one request each, and are then hits", async () => {
+test("sixteen downloads of 40 MiB at once arrive whole, cost the origin a GET and a HEAD each, and are then hits", async () => {
   const films = Array.from({ length: 16 }, (_, number) => `/${"f".repeat(number + 1)}.mp4`);
   const all = () => Promise.all(films.map((path, number) => download(path, number % 2 === 0 ? "weur" : "enam")));
   await all();
-  expect(origin.asked.toSorted()).toEqual(films.toSorted());
+  expect(origin.asked.toSorted()).toEqual(films.flatMap(sentOnce).toSorted());
   await callsBetweenShards();
 
   // Stored segments go from their owners to the edge, so no shard calls another.
   expect(await all()).toEqual(films.map(() => expect.stringMatching(/^meridian-shard;hit/)));
   expect(await callsBetweenShards()).toEqual([]);
-  expect(origin.asked).toHaveLength(films.length);
+  expect(origin.asked).toHaveLength(2 * films.length);
 }, 600_000);
 
 test("an origin that ignores ranges sends a file once, for its end and then for all of it", async () => {
   await download("/unranged/film.mp4", "enam", 30 * MiB + 7);
   await download("/unranged/film.mp4", "weur");
-  expect(origin.asked.filter((path) => path.startsWith("/unranged/"))).toHaveLength(1);
+  expect(origin.asked.filter((line) => line.includes("/unranged/"))).toEqual(sentOnce("/unranged/film.mp4"));
   await callsBetweenShards();
 }, 300_000);
 

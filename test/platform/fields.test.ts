@@ -53,7 +53,7 @@ describe.each([
   ] as const)("a client without codings gets plain ranges and lengths (%s/, the origin: %s)", async (route, manner) => {
     const path = `${route}/${name}-${manner}.csv`;
     site.serve(path, file(manner));
-    await site.platform.fetch(path, { headers: { "accept-encoding": "gzip, br" } });
+    await site.platform[route === "" ? "store" : "fetch"](path, { headers: { "accept-encoding": "gzip, br" } });
     for (const headers of [{ "accept-encoding": "identity" }, {}]) {
       const part = await site.platform.fetch(path, { headers: { ...headers, range: "bytes=100-199" } });
       expect([part.status, part.headers["content-range"]]).toEqual([206, `bytes 100-199/${TEXT.length}`]);
@@ -69,7 +69,9 @@ describe.each([
   ])("a client that accepts only %s gets it", async (coding, decode) => {
     const path = `/${name}-${coding}.csv`;
     site.serve(path, file("plain"));
-    const { headers, body } = await site.platform.fetch(path, { headers: { "accept-encoding": coding } });
+    const asking = { headers: { "accept-encoding": coding } };
+    await site.platform.store(path, asking);
+    const { headers, body } = await site.platform.fetch(path, asking);
     expect(headers["content-encoding"]).toBe(coding);
     expect(decode(body).toString()).toBe(TEXT);
   });
@@ -77,7 +79,7 @@ describe.each([
   test("a response that the platform must not convert is in a coding that the client accepts", async () => {
     const path = `/${name}-untouched.csv`;
     site.serve(path, file("negotiates", { "cache-control": "max-age=3600, no-transform" }));
-    expect((await site.platform.fetch(path)).text).toBe(TEXT);
+    for (const _ of ["scout", "shared"]) expect((await site.platform.fetch(path)).text).toBe(TEXT);
   });
 
   test("the origin gets the client's own value with a request that no cache answers", async () => {
@@ -163,9 +165,9 @@ describe("CF-Connecting-IP at the origin", () => {
     expect(requests.map((fields) => fields["cf-connecting-ip"])).toEqual([addressOf("apac")]);
   });
 
-  test("names no visitor for a shared fill", async () => {
+  test("names no visitor for the shared fill that follows a scout", async () => {
     const requests = site.serve("/visitor.css", (_, response) => response.writeHead(200, CACHEABLE).end());
-    await site.platform.fetch("/visitor.css", { from: "apac", headers: { accept: "text/css" } });
-    expect(requests.map((fields) => fields["cf-connecting-ip"])).toEqual([WORKER_ADDRESS]);
+    await site.platform.store("/visitor.css", { from: "apac", headers: { accept: "text/css" } });
+    expect(requests.map((fields) => fields["cf-connecting-ip"])).toEqual([addressOf("apac"), WORKER_ADDRESS]);
   });
 });

@@ -25,7 +25,7 @@ function editable(path: string): void {
 test("a shard that is evicted keeps its hits, and writes no row when it starts again", async () => {
   const { platform } = site;
   editable("/kept");
-  await platform.fetch("/kept");
+  await platform.store("/kept");
   const { "shard:weur:0": written } = await platform.written();
   expect(written).toBeGreaterThan(0);
   await platform.evict("shard");
@@ -37,6 +37,7 @@ test("a shard that returns to an isolate does not undo a change that was made el
   const { platform } = site;
   editable("/moved");
   for (const edition of [1, 2]) {
+    await platform.store("/moved");
     expect((await platform.fetch("/moved")).text).toBe(`edition ${edition}`);
     await (edition === 1 ? leave() : comeBack());
     await platform.fetch("/moved", { method: "POST", body: "edit" });
@@ -65,7 +66,7 @@ test("an edge drops its copy of a page that was changed while the shard was else
   await comeBack();
   // Without a lease the edge would ask the shard in any case. Another page brings one.
   editable("/leased");
-  await platform.fetch("/leased", { from: "eeur" });
+  await platform.store("/leased", { from: "eeur" });
   expect((await read()).text).toBe("edition 2");
 });
 
@@ -73,12 +74,14 @@ test("a shard that returns has forgotten that a page was private", async () => {
   const { platform } = site;
   let control = "private";
   site.serve("/opened", (_, response) => response.writeHead(200, { "cache-control": control }).end());
-  await platform.fetch("/opened");
+  const status = async () => (await platform.fetch("/opened")).headers["cache-status"];
+  // After two private responses, the shard sends the edge to the origin.
+  for (const _ of ["first", "second", "third"]) await status();
   await leave();
   control = "max-age=3600";
-  await platform.fetch("/opened");
+  await status();
   await comeBack();
-  expect((await platform.fetch("/opened")).headers["cache-status"]).toMatch(/;stored/);
+  expect(await status()).toMatch(/^meridian-shard;fwd=uri-miss;.*detail=scout$/);
 });
 
 test("encoders that a reset has ended do not keep long texts from being compressed", async () => {
@@ -93,7 +96,10 @@ test("encoders that a reset has ended do not keep long texts from being compress
   const headers = { "accept-encoding": "br" };
   // The isolate has memory for five encoders.
   for (let index = 0; index < 5; index++) {
-    const response = await request(`${platform.url}/endless.txt?page=${index}`, { headers });
+    const url = `${platform.url}/endless.txt?page=${index}`;
+    // A scout's response is not encoded. The next request joins the fill.
+    await platform.fetch(url, { headers, leavesAfterBytes: 1 });
+    const response = await request(url, { headers });
     expect(response.headers["content-encoding"]).toBe("br");
     await once(response.body, "data");
     // The reset breaks it off.
@@ -101,6 +107,7 @@ test("encoders that a reset has ended do not keep long texts from being compress
   }
   await platform.evict("shard");
   for (const response of unfinished) response.destroy();
+  await platform.store("/long", { headers });
   const { headers: fields, body } = await platform.fetch("/long", { headers });
   expect(fields["content-encoding"]).toBe("br");
   expect(brotliDecompressSync(body).toString()).toBe(text);

@@ -5,6 +5,7 @@ import { once } from "node:events";
 import type { ServerResponse } from "node:http";
 import { brotliDecompressSync } from "node:zlib";
 import { afterEach, expect, test } from "vitest";
+import type { Explanation } from "../../config/runtime/explanation.ts";
 import { SITE } from "./fixture/platform.node.ts";
 import { listen } from "./fixture/relay.node.ts";
 import { CACHEABLE, THREE_REGIONS, useSite } from "./fixture/site.node.ts";
@@ -41,22 +42,35 @@ function page(path: string, fields: Record<string, string> = {}) {
 }
 
 const everywhere = (path: string) => Promise.all(THREE_REGIONS.map((from) => site.platform.fetch(path, { from })));
+const storeEverywhere = (path: string) => Promise.all(THREE_REGIONS.map((from) => site.platform.store(path, { from })));
 const textsOf = async (path: string) => (await everywhere(path)).map(({ text }) => text);
 const inAll = (text: string) => THREE_REGIONS.map(() => text);
 
-test("a page is fetched once, and is then a hit in each client's own region", async () => {
+/** What `explain` says about the shield's region, for a request without any field. */
+async function atShield(path: string) {
+  const { live }: Explanation = JSON.parse((await site.platform.api(`/v1/explain?live=true&url=${SITE}${path}`)).text);
+  return live?.find(({ region }) => region === "weur");
+}
+
+test("the first request without any field is a scout, and is explained as one", async () => {
+  page("/bare");
+  expect((await atShield("/bare"))?.next.cause).toBe("scout");
+  expect((await site.platform.fetch("/bare")).headers["cache-status"]).toMatch(/;detail=scout$/);
+});
+
+test("a page costs a scout and a fill, and is then a hit in each client's own region", async () => {
   const { requests } = page("/page");
-  await everywhere("/page");
+  await storeEverywhere("/page");
   const responses = await everywhere("/page");
   expect(responses.map(({ headers }) => headers["meridian-region"])).toEqual(THREE_REGIONS);
   for (const { headers } of responses) expect(headers["cache-status"]).toMatch(/;hit/);
-  expect(requests).toHaveLength(1);
+  expect(requests).toHaveLength(2);
 });
 
-test("a crowd in three regions costs the origin one request", async () => {
+test("a crowd in three regions costs the origin a scout and a fill", async () => {
   const { platform } = site;
   const waiting: ServerResponse[] = [];
-  const requests = site.serve("/crowd", (_, response) => waiting.push(response));
+  const scouts = site.serve("/crowd", (_, response) => waiting.push(response));
   await platform.calls();
   const crowd = Promise.all(Array.from({ length: 30 }, () => textsOf("/crowd")));
   let arrived = 0;
@@ -67,15 +81,29 @@ test("a crowd in three regions costs the origin one request", async () => {
   };
   // Each region gets one request from the edge, for all of its clients.
   await expect.poll(countArrived).toBe(THREE_REGIONS.length);
-  for (const response of waiting) response.writeHead(200, CACHEABLE).end("for all");
+  const answer = (response: ServerResponse) => response.writeHead(200, CACHEABLE).end("for all");
+  const fills = site.serve("/crowd", (_, response) => answer(response));
+  waiting.forEach(answer);
   expect((await crowd).flat()).toEqual(Array(90).fill("for all"));
-  expect(requests).toHaveLength(1);
+  expect([scouts.length, fills.length]).toEqual([1, 1]);
 });
 
 test("many cold pages at once all arrive, although each shard has only six connections", async () => {
   site.serve("/cold", ({ url }, response) => response.writeHead(200, CACHEABLE).end(url));
-  const paths = Array.from({ length: 60 }, (_, index) => `/cold?page=${index}`);
+  const paths = Array.from({ length: 32 }, (_, index) => `/cold?page=${index}`);
   expect(await Promise.all(paths.map(textsOf))).toEqual(paths.map(inAll));
+});
+
+test("many cold files at once cost a GET and a HEAD each, which need connections too", async () => {
+  const asked: string[] = [];
+  site.serve("/cold.png", ({ method, url = "" }, response) => {
+    asked.push(`${method} ${url}`);
+    const fields = { "content-type": "image/png", etag: '"1"', "content-length": url.length };
+    response.writeHead(200, { ...CACHEABLE, ...fields }).end(url);
+  });
+  const paths = Array.from({ length: 16 }, (_, index) => `/cold.png?file=${index}`);
+  expect(await Promise.all(paths.map(textsOf))).toEqual(paths.map(inAll));
+  expect(asked.toSorted()).toEqual(paths.flatMap((path) => [`GET ${path}`, `HEAD ${path}`]).toSorted());
 });
 
 test.each([
@@ -83,7 +111,7 @@ test.each([
   ["prefix", "/many/a", { prefixes: [`${SITE}/many/`] }],
 ])("once a purge by %s is complete, every region has the new page, and keeps others", async (_, path, scope) => {
   const [purged, other] = [page(path), page(`/other${path}`)];
-  await Promise.all([everywhere(path), everywhere(`/other${path}`)]);
+  await Promise.all([storeEverywhere(path), storeEverywhere(`/other${path}`)]);
   purged.text = other.text = "second";
   expect(await site.platform.purge(scope, "apac")).toMatchObject({ state: "complete" });
   expect(await textsOf(path)).toEqual(inAll("second"));
@@ -92,7 +120,7 @@ test.each([
 
 test("a client that posts to a page then reads the new one", async () => {
   const edited = page("/edited");
-  await everywhere("/edited");
+  await storeEverywhere("/edited");
   edited.text = "second";
   await site.platform.fetch("/edited", { from: "apac", method: "POST", body: "text=second" });
   expect((await site.platform.fetch("/edited", { from: "apac" })).text).toBe("second");
@@ -100,7 +128,7 @@ test("a client that posts to a page then reads the new one", async () => {
 
 test("if the origin breaks its connections, clients get the stale page instead of the platform's error", async () => {
   page("/breaking/page", { "cache-control": "max-age=0, stale-if-error=3600", etag: '"1"' });
-  await everywhere("/breaking/page");
+  await storeEverywhere("/breaking/page");
   const requests = site.serve("/breaking/page", (_, response) => response.destroy());
   expect(await textsOf("/breaking/page")).toEqual(inAll("first"));
   expect(requests.length).toBeGreaterThan(0);
@@ -116,14 +144,16 @@ test.each([
   }
 });
 
-test("text is fetched once, and each client gets it in its own coding", async () => {
+test("one fill of a text is enough, and each client gets it in its own coding", async () => {
   const text = "A line of text.\n".repeat(10_000);
   const { requests } = Object.assign(page("/text"), { text });
-  const packed = await site.platform.fetch("/text", { from: "enam", headers: { "accept-encoding": "gzip, br, zstd" } });
+  const asking = { from: "enam", headers: { "accept-encoding": "gzip, br, zstd" } } as const;
+  await site.platform.store("/text", asking);
+  const packed = await site.platform.fetch("/text", asking);
   expect(packed.headers["content-encoding"]).toBe("br");
   expect(brotliDecompressSync(packed.body).toString()).toBe(text);
   expect(await textsOf("/text")).toEqual(inAll(text));
-  expect(requests).toHaveLength(1);
+  expect(requests).toHaveLength(2);
 });
 
 test("a WebSocket reaches the origin, and the origin's message the client", async () => {
@@ -157,15 +187,12 @@ test("a bound route is handled only within its jurisdiction, even if that cannot
 test("after a restart, stored pages come from disk, and purged ones do not come back", async () => {
   const { platform } = site;
   const [kept, purged] = [page("/kept"), page("/purged")];
-  const written = async (): Promise<number> =>
-    Object.entries(await platform.written()).reduce(
-      (sum, [name, rows]) => sum + (/^shard:weur/.test(name) ? rows : 0),
-      0,
-    );
-  const before = await written();
-  // The shield writes what it fetches for other regions.
-  for (const path of ["/kept", "/purged"]) await platform.fetch(path, { from: "enam" });
-  await expect.poll(written).toBeGreaterThanOrEqual(before + 2);
+  const tiersAtShield = async (path: string) => (await atShield(path))?.stored.flatMap(({ tiers }) => tiers);
+  for (const path of ["/kept", "/purged"]) {
+    // A shard writes what is used again.
+    await storeEverywhere(path);
+    await expect.poll(() => tiersAtShield(path)).toContain("disk");
+  }
   kept.text = purged.text = "second";
   expect(await platform.purge({ urls: [`${SITE}/purged`] })).toMatchObject({ state: "complete" });
   await platform.restart();

@@ -19,13 +19,13 @@ function objectAt(site: Site, path: string, size: number, fields: object = {}) {
   let version = 0;
   const bytes = () => reel.subarray(version, version + size);
   const send = (response: ServerResponse, range: RegExpExecArray | null) => {
-    const part = range ? bytes().subarray(Number(range[1]), Number(range[2]) + 1) : bytes();
+    const part = range ? bytes().subarray(Number(range[1]), Number(range[2] || size) + 1) : bytes();
     const where = range && { "content-range": `bytes ${range[1]}-${Number(range[1]) + part.length - 1}/${size}` };
     const own = { "content-type": "video/mp4", etag: '"same"', "content-length": part.length };
     response.writeHead(range ? 206 : 200, { ...CACHEABLE, ...own, ...where, ...fields }).end(part);
   };
   site.serve(path, ({ method, headers }, response) => {
-    if (method === "GET") return send(response, /^bytes=(\d+)-(\d+)$/.exec(headers.range ?? ""));
+    if (method !== "POST") return send(response, /^bytes=(\d+)-(\d*)$/.exec(headers.range ?? ""));
     version += 1;
     response.writeHead(204).end();
   });
@@ -142,7 +142,7 @@ describe("a data centre's store", () => {
       for (const route of ["never", "resident", "keyed"]) {
         const { get } = objectAt(site, `/${route}/${kind}`, size);
         const asking = route === "keyed" ? { headers: { cookie: "user=anna" } } : {};
-        await get(asking);
+        for (const _ of ["scout", "fill"]) await get(asking);
         expect([await get(asking), await get(asking)]).toEqual(Array(2).fill(expect.stringContaining(";hit")));
       }
     }

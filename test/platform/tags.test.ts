@@ -30,6 +30,7 @@ test("a purge of a tag, in any case, brings the example shop's next version", as
   const url = `http://127.0.0.1:${(shop.address() as AddressInfo).port}`;
   const platform = await deployedBefore(url);
   const page = async (id: number): Promise<string> => (await platform.fetch(`/products/${id}`, { from: "apac" })).text;
+  for (const id of [7, 8]) await platform.store(`/products/${id}`, { from: "apac" });
   const [seventh, eighth] = [await page(7), await page(8)];
   for (const id of [7, 8]) await fetch(`${url}/admin/products/${id}`, { method: "POST" });
   expect(await page(7)).toBe(seventh);
@@ -50,11 +51,11 @@ test("a purge warns while the origin sends only Cache-Tag, and never again after
     return runCommand(register, ["purge", "--tag", "news", "--api", MERIDIAN_API, "--token", MERIDIAN_TOKEN]);
   };
   origin.pages.set("/old", { body: Buffer.from("old"), fields: { "cache-tag": "news" } });
-  await platform.fetch("/old");
+  await platform.store("/old");
   expect(await purge()).toMatchObject({ exit: 0, err: expect.stringMatching(/^warning: No cached response/) });
 
   origin.pages.set("/new", { body: Buffer.from("new"), fields: { "edge-cache-tag": "news" } });
-  await platform.fetch("/new", { from: "apac" });
+  await platform.store("/new", { from: "apac" });
   expect(await purge()).toMatchObject({ exit: 0, err: "" });
   await platform.restart();
   await platform.joined();

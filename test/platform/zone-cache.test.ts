@@ -28,7 +28,7 @@ async function afterChange(path: string): Promise<string> {
   const publish = (text: string) =>
     origin.pages.set(path, { body: Buffer.from(text), fields: { "content-type": "text/css" } });
   publish("old");
-  await platform.fetch(path);
+  await platform.store(path);
   publish("new");
   expect(await platform.purge({ urls: [`${SITE}${path}`] })).toMatchObject({ state: "complete" });
   return (await platform.fetch(path)).text;
