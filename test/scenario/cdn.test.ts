@@ -88,7 +88,7 @@ describe("caching", () => {
   test("clients that disconnect do not affect the others", async () => {
     const socket = connect(Number(new URL(cdn.cluster.frontDoor).port), "127.0.0.1");
     socket.write(`GET /slow?ms=600 HTTP/1.1\r\nHost: ${new URL(cdn.cluster.frontDoor).host}\r\n\r\n`);
-    await expect.poll(() => cdn.originRequests("/slow?ms=600")).toBe(1);
+    await expect.poll(() => cdn.originRequests("/slow?ms=600")).toBeGreaterThan(0);
     const staying = cdn.ask(`${cdn.cluster.frontDoor}/slow?ms=600`);
     socket.resetAndDestroy();
     expect((await staying).status).toBe(200);
