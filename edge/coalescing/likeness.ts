@@ -51,7 +51,6 @@ export function questionOf(request: CopyRequest): string | undefined {
   const isLoggedIn = visitor.unkeyed === "session" || visitor.unkeyed === "credentials";
   if (visitor.isTrusted || visitor.wants === "events" || (isLoggedIn && visitor.wants === "page")) return undefined;
   const asked = (route.clientCacheControl === "ignore" ? CONDITIONS : WITH_DIRECTIVES).map((name) => fields.get(name));
-  // mutant: crowds-of-all-visitors
   const kind = [Object.values(visitor), parameters.length > 0];
   const negotiated = variantKey(candidateNames(route), fields);
   return JSON.stringify([config.handledUnder?.version, route.name, kind, demanded, asked, negotiated]);

@@ -1,5 +1,5 @@
-// Calm runs in which only visitors' own responses show that a shared one does not fit them: the origin knows its members
-// by a cookie that no list has, or refuses the requests that no browser made.
+// Calm runs in which only the origin's responses show that a shared one does not fit a visitor: the origin reads a cookie
+// that no list has, or refuses the requests that no browser made.
 
 import type { Chance } from "./chance.ts";
 import type { LinkPlan, Plan, Step } from "./plan.ts";
@@ -29,6 +29,12 @@ function club(chance: Chance): Partial<Plan> {
   return { objects: ["club"], steps: [...first, ...crowds(chance, ["new", "expired", "expired", "member"])] };
 }
 
+/** Its bodies differ with every request, so comparisons would clear the cookie. Only `Vary` shows that it matters. */
+const byCookie = (chance: Chance): Partial<Plan> => ({
+  objects: ["by-cookie"],
+  steps: crowds(chance, ["new", "guest", "guest"]),
+});
+
 const picky = (chance: Chance): Partial<Plan> => ({
   objects: ["picky"],
   steps: [...crowds(chance, ANONYMOUS), purges(BEGINS, NEAR, chance)],
@@ -36,7 +42,7 @@ const picky = (chance: Chance): Partial<Plan> => ({
 
 /** The family `evidence`. Over a long link, requests wait for each other at the edge. */
 export function evidence(chance: Chance, links: LinkPlan): Partial<Plan> {
-  const { steps = [], ...plan } = chance.pick([club, club, club, picky])(chance);
+  const { steps = [], ...plan } = chance.pick([club, club, byCookie, picky])(chance);
   const edge = chance.pick([1, 100]);
   return {
     ...plan,

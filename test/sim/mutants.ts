@@ -77,13 +77,6 @@ export const MUTANTS: readonly Mutant[] = [
     family: "followers",
   },
   {
-    name: "crowds-of-all-visitors",
-    breaks: "a visitor who needs a response of their own takes that of another kind of visitor at the edge",
-    change: { part: "value", to: "0" },
-    caughtWithin: 800,
-    family: "followers",
-  },
-  {
     name: "no-check-after-304",
     breaks: "a purged body is confirmed by a timestamp that two versions share",
     change: { part: "value", to: "$1" },
@@ -748,8 +741,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: "vary-cookie-ignored",
     breaks: "a visitor whose cookie changes the page gets the anonymous one",
     change: { part: "condition", to: "false" },
-    caughtWithin: 300,
-    family: "crowds",
+    caughtWithin: 100,
+    family: "evidence",
   },
   {
     name: "traits-without-doubt",

@@ -211,6 +211,18 @@ describe("a follower does not take", () => {
     expect([await known?.got(), await unknown?.got()]).toEqual(["200 page", "referred"]);
   });
 
+  test("a redirect to another site, which would lack its campaign parameters", async () => {
+    const world = new EdgeWorld({ key: { query: { except: ["utm_*"] } } });
+    const away = { ...FRESH, location: "https://other.test/" };
+    await arrive(world, 1, browser);
+    await answer(world, "for the scout", away, 302);
+    const clients = [new Client(world, browser(1)), new Client(world, browser(2), `${PAGE}?utm_source=letter`)];
+    await world.settle();
+    await world.pass(100);
+    await answer(world, "for all", away, 302);
+    expect(await tally(clients)).toEqual({ "302 for all": 1, referred: 1 });
+  });
+
   test("a response from before a purge that it demands", async () => {
     const world = new EdgeWorld().joined();
     const [first] = await arrive(world, 1);
