@@ -19,10 +19,16 @@ export async function workingCopy(name: string): Promise<string> {
   return folder;
 }
 
-/** Loads a page with what it prefetches, and returns its heading. */
-export async function open(page: Page, path: string): Promise<string> {
+/** Loads a page, and returns its heading once its scripts run. */
+export async function load(page: Page, path: string): Promise<string> {
   await page.goto(path);
   await page.waitForSelector("body[data-hydrated]");
+  return page.innerText("h1");
+}
+
+/** Loads a page with what it prefetches, and returns its heading. */
+export async function open(page: Page, path: string): Promise<string> {
+  await load(page, path);
   await page.waitForLoadState("networkidle");
   return page.innerText("h1");
 }
@@ -37,4 +43,18 @@ export async function follow(page: Page, name: string): Promise<string> {
 export async function submit(page: Page, name: string, values: Readonly<Record<string, string>>): Promise<void> {
   for (const [field, value] of Object.entries(values)) await page.fill(`[name=${field}]`, value);
   await page.getByRole("button", { name }).click();
+}
+
+/** Loads a page and submits its form, which loads another page. Returns that page's heading, or its text if it has none. */
+export async function send(
+  page: Page,
+  path: string,
+  button: string,
+  values: Readonly<Record<string, string>>,
+): Promise<string> {
+  await load(page, path);
+  const loaded = page.waitForEvent("load");
+  await submit(page, button, values);
+  await loaded;
+  return page.locator("h1, pre").first().innerText();
 }
