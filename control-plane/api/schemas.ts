@@ -61,6 +61,7 @@ export const receiptSchema = z
         "accepted: durable in two hubs; applied: the shards known to each hub have acknowledged it, and edges' long leases have expired; complete: no node can serve an older response; partial: a region is unreachable (not final)",
     }),
     soft: z.boolean(),
+    keepImmutable: z.literal(true).optional().meta({ description: "Immutable files are spared" }),
     scopes: receiptScopesSchema,
     by: z.string().meta({ description: "Name of the token that requested it" }),
     reason: z.string().optional(),
@@ -85,6 +86,7 @@ export const receiptSchema = z
         entries: count.optional().meta({
           description: "Entries invalidated or marked stale, if all shards of the region counted them",
         }),
+        spared: count.optional().meta({ description: "With keepImmutable and entries: the immutable files that stay" }),
         reason: z.string().optional(),
       }),
     ),
@@ -125,9 +127,11 @@ export const dryRunSchema = z
   .strictObject({
     dryRun: z.literal(true),
     soft: z.boolean(),
+    keepImmutable: z.literal(true).optional(),
     scopes: receiptScopesSchema,
     entries: count,
     bytes: count,
+    spared: count.optional().meta({ description: "With keepImmutable: the immutable files that would stay" }),
     regions: z.array(
       z.strictObject({ region, entries: count.optional(), bytes: count.optional(), reason: z.string().optional() }),
     ),

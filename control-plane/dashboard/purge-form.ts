@@ -22,6 +22,7 @@ export interface PurgeForm {
   readonly kind: ScopeKind;
   readonly text: Readonly<Record<ListKind, string>>;
   readonly soft: boolean;
+  readonly keepImmutable: boolean;
   readonly reason: string;
   /**
    * Identifies the attempt, so that pressing the button again after a lost answer repeats the same purge.
@@ -35,6 +36,7 @@ export const EMPTY_FORM: PurgeForm = {
   kind: "urls",
   text: { urls: "", prefixes: "", tags: "", hosts: "" },
   soft: false,
+  keepImmutable: false,
   reason: "",
   submission: { kind: "editing" },
 };
@@ -43,6 +45,7 @@ export const EMPTY_FORM: PurgeForm = {
 export type FormBody = Partial<Record<ListKind, readonly string[]>> & {
   readonly everything?: true;
   readonly soft?: true;
+  readonly keepImmutable?: true;
   readonly reason?: string;
   readonly idempotencyKey?: string;
 };
@@ -59,6 +62,7 @@ export function linesOf(text: string): readonly { readonly line: number; readonl
 export function bodyOf(form: PurgeForm): FormBody | undefined {
   const common = {
     ...(form.soft && { soft: true as const }),
+    ...(form.keepImmutable && { keepImmutable: true as const }),
     ...(form.reason.trim() !== "" && { reason: form.reason.trim() }),
     ...(form.idempotencyKey !== undefined && { idempotencyKey: form.idempotencyKey }),
   };
@@ -105,6 +109,7 @@ export function fieldErrors(form: PurgeForm, problem: PageProblem): readonly Fie
       const line = index === undefined ? undefined : linesOf(form.text[kind])[Number(index)]?.line;
       return { field: kind, pointer, detail, ...(line !== undefined && { line }) };
     }
+    if (name === "keepImmutable") return { field: "form", pointer, detail: `Keep immutable files ${detail}` };
     return { field: name === "reason" || name === "everything" ? name : "form", pointer, detail };
   });
 }

@@ -100,7 +100,7 @@ export const SIGNED_OUT: PageState = {
   draining: [],
 };
 
-export type FormEdit = Partial<Pick<PurgeForm, "kind" | "soft" | "reason">> & {
+export type FormEdit = Partial<Pick<PurgeForm, "kind" | "soft" | "keepImmutable" | "reason">> & {
   readonly text?: Partial<Record<ListKind, string>>;
 };
 
@@ -286,8 +286,8 @@ const sent = (receipt: Purge) => ({ kind: "sent", receipt }) as const;
 
 /** An edit starts a new attempt and clears the previous errors. */
 function edited(form: PurgeForm, edit: FormEdit): PurgeForm {
-  const { kind = form.kind, soft = form.soft, reason = form.reason } = edit;
-  return { kind, soft, reason, text: { ...form.text, ...edit.text }, submission: { kind: "editing" } };
+  const { kind = form.kind, soft = form.soft, keepImmutable = form.keepImmutable, reason = form.reason } = edit;
+  return { kind, soft, keepImmutable, reason, text: { ...form.text, ...edit.text }, submission: { kind: "editing" } };
 }
 
 function without<Key extends "question" | "failure" | "hubsDifferSince">(state: PageState, key: Key): PageState {

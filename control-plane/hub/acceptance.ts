@@ -144,5 +144,7 @@ function unique(scopes: readonly Scope[]): readonly Scope[] {
 /** The parts of a request that a retry must repeat. The wait, its timeout and the order of scopes may differ. */
 function requestText(command: PurgeCommand | PurgeEvent, scopes: readonly Scope[]): string {
   const { severity, reason, settleSeconds, minVersion: { notEtags, lastModified } = {} } = command;
-  return JSON.stringify([scopes.map(scopeKey).sort(), severity, reason, settleSeconds, notEtags, lastModified]);
+  const parts = [scopes.map(scopeKey).sort(), severity, reason, settleSeconds, notEtags, lastModified];
+  // Other requests keep the digests that earlier releases have logged.
+  return JSON.stringify(command.keepImmutable ? [...parts, "keepImmutable"] : parts);
 }

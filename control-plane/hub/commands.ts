@@ -31,6 +31,7 @@ export interface PurgeCommand extends Requested {
   readonly v: 1;
   readonly scopes: readonly Scope[];
   readonly severity: Severity;
+  readonly keepImmutable?: true;
   readonly reason?: string;
   readonly idempotencyKey?: string;
   readonly settleSeconds?: number;
@@ -49,6 +50,8 @@ export interface RegionReceipt {
    * Entries that it invalidated or marked stale in the region's shards, if they were counted (purged-entry-counts.ts).
    */
   readonly entries?: number;
+  /** With `entries`, for a purge that spares immutable files: the number of those. */
+  readonly spared?: number;
   /** What the region is waiting for, if anything. */
   readonly reason?: string;
 }
@@ -59,6 +62,7 @@ export interface Receipt {
   readonly id: string;
   readonly state: ReceiptState;
   readonly severity: Severity;
+  readonly keepImmutable?: true;
   readonly scopes: readonly Scope[];
   readonly by: string;
   readonly reason?: string;

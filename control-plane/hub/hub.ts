@@ -261,7 +261,8 @@ export class HubCore {
     const shards = Array.from({ length: this.#ring.shards }, (_, index) => index);
     const answers = await Promise.all(shards.map((shard) => this.#ports.shards.dryRun(shard, request)));
     const entries = answers.reduce((sum, answer) => sum + answer.entries, 0);
-    return { v: 1, entries, bytes: bytes(answers.reduce((sum, answer) => sum + answer.bytes, 0)) };
+    const spared = request.keepImmutable && answers.reduce((sum, answer) => sum + (answer.spared ?? 0), 0);
+    return { v: 1, entries, bytes: bytes(answers.reduce((sum, answer) => sum + answer.bytes, 0)), spared };
   }
 
   /** This hub's state. If it has not joined, it tries to. */

@@ -37,6 +37,7 @@ const instant = z.int().min(0).transform(epochMillis);
 const duration = z.int().min(0).transform(millis);
 const v1 = z.literal(1);
 const severity = z.enum(["soft", "hard"]);
+const keepImmutable = z.literal(true).optional();
 
 const weights = z.array(z.number().min(0)).min(1).max(256);
 
@@ -112,6 +113,7 @@ const knownEvent = z.discriminatedUnion("kind", [
     ...logged,
     kind: z.literal("purge"),
     severity,
+    keepImmutable,
     scopes,
     ...requested,
     reason: z.string().optional(),
@@ -181,6 +183,7 @@ export const messages = {
     v: v1,
     scopes: scopes.min(1),
     severity,
+    keepImmutable,
     ...requested,
     reason: z.string().optional(),
     idempotencyKey: z.string().optional(),
@@ -231,7 +234,7 @@ export const messages = {
     trial: z.object({ region, seconds: z.number().transform(seconds) }).optional(),
   }),
   "rollout/end": z.object({ v: v1, ...requested, reason: z.string() }),
-  "dry-run": z.object({ v: v1, scopes }),
+  "dry-run": z.object({ v: v1, scopes, keepImmutable }),
 } satisfies {
   sync: z.ZodType<SyncRequest>;
   changed: z.ZodType<ChangedRequest>;
@@ -249,6 +252,8 @@ export const messages = {
   "rollout/end": z.ZodType<EndTrialCommand>;
   "dry-run": z.ZodType<DryRunRequest>;
 };
+
+const byShard = z.record(z.coerce.number().int().min(0), z.int().min(0));
 
 /** Other nodes' answers to a hub. */
 export const answers = {
@@ -281,6 +286,7 @@ export const answers = {
         completeSince: instant.optional(),
         appliedAt: instant.optional(),
         entries: z.int().min(0).optional(),
+        spared: z.int().min(0).optional(),
         waitingFor: z.array(z.int()).optional(),
         edgeLeasesFor: duration.optional(),
       }),
@@ -291,9 +297,15 @@ export const answers = {
     isolate: z.string(),
     vector,
     appliesIn: duration.optional(),
-    counts: z.record(z.coerce.number().int().min(0), z.int().min(0)).optional(),
+    counts: byShard.optional(),
+    spared: byShard.optional(),
   }),
-  dryRun: z.object({ v: v1, entries: z.int().min(0), bytes: z.int().min(0).transform(bytes) }),
+  dryRun: z.object({
+    v: v1,
+    entries: z.int().min(0),
+    bytes: z.int().min(0).transform(bytes),
+    spared: z.int().min(0).optional(),
+  }),
 };
 
 /** The query parameters of `GET /purges` and `GET /purges/{id}`. */

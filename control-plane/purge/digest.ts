@@ -1,6 +1,6 @@
 // The latest purges of a purge set, small enough to travel with a response. Scopes become hashes, soft purges count
-// like hard ones, and older purges like a purge of everything. So a digest may match more than was purged, never less.
-// That costs an edge only a confirmation by the shard, which has the whole set.
+// like hard ones, none spares immutable files, and older purges count like a purge of everything. So a digest may match
+// more than was purged, never less. That costs an edge only a confirmation by the shard, which has the whole set.
 
 import { hash32 } from "../../config/runtime/hash.ts";
 import type { Scope } from "./event.ts";

@@ -42,6 +42,8 @@ export interface PurgeEvent extends Logged, Requested {
   readonly kind: "purge";
   readonly severity: Severity;
   readonly scopes: readonly Scope[];
+  /** It spares immutable files. Nodes of earlier releases forward this member without reading it, and purge them too. */
+  readonly keepImmutable?: true;
   readonly reason?: string;
   readonly idempotencyKey?: string;
   /** SHA-256 of the request, which distinguishes a retry from another request with the same key. */

@@ -6,6 +6,7 @@ import type { Scope } from "./event.ts";
 import type { PurgeSet } from "./purge-set.ts";
 import { type PurgeTarget, probesOf } from "./purge-target.ts";
 import { scopeKey } from "./scope.ts";
+import { dotsFor } from "./sparing.ts";
 import { covers, formatDot, type Vector } from "./vector.ts";
 
 /**
@@ -16,8 +17,8 @@ const MATCHED_SCOPES = 1_024;
 const MATCHING_PURGES = 4;
 
 /**
- * The purges that match a response, the latest first, at most `MATCHING_PURGES`. Looks only at the scopes
- * that were purged last, `MATCHED_SCOPES` of them. `seen`: what was known when the response's fetch began.
+ * The purges that match a response and do not spare it, the latest first, at most `MATCHING_PURGES`. Looks only at the
+ * scopes that were purged last, `MATCHED_SCOPES` of them. `seen`: what was known when its fetch began.
  */
 export function matchingPurges(
   purges: Pick<PurgeSet, "records">,
@@ -26,9 +27,11 @@ export function matchingPurges(
   seen: Vector,
 ): MatchingPurge[] {
   const found: MatchingPurge[] = [];
-  for (const { scope, hard, soft } of purges.records.slice(-MATCHED_SCOPES).reverse()) {
+  for (const record of purges.records.slice(-MATCHED_SCOPES).reverse()) {
     if (found.length >= MATCHING_PURGES) break;
+    const { scope } = record;
     if (!matches(scope, target, canonicalUrls)) continue;
+    const { hard, soft } = dotsFor(target, record);
     for (const [vector, isSoft] of [[hard, false] as const, [soft, true] as const]) {
       for (const [hub, counter] of Object.entries(vector)) {
         const dot = { hub, counter };

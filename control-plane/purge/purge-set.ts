@@ -6,7 +6,7 @@
 
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { DotIndex } from "./dot-index.ts";
-import type { ControlEvent, Scope, Severity } from "./event.ts";
+import type { ControlEvent, PurgeEvent, Scope, Severity } from "./event.ts";
 import { type FoldedInto, foldedInto } from "./fold.ts";
 import { PURGE_LIMITS } from "./limits.ts";
 import { type PurgeTarget, probesOf } from "./purge-target.ts";
@@ -23,6 +23,7 @@ import {
   type Version,
 } from "./settle.ts";
 import { SettleWindows } from "./settle-windows.ts";
+import { dotsFor, dotsOfPurge, joinPurges } from "./sparing.ts";
 import { covers, coversAll, EMPTY_VECTOR, join, type Vector } from "./vector.ts";
 import type { PurgeNews, PurgeRecord } from "./wire.ts";
 
@@ -131,8 +132,8 @@ export class PurgeSet {
     if (dot.counter !== (this.#vector[dot.hub] ?? 0) + 1)
       throw new RangeError(`a gap before ${dot.hub}.${dot.counter}`);
     const known: Vector = { [dot.hub]: dot.counter };
-    for (const { scope, severity, settles } of purgesIn(event)) {
-      this.#joinRecord({ scope, soft: EMPTY_VECTOR, hard: EMPTY_VECTOR, [severity]: known, at, settles });
+    for (const purged of purgesIn(event)) {
+      this.#joinRecord({ scope: purged.scope, ...dotsOfPurge(dot, purged), at, settles: purged.settles });
     }
     this.#vector = join(this.#vector, known);
     this.#shrink();
@@ -194,11 +195,12 @@ export class PurgeSet {
   verdict(target: PurgeTarget, seen: Vector): Verdict {
     if (this.isEmpty) return "alive";
     const { url, prefix, host, tag, everything } = this.#probes;
-    let verdict = judgeScope("alive", everything.get(""), seen);
-    verdict = judgeScope(verdict, url.get(target.url), seen);
-    if (tag.size > 0) for (const probe of target.tags) verdict = judgeScope(verdict, tag.get(probe), seen);
-    if (prefix.size > 0) for (const probe of target.prefixes) verdict = judgeScope(verdict, prefix.get(probe), seen);
-    if (host.size > 0) for (const probe of target.hosts) verdict = judgeScope(verdict, host.get(probe), seen);
+    let verdict = judgeScope("alive", everything.get(""), target, seen);
+    verdict = judgeScope(verdict, url.get(target.url), target, seen);
+    if (tag.size > 0) for (const probe of target.tags) verdict = judgeScope(verdict, tag.get(probe), target, seen);
+    if (prefix.size > 0)
+      for (const probe of target.prefixes) verdict = judgeScope(verdict, prefix.get(probe), target, seen);
+    if (host.size > 0) for (const probe of target.hosts) verdict = judgeScope(verdict, host.get(probe), target, seen);
     return verdict;
   }
 
@@ -225,7 +227,7 @@ export class PurgeSet {
     ];
     let latest: EpochMillis | undefined;
     for (const found of matching) {
-      if (found === undefined || judgeScope("alive", found, since) === "alive") continue;
+      if (found === undefined || judgeScope("alive", found, target, since) === "alive") continue;
       latest = later(latest, found.at);
       for (const settle of Object.values(found.settles ?? {}).flat()) {
         if (!isNewEnough(settle.minVersion, version)) latest = later(latest, endOf(settle));
@@ -256,14 +258,14 @@ export class PurgeSet {
   #joinRecord(record: PurgeRecord, now?: EpochMillis): boolean {
     const key = scopeKey(record.scope);
     const before = this.#records.get(key);
-    const soft = join(before?.soft ?? EMPTY_VECTOR, record.soft);
-    const hard = join(before?.hard ?? EMPTY_VECTOR, record.hard);
+    const purges = joinPurges(before, record);
+    const { soft, hard, ofImmutable } = purges;
     const settles = joinSettles(before?.settles, record.settles);
-    if (before !== undefined && soft === before.soft && hard === before.hard && settles === before.settles)
-      return false;
+    const isKnown = soft === before?.soft && hard === before.hard && ofImmutable === before.ofImmutable;
+    if (isKnown && settles === before.settles) return false;
     // A purge was accepted before it arrived. That dates a record without a date, and one from a clock that is ahead.
     const at = later(before?.at, now === undefined ? record.at : epochMillis(Math.min(record.at ?? now, now)));
-    const joined: PurgeRecord = { scope: record.scope, soft, hard, at, settles };
+    const joined: PurgeRecord = { scope: record.scope, ...purges, at, settles };
     this.#records.delete(key);
     this.#records.set(key, joined);
     this.#room.note(key, before, joined);
@@ -324,9 +326,10 @@ export class PurgeSet {
   }
 }
 
-/** The more severe of `verdict` and that of one more matching scope, whose latest purges are `found`. */
-function judgeScope(verdict: Verdict, found: Probed | undefined, seen: Vector): Verdict {
-  if (found === undefined || verdict === "hard") return verdict;
+/** The more severe of `verdict` and that of one more matching scope, whose latest purges are `probed`. */
+function judgeScope(verdict: Verdict, probed: Probed | undefined, target: PurgeTarget, seen: Vector): Verdict {
+  if (probed === undefined || verdict === "hard") return verdict;
+  const found = dotsFor(target, probed);
   // mutant: soft-revives-hard, with $ && coversAll(seen, found.soft)
   if (!coversAll(seen, found.hard)) return "hard";
   return coversAll(seen, found.soft) ? verdict : "soft";
@@ -335,8 +338,7 @@ function judgeScope(verdict: Verdict, found: Probed | undefined, seen: Vector): 
 function raise(probes: Map<string, Probed>, probe: string, record: PurgeRecord): void {
   const before = probes.get(probe) ?? record;
   probes.set(probe, {
-    soft: join(before.soft, record.soft),
-    hard: join(before.hard, record.hard),
+    ...joinPurges(before, record),
     at: later(before.at, record.at),
     settles: joinSettles(before.settles, record.settles),
   });
@@ -347,9 +349,8 @@ const later = (one: EpochMillis | undefined, other: EpochMillis | undefined): Ep
 
 // The purges of a logged event. It reads only events of this version: an unreadable one may be a purge of anything.
 
-interface Purged {
+interface Purged extends Pick<PurgeEvent, "severity" | "keepImmutable"> {
   readonly scope: Scope;
-  readonly severity: Severity;
   readonly settles?: Settles | undefined;
 }
 
@@ -360,9 +361,9 @@ export function purgesIn(event: ControlEvent): readonly Purged[] {
   if (event.v !== 1) return ANYTHING;
   switch (event.kind) {
     case "purge": {
-      const { scopes, severity } = event;
+      const { scopes, severity, keepImmutable } = event;
       const settles = settlesOf(event);
-      return scopes.map((scope) => ({ scope, severity, settles }));
+      return scopes.map((scope) => ({ scope, severity, keepImmutable, settles }));
     }
     case "join":
       return event.purges === "everything" ? ANYTHING : [];

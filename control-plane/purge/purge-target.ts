@@ -21,6 +21,8 @@ export interface PurgeTarget {
   readonly prefixes: readonly string[];
   /** The host without port, then `*.` and each of its parents. */
   readonly hosts: readonly string[];
+  /** The response is known to be an immutable file, which some purges spare. */
+  readonly isImmutable?: true | undefined;
 }
 
 /**

@@ -5,7 +5,7 @@ import type { Scope } from "./event.ts";
 import { planFolds } from "./fold.ts";
 import { PURGE_LIMITS } from "./limits.ts";
 import { EVERYTHING } from "./scope.ts";
-import type { PurgeRecord } from "./wire.ts";
+import type { PurgeDots, PurgeRecord } from "./wire.ts";
 
 /**
  * Scopes in a purge set. Beyond that, older ones are folded into their hosts, and those without a host into
@@ -94,7 +94,7 @@ export class Room {
 }
 
 /** The number of dots in a record. */
-export const dotsOf = ({ soft, hard }: PurgeRecord): number => Object.keys(soft).length + Object.keys(hard).length;
+export const dotsOf = ({ soft, hard }: PurgeDots): number => Object.keys(soft).length + Object.keys(hard).length;
 
 /**
  * An estimate: two bytes a character, twice for the probes; an object's overhead; an entry for each dot; settle times.
@@ -103,4 +103,5 @@ const sizeOf = (key: string, record: PurgeRecord): number =>
   160 +
   4 * key.length +
   48 * dotsOf(record) +
+  (record.ofImmutable === undefined ? 0 : 80 + 48 * dotsOf(record.ofImmutable)) +
   (record.settles === undefined ? 0 : 2 * JSON.stringify(record.settles).length);

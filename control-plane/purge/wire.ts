@@ -12,11 +12,20 @@ import type { ControlEvent, MembershipEvent, Scope } from "./event.ts";
 import type { Settles } from "./settle.ts";
 import type { Dot, HubId, Vector } from "./vector.ts";
 
-/** The purges of one scope: for each severity, the greatest dot per hub. */
-export interface PurgeRecord {
-  readonly scope: Scope;
+/** For each severity, the greatest dot per hub. */
+export interface PurgeDots {
   readonly soft: Vector;
   readonly hard: Vector;
+}
+
+/** The purges of one scope. */
+export interface PurgeRecord extends PurgeDots {
+  readonly scope: Scope;
+  /**
+   * Those among them that do not spare immutable files; absent if none spares them. Nodes of earlier releases drop it,
+   * so they purge more.
+   */
+  readonly ofImmutable?: PurgeDots | undefined;
   /**
    * When its latest purge was accepted, or a later instant. It is compared with the age of another cache's responses,
    * and never decides whether a stored response is valid. Nodes of earlier releases omit it.
@@ -123,6 +132,8 @@ export interface ApplyResponse {
    * If `count` was set: by shard in this isolate, the number of valid entries that were invalidated or marked stale.
    */
   readonly counts?: Readonly<Record<number, number>>;
+  /** For the same shards, if a purge spares immutable files: the number of those that it matches. */
+  readonly spared?: Readonly<Record<number, number>>;
 }
 
 /** Shard -> its hub, `POST /changed`: unsafe methods have changed what edges may have copies of. */
@@ -264,6 +275,8 @@ export interface HeldState {
   readonly appliedAt?: EpochMillis;
   /** The number of entries that it invalidated or marked stale in the region's shards, if they were counted. */
   readonly entries?: number;
+  /** With `entries`, for a purge that spares immutable files: the number of those. */
+  readonly spared?: number;
   /** The shards that have not acknowledged it, if any. */
   readonly waitingFor?: readonly number[];
   /** How much longer edges may have long leases without it; absent if none has. */
@@ -274,9 +287,12 @@ export interface HeldState {
 export interface DryRunRequest {
   readonly v: 1;
   readonly scopes: readonly Scope[];
+  readonly keepImmutable?: true;
 }
 export interface DryRunResponse {
   readonly v: 1;
   readonly entries: number;
   readonly bytes: Bytes;
+  /** With `keepImmutable`: the number of entries that it would spare. */
+  readonly spared?: number;
 }

@@ -4,6 +4,7 @@
 // directive applies to the whole response, as sections 5.2.2.4 and 5.2.2.7 allow and most caches do.
 
 import { type Seconds, seconds } from "../../config/runtime/units.ts";
+import type { Fields } from "./fields.ts";
 import { membersOf } from "./list.ts";
 
 /** The directives of a `Cache-Control` or targeted field. Absent directives are false or undefined. */
@@ -55,6 +56,17 @@ export function parseCacheControl(value: string | undefined): Directives {
   for (const member of membersOf(value)) add(directives, member);
   return directives;
 }
+
+const CONTROL_FIELDS = [
+  "cache-control",
+  "cdn-cache-control",
+  "cloudflare-cdn-cache-control",
+  "meridian-cdn-cache-control",
+];
+
+/** Whether `Cache-Control` or a field for CDNs has a directive that describes the content, whichever cache reads it. */
+export const listsDirective = (fields: Fields, directive: "immutable" | "no-transform"): boolean =>
+  CONTROL_FIELDS.some((name) => membersOf(fields.get(name) ?? "").some((member) => member.toLowerCase() === directive));
 
 /** A non-negative whole number of seconds; undefined for anything else. */
 export function deltaSeconds(text: string): Seconds | undefined {

@@ -8,9 +8,9 @@ import { isEventStream } from "../../config/runtime/event-stream.ts";
 import { isFromFileServer } from "../../config/runtime/file-server.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Coding } from "./accept-encoding.ts";
+import { listsDirective } from "./cache-control.ts";
 import { isWeak, tagsIn } from "./entity-tag.ts";
 import { Fields } from "./fields.ts";
-import { membersOf } from "./list.ts";
 import { varyOf } from "./vary.ts";
 
 /** Longer bodies are not stored whole, so they would be encoded again for each client. */
@@ -88,19 +88,13 @@ export function isCompressible(contentType: string | undefined): boolean {
 export function mayEncode(response: { readonly status: number; readonly fields: Fields }): boolean {
   const { status, fields } = response;
   if (status !== 200 || fields.has("content-encoding") || fields.has("content-range")) return false;
-  if (!isCompressible(fields.get("content-type")) || forbidsTransforming(fields)) return false;
+  if (!isCompressible(fields.get("content-type")) || listsDirective(fields, "no-transform")) return false;
   if (varyOf(fields).kind === "any") return false;
   const length = fields.get("content-length");
   return (
     length === undefined || (Number(length) >= EDGE_LIMITS.compressFromBytes && Number(length) <= COMPRESS_TO_BYTES)
   );
 }
-
-/** `no-transform` (RFC 9111 section 5.2.2.6), in any of the fields that may contain it. */
-const forbidsTransforming = (fields: Fields): boolean =>
-  ["cache-control", "cdn-cache-control", "cloudflare-cdn-cache-control", "meridian-cdn-cache-control"].some((name) =>
-    membersOf(fields.get(name) ?? "").some((member) => member.toLowerCase() === "no-transform"),
-  );
 
 /** The words of `PLAIN_FIELD`, and the coding in which the response is stored. */
 interface PlainFacts {

@@ -7,7 +7,7 @@
 import { memoized } from "../../config/runtime/memoized.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { acceptedForm } from "./accept-encoding.ts";
-import type { Fields } from "./fields.ts";
+import { Fields } from "./fields.ts";
 import { isToken, membersOf } from "./list.ts";
 
 export type Vary =
@@ -47,6 +47,12 @@ export function variantKey(names: readonly string[], request: Fields): string {
     key += value === undefined ? `${name}\n` : `${name}:${normaliseSelecting(name, value)}\n`;
   }
   return key;
+}
+
+/** The request fields that select a variant, from its key. */
+export function fieldsOfVariant(variant: string): Fields {
+  const lines = variant.split("\n").filter((line) => line.includes(":"));
+  return Fields.from(lines.map((line) => [line.slice(0, line.indexOf(":")), line.slice(line.indexOf(":") + 1)]));
 }
 
 /**

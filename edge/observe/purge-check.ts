@@ -6,6 +6,7 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Scope, Severity } from "../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
+import { dotsOfPurge } from "../../control-plane/purge/sparing.ts";
 import { EMPTY_VECTOR, parseDot, type Vector } from "../../control-plane/purge/vector.ts";
 import type { Answered } from "../tier/wire.ts";
 
@@ -14,6 +15,7 @@ export interface ReportedPurge {
   readonly id: string;
   readonly state: string;
   readonly severity: Severity;
+  readonly keepImmutable?: true;
   readonly scopes: readonly Scope[];
 }
 
@@ -24,6 +26,7 @@ export interface CheckedResponse {
   /** In the spelling of purges, after the route's key rules. */
   readonly url: string;
   readonly tags: readonly string[];
+  readonly isImmutable?: true | undefined;
   readonly seen: Vector;
   readonly outcome: Answered["outcome"];
 }
@@ -46,10 +49,10 @@ export class PurgeCheck {
     this.#purges = new PurgeSet(canonicalUrls);
     this.#learnedAt = learnedAt;
     this.#left = responses;
-    const records = receipts.flatMap(({ id, state, severity, scopes }) => {
+    const records = receipts.flatMap(({ id, state, scopes, ...purge }) => {
       const dot = parseDot(id);
       if (dot === undefined || state !== "complete") return [];
-      const purged = { soft: EMPTY_VECTOR, hard: EMPTY_VECTOR, [severity]: { [dot.hub]: dot.counter } };
+      const purged = dotsOfPurge(dot, purge);
       return scopes.map((scope) => ({ scope, ...purged }));
     });
     this.#purges.merge({ v: 1, vector: EMPTY_VECTOR, records });
@@ -63,9 +66,9 @@ export class PurgeCheck {
   }
 
   /** `outdated` if the response ignores a complete purge. After a soft one it may be served, but only as stale. */
-  judge({ url, tags, seen, outcome }: CheckedResponse): "current" | "outdated" {
+  judge({ url, tags, isImmutable, seen, outcome }: CheckedResponse): "current" | "outdated" {
     this.#left -= 1;
-    const verdict = this.#purges.verdict(purgeTarget(url, tags), seen);
+    const verdict = this.#purges.verdict({ ...purgeTarget(url, tags), isImmutable }, seen);
     return verdict === "hard" || (verdict === "soft" && outcome === "hit") ? "outdated" : "current";
   }
 }

@@ -8,6 +8,7 @@ import type { Environment } from "../../config/runtime/node/environment.worker.t
 import { configOf, nodesOf } from "../../config/runtime/node/nodes.worker.ts";
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { isImmutable } from "../http/immutable.ts";
 import { tagsOf } from "../http/tags.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { cacheKey, canonicalUrls } from "../request/cache-key.ts";
@@ -32,7 +33,7 @@ const regions = new Map<RegionId, RegionCheck>();
 /** Checks a cached response if it is one of the first after the hub's answer. */
 export function checkPurges({ request, response }: RequestRecord, { region, env, waitUntil }: Background): void {
   const { requestId, arrivedAt, received, admitted } = request;
-  const { answeredAt, given } = response;
+  const { answeredAt, status, given } = response;
   if (given?.facts?.seen === undefined || admitted.kind === "refused") return;
   let check = regions.get(region);
   if (check === undefined) {
@@ -43,7 +44,11 @@ export function checkPurges({ request, response }: RequestRecord, { region, env,
   if (check.purges?.isFor(arrivedAt)) {
     const { seen, answered } = given.facts;
     const { url } = cacheKey({ url: admitted.url, fields: received.fields }, admitted.route);
-    const verdict = check.purges.judge({ url, tags: tagsOf(given.fields), seen, outcome: answered.outcome, arrivedAt });
+    const { fields } = given;
+    // A 304 stands for the response that it confirms.
+    const isFile = isImmutable({ status: status === 304 ? 200 : status, fields }) || undefined;
+    const checked = { url, tags: tagsOf(fields), isImmutable: isFile, seen, outcome: answered.outcome, arrivedAt };
+    const verdict = check.purges.judge(checked);
     edgeTally(region).count("meridian_self_checks_total", { verdict });
     if (verdict === "outdated") {
       const counts = { requests: 1, causes: { "purge-ignored": 1 }, before: 0 };

@@ -5,10 +5,8 @@
 import { LIMITS } from "../../config/limits.ts";
 import { between, type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { Verdict } from "../../control-plane/purge/purge-set.ts";
-import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import { decideReuse, type Reuse } from "../http/reuse.ts";
-import { tagsOf } from "../http/tags.ts";
 import { selectingNames, unlistedIn } from "../request/withheld.ts";
 import {
   decideSharing,
@@ -19,7 +17,7 @@ import {
   unclearedTraits,
 } from "../sharing/decision.ts";
 import { mayAnswer, mayAnswerOthers } from "../sharing/recipient.ts";
-import type { Entry } from "../store/entry.ts";
+import { type Entry, purgeTargetOf } from "../store/entry.ts";
 import type { TierRequest, UpstreamAnswer } from "../tier/tier.ts";
 import type { FillResult } from "./fill/flight.ts";
 import { answersFromPart } from "./fill/part-wanted.ts";
@@ -250,7 +248,7 @@ export class Judge {
     const isForAll = shared || reason === "fill-differs" || answer.facts?.differs === true;
     if (!isForAll && (answer.facts === undefined || answer.facts.personal === true)) return false;
     if (this.#isTooOld(shardRequest, result)) return true;
-    return this.#ports.knowledge.purges.verdict(purgeTarget(shardRequest.url, tagsOf(answer.fields)), seen) === "hard";
+    return this.#ports.knowledge.purges.verdict(purgeTargetOf(shardRequest.url, answer), seen) === "hard";
   }
 
   /** An entry that may be released, with the stamp for the requesting tier. */
@@ -261,7 +259,7 @@ export class Judge {
 
   /** The stamp of a relayed response for the requesting tier. */
   stampOfRelay({ url, request }: ShardRequest, { answer, seen }: FillResult & { kind: "relay" }): Vector {
-    return stampFor(request.context, this.#ports.knowledge.purges, purgeTarget(url, tagsOf(answer.fields)), seen);
+    return stampFor(request.context, this.#ports.knowledge.purges, purgeTargetOf(url, answer), seen);
   }
 }
 

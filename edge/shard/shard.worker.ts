@@ -23,8 +23,7 @@ import type { After } from "../../config/runtime/timers.ts";
 import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import type { Scope } from "../../control-plane/purge/event.ts";
-import type { ApplyRequest, ApplyResponse } from "../../control-plane/purge/wire.ts";
+import type { ApplyRequest, ApplyResponse, DryRunRequest } from "../../control-plane/purge/wire.ts";
 import { Connections } from "../../origin/connections.ts";
 import { ConnectionProbe } from "../../origin/connections.worker.ts";
 import type { WorkerOriginClient } from "../../origin/fetch.worker.ts";
@@ -66,7 +65,7 @@ import { underOwnRoute } from "./request/own-route.ts";
 import { ShardCore } from "./shard.ts";
 import { ShardVersions, type VersionRules } from "./shard-versions.ts";
 import { deleteShelf, ShelfShell } from "./shelf/shelf.worker.ts";
-import { countPurged, dryRun } from "./store/count-purged.ts";
+import { countPurged, countSpared, dryRun } from "./store/count-purged.ts";
 import { ShardStore } from "./store/shard-store.ts";
 import type { OtherShards } from "./upstream/moved-keys.ts";
 import { UpstreamShell } from "./upstream/upstream.worker.ts";
@@ -165,9 +164,9 @@ export class Shard extends NodeObject {
       case "/held":
         return this.#held(request);
       case "/dry-run": {
-        const { scopes } = await request.json<{ scopes: Scope[] }>();
+        const asked = await request.json<DryRunRequest>();
         const { canonicalUrls } = this.#isolate.versions;
-        return Response.json(dryRun(scopes, this.#entries.of(this.#name), this.#knowledge.purges, canonicalUrls));
+        return Response.json(dryRun(asked, this.#entries.of(this.#name), this.#knowledge.purges, canonicalUrls));
       }
       case "/inspect":
         return this.#inspect(request);
@@ -349,18 +348,22 @@ interface ApplyingShard {
 
 function applyPurges({ name, entries, knowledge, isolate }: ApplyingShard, news: ApplyRequest): ApplyResponse {
   const { version } = knowledge.purges;
-  const count = (of: string): number =>
-    countPurged(news, entries.of(of), knowledge.purges, isolate.versions.canonicalUrls);
+  const { canonicalUrls } = isolate.versions;
   // For each of the region's shards in this isolate.
-  const counted =
-    news.count === true ? [...isolate.shards].map(([shard, of]) => [shard, count(of)] as const) : undefined;
+  const byShard = (count: typeof countPurged): Record<number, number> =>
+    Object.fromEntries(
+      [...isolate.shards].map(([shard, of]) => [shard, count(news, entries.of(of), knowledge.purges, canonicalUrls)]),
+    );
+  const counted = news.count && byShard(countPurged);
+  const spares = news.count && news.records.some(({ ofImmutable }) => ofImmutable !== undefined);
+  const spared = spares ? byShard(countSpared) : undefined;
   knowledge.apply(news);
   // If another shard of this isolate applied the purge first, that one has counted for all that had entries.
   const isFirst = knowledge.purges.version !== version;
   const own = entries.heldBy(name).entries === 0 ? { [parseObjectName(name).index]: 0 } : {};
-  const counts = counted && (isFirst ? Object.fromEntries(counted) : own);
+  const counts = counted && (isFirst ? counted : own);
   const { vector, appliesIn } = knowledge;
-  return { v: 1, isolate: isolateName(), vector, appliesIn, counts };
+  return { v: 1, isolate: isolateName(), vector, appliesIn, counts, spared };
 }
 
 // What handles a shard's requests under one version of the configuration: the core, and the way to shields and origins.
@@ -406,6 +409,7 @@ function partsFor(common: CommonParts, config: Config, rules: VersionRules): Ver
     predictor,
     upstream: (request) => upstream.ask(request),
     followUp: upstream.followUp,
+    decode: upstream.coders.decode,
     now,
     after,
     others: { ring, ask },

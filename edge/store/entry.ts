@@ -1,8 +1,10 @@
 // What a store holds for a key: a response with its stamp.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import type { PurgeTarget } from "../../control-plane/purge/purge-target.ts";
+import { type PurgeTarget, purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
+import { isImmutable } from "../http/immutable.ts";
+import { tagsOf } from "../http/tags.ts";
 import type { StoredResponse } from "../http/terms.ts";
 
 import type { SegmentSet } from "../tier/wire.ts";
@@ -43,3 +45,15 @@ export interface HeldPart {
 export type Head = Entry & { readonly segments: SegmentSet };
 
 export const isHead = (entry: Entry): entry is Head => entry.segments !== undefined;
+
+/** A head's segments, as other nodes request them. Its present fields decide whether they are immutable. */
+export const segmentsOfHead = ({ segments, target }: Head): SegmentSet => ({
+  ...segments,
+  isImmutable: target.isImmutable,
+});
+
+/** What purges are compared with, for a response to `url`. */
+export function purgeTargetOf(url: string, response: Pick<StoredResponse, "status" | "fields">): PurgeTarget {
+  const target = purgeTarget(url, tagsOf(response.fields));
+  return isImmutable(response) ? { ...target, isImmutable: true } : target;
+}

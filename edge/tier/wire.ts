@@ -379,6 +379,8 @@ export interface SegmentSet {
    * segments.
    */
   readonly tags: readonly string[];
+  /** The head is an immutable file, so purges that spare it also spare its segments. */
+  readonly isImmutable?: true | undefined;
 }
 
 /** What the receiver of a head must know to join the object. */

@@ -19,6 +19,7 @@ import {
   parseUrlScope,
   scopeKey,
 } from "../../purge/scope.ts";
+import { maySpare } from "../../purge/sparing.ts";
 import { EXAMPLES } from "../examples.ts";
 import { faultsOf, invalidBody, readJson } from "../json-body.ts";
 import { type BodyError, problem, type RefusedCall, refusedFor } from "../problems.ts";
@@ -63,6 +64,10 @@ export const purgeBodySchema = z
     soft: z.boolean().default(false).meta({
       description:
         "Mark matching entries stale instead of invalidating them: where stale-while-revalidate allows it they are served while one request refreshes them; otherwise they are revalidated with the origin first",
+    }),
+    keepImmutable: z.boolean().optional().meta({
+      description:
+        "Spare files whose Cache-Control has `immutable`, so that open pages can still load them after a deployment. HTML, redirects and errors are purged anyway. Only with prefixes, hosts or everything",
     }),
     // It appears on other users' terminals, which must not interpret control sequences in it.
     reason: z.string().max(REASON_CHARACTERS).refine(isPlain, "must be one line without control characters").optional(),
@@ -168,6 +173,10 @@ function readScopes(body: z.output<typeof purgeBodySchema>, aliases: Config["ali
       }
     }
   }
+  if (body.keepImmutable && ![...scopes.values()].every(({ scope }) => maySpare(scope))) {
+    const detail = "works only with prefixes, hosts or everything: send urls and tags in a purge of their own";
+    errors.push({ pointer: "/keepImmutable", detail });
+  }
   if (errors.length > 0) return invalidBody(errors);
   if (scopes.size > LIMITS.purgeScopes) {
     const detail = `${scopes.size} scopes, counting each site and scheme that one stands for; a purge may have at most ${LIMITS.purgeScopes}, so send them in several`;
@@ -186,6 +195,7 @@ function readScopes(body: z.output<typeof purgeBodySchema>, aliases: Config["ali
   const command: PurgeRequest["command"] = {
     v: 1,
     severity: body.soft ? "soft" : "hard",
+    keepImmutable: body.keepImmutable || undefined,
     wait: body.wait,
     timeoutSeconds: body.timeoutSeconds,
     reason: body.reason,

@@ -76,16 +76,19 @@ async function purge(on: Mount, call: Call<unknown>, via: RegionId | undefined):
 
 async function dryRun({ ports, tagWarning }: Mount, request: PurgeRequest): Promise<Response> {
   const scopes = request.scopes.map(({ scope }) => scope);
-  const command: DryRunRequest = { v: 1, scopes };
+  const { keepImmutable } = request.command;
+  const command: DryRunRequest = { v: 1, scopes, keepImmutable };
   const asking = askAll<DryRunResponse>(ports, ports.hub, { path: "/dry-run", command });
   const [answers, warnings] = await Promise.all([asking, tagWarning.during(asking, scopes)]);
   const { bodies, missing } = answersIn(answers);
   return jsonResponse(dryRunSchema, {
     dryRun: true,
     soft: request.command.severity === "soft",
+    keepImmutable,
     scopes: groupScopes(scopes),
     entries: bodies.reduce((sum, { entries }) => sum + entries, 0),
     bytes: bodies.reduce((sum, { bytes }) => sum + bytes, 0),
+    spared: keepImmutable && bodies.reduce((sum, { spared = 0 }) => sum + spared, 0),
     regions: answers.map((answer) =>
       answer.kind === "answer"
         ? { region: answer.region, entries: answer.body.entries, bytes: answer.body.bytes }

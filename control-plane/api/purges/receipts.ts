@@ -49,6 +49,7 @@ export function receiptAnswer(receipt: Receipt, wait?: PurgeCommand["wait"]): Un
     id: receipt.id,
     state,
     soft: severity === "soft",
+    keepImmutable: receipt.keepImmutable,
     scopes: groupScopes(receipt.scopes),
     by: receipt.by,
     acceptedAt: instant(receipt.acceptedAt),

@@ -20,6 +20,9 @@ inputs:
     description: Prefixes to purge (everything at and below a URL), one per line
   tags:
     description: Tags to purge, one per line
+  keep-immutable:
+    description: true spares files marked immutable, which open tabs still need. Only with prefixes
+    default: "false"
   reason:
     description: Why, for the purge's receipt
     default: ${{ github.repository }}@${{ github.sha }}

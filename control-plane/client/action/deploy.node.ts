@@ -8,7 +8,8 @@ import { decodeText } from "../../../config/runtime/decode-text.web.ts";
 import { printable } from "../../../config/runtime/printable.ts";
 import { batchesOf, fieldsOf } from "../../lists/batches.ts";
 import { type Listed, type ReadList, readList, readUrls } from "../../lists/read-list.ts";
-import { MeridianClient, MeridianError, type Receipt } from "../client.web.ts";
+import { maySpare } from "../../purge/sparing.ts";
+import { MeridianClient, MeridianError, type PurgeRequest, type Receipt } from "../client.web.ts";
 
 const input = (name: string): string => (process.env[`INPUT_${name.toUpperCase()}`] ?? "").trim();
 
@@ -19,6 +20,15 @@ function listed(name: string, read: (text: string) => ReadList): readonly Listed
   const list = read(decoded.text);
   if (list.kind === "invalid") throw new Error(`${name}, ${list.detail}`);
   return list.scopes;
+}
+
+/** Whether the purge spares immutable files. Throws if the input is no boolean, or does not fit these scopes. */
+function keepsImmutable(scopes: readonly Listed[]): true | undefined {
+  const value = input("keep-immutable").toLowerCase() || "false";
+  if (value === "false") return undefined;
+  if (value !== "true") throw new Error("keep-immutable must be true or false");
+  if (scopes.every(maySpare)) return true;
+  throw new Error("keep-immutable works only with prefixes: purge urls and tags in a step of their own");
 }
 
 /** Shows an annotation. A line break would end the command, so it is escaped. */
@@ -52,7 +62,10 @@ async function deploy(): Promise<void> {
 /** The last batch's receipt. Undefined if nothing is listed: a step that lists what a commit changed may find nothing. */
 async function purgeAll(client: MeridianClient, scopes: readonly Listed[]): Promise<Receipt | undefined> {
   let receipt: Receipt | undefined;
-  for (const batch of scopes.length === 0 ? [] : batchesOf(scopes)) receipt = await purge(client, batch);
+  const keepImmutable = keepsImmutable(scopes);
+  for (const batch of scopes.length === 0 ? [] : batchesOf(scopes)) {
+    receipt = await purge(client, { ...fieldsOf(batch), keepImmutable });
+  }
   if (receipt === undefined) annotate("warning", "Nothing was purged: urls, prefixes and tags are empty");
   else {
     output("receipt", receipt.id);
@@ -61,9 +74,9 @@ async function purgeAll(client: MeridianClient, scopes: readonly Listed[]): Prom
   return receipt;
 }
 
-async function purge(client: MeridianClient, batch: readonly Listed[]): Promise<Receipt> {
+async function purge(client: MeridianClient, what: PurgeRequest): Promise<Receipt> {
   const request = {
-    ...fieldsOf(batch),
+    ...what,
     reason: input("reason") || undefined,
     // The API refuses other values, and says which there are.
     wait: (input("wait") || "complete") as "complete",

@@ -301,7 +301,7 @@ export class LeaseHolders {
       const count = counted === undefined ? {} : ({ count: true } as const);
       const { shard } = holder;
       const answer = await this.#context.shards.apply(shard, { ...news, ...this.#context.regionState(), ...count });
-      if (counted !== undefined) this.entryCounts.note(counted, answer.counts ?? {});
+      if (counted !== undefined) this.entryCounts.note(counted, answer.counts ?? {}, answer.spared);
       const answered = this.#holders.get(answer.isolate);
       if (answered !== undefined) this.#acknowledged(answered, answer);
       if (holder.isIdle) this.#acknowledged(holder, { ...answer, vector: join(news.vector, answer.vector) });

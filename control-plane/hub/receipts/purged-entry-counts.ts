@@ -13,9 +13,13 @@ import { HUB_LIMITS } from "../limits.ts";
  */
 export const COUNT_ENTRIES_MILLIS = 1_000;
 
+type ByShard = Readonly<Record<number, number>>;
+
 interface Count {
   readonly shards: Set<number>;
   entries: number;
+  /** Absent unless a shard has spared immutable files, or would have. */
+  spared?: number;
 }
 
 export class PurgedEntryCounts {
@@ -35,7 +39,7 @@ export class PurgedEntryCounts {
     if (only === undefined || more.length > 0) return;
     if (this.#lastBegunAt !== undefined && now - this.#lastBegunAt < COUNT_ENTRIES_MILLIS) return;
     this.#lastBegunAt = now;
-    setLatest(this.#counts, formatDot(only), { shards: new Set(), entries: 0 }, HUB_LIMITS.receiptsRemembered);
+    setLatest(this.#counts, formatDot(only), { shards: new Set<number>(), entries: 0 }, HUB_LIMITS.receiptsRemembered);
   }
 
   /**
@@ -50,18 +54,24 @@ export class PurgedEntryCounts {
   }
 
   /** Adds the counts of an isolate's shards, by index. A second count of the same shard is ignored. */
-  note(dot: Dot, counts: Readonly<Record<number, number>>): void {
+  note(dot: Dot, counts: ByShard, spared?: ByShard): void {
     const count = this.#counts.get(formatDot(dot));
     if (count === undefined) return;
     for (const [shard, entries] of Object.entries(counts)) {
       if (count.shards.has(Number(shard))) continue;
       count.shards.add(Number(shard));
       count.entries += entries;
+      if (spared !== undefined) count.spared = (count.spared ?? 0) + (spared[Number(shard)] ?? 0);
     }
   }
 
   of(dot: Dot): number | undefined {
     const count = this.#counts.get(formatDot(dot));
     return count?.shards.size === this.#shards() ? count.entries : undefined;
+  }
+
+  /** The number of immutable files that a purge has spared, if it spares any and its entries were counted. */
+  sparedBy(dot: Dot): number | undefined {
+    return this.of(dot) === undefined ? undefined : this.#counts.get(formatDot(dot))?.spared;
   }
 }

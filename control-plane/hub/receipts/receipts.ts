@@ -100,6 +100,7 @@ export class Receipts {
       id: formatDot(event.dot),
       state: completeAt !== undefined ? "complete" : isPartial ? "partial" : isApplied ? "applied" : "accepted",
       severity: event.severity,
+      keepImmutable: event.keepImmutable,
       scopes: event.scopes,
       by: event.by,
       reason: event.reason,
@@ -188,7 +189,7 @@ export class Receipts {
     const held = { held: true, completeIn, completeSince } as const;
     return appliedAt === undefined
       ? { ...held, waitingFor: holders.waitingFor(dot), edgeLeasesFor }
-      : { ...held, appliedAt, entries: holders.entryCounts.of(dot) };
+      : { ...held, appliedAt, entries: holders.entryCounts.of(dot), spared: holders.entryCounts.sparedBy(dot) };
   }
 
   /**
@@ -264,7 +265,7 @@ export class Receipts {
     const completeAt = this.#completions.at(dot);
     // A restarted hub may report a later time, but once the purge was complete, no node could serve anything older.
     const appliedAt = state?.appliedAt && epochMillis(Math.min(state.appliedAt, completeAt ?? state.appliedAt));
-    const applied = { appliedAt, entries: state?.entries };
+    const applied = { appliedAt, entries: state?.entries, spared: state?.spared };
     const isOver = state?.completeAt !== undefined && state.completeAt <= this.#ports.now();
     const isHeld = state?.held === true || this.#parts.peers.holds(region, dot);
     if (isOver || (isHeld && completeAt !== undefined)) {

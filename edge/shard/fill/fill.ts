@@ -16,6 +16,7 @@ import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import { staysCurrent } from "../shelf/row.ts";
 import { disagreementOf } from "./agreement.ts";
+import { fromDroppedFile, isDropped, wouldEvictFile } from "./dropped-file.ts";
 import type { FillResult } from "./flight.ts";
 import { type Fetched, type Fill, type FillPorts, keep, listing, relay, wouldReplaceByError } from "./keep.ts";
 import { lessonOfAnswer } from "./learn.ts";
@@ -37,6 +38,8 @@ export async function runFill(ports: FillPorts, fill: Fill): Promise<FillResult>
   if (confirm !== undefined) for (const [name, value] of conditionsOf(confirm.response) ?? []) fields.set(name, value);
   const result = await ports.upstream({ ...request, keyed, fields, vector, selecting, isOwn });
   if (result.kind === "failure") return { kind: "failed", failure: result };
+  const fromStore = isDropped(ports, fill, result) ? await fromDroppedFile(ports, fill, result) : undefined;
+  if (fromStore !== undefined) return fromStore;
   const { facts } = result;
   const answer: UpstreamAnswer =
     facts !== undefined && isUnvetted(fill.route, facts) ? { ...result, facts: { ...facts, personal: true } } : result;
@@ -117,6 +120,7 @@ function conclude(ports: FillPorts, fill: Fill, answer: UpstreamAnswer): FillRes
   if (wouldReplaceByError(ports, fill, answer.status)) {
     return relay(ports, fill, fetched, { reason: "status", isShareable: !fill.personal });
   }
+  if (wouldEvictFile(ports, fill, answer)) return relay(ports, fill, fetched, { reason: "status", isShareable: false });
   return keep(ports, fill, fetched, { status: answer.status, fields: answer.fields, terms: decision.terms });
 }
 

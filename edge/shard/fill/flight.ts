@@ -76,6 +76,8 @@ export interface Flight {
   readonly isWhole: boolean;
   /** Cancels its request, unless the head has arrived. */
   readonly abandon: () => void;
+  /** Its response has turned out to be an immutable file, so a purge that spares those leaves it open. */
+  isImmutable?: true | undefined;
   /** Its body, once there is one. */
   spool: Spool | undefined;
 }

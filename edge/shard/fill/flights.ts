@@ -106,7 +106,7 @@ export class Flights {
     this.#ports = ports;
     this.scouts = new ScoutBurst(ports.after);
     this.#inFlight = new InFlight(SHARD_LIMITS.flights, (flight) =>
-      mayJoin(flight, purgeTarget(flight.url, []), ports.knowledge.purges),
+      mayJoin(flight, { ...purgeTarget(flight.url, []), isImmutable: flight.isImmutable }, ports.knowledge.purges),
     );
   }
 
@@ -287,6 +287,7 @@ export class Flights {
     ofKey.members.set(flight, shardRequest);
     void head.then((result) => {
       hasHead = true;
+      if (result.kind === "kept") flight.isImmutable = result.entry.target.isImmutable;
       learn(this.#ports, shardRequest, isWhole || shardRequest.personal ? "own" : "all", result);
       if (result.kind === "kept") learned(result.vary);
       // Now that its `Vary` is known, requests in other codings may read along, also if it began as a scout.

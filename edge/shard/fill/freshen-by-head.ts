@@ -3,14 +3,12 @@
 // would freshen: the body may have changed, and the old one would be served as fresh.
 
 import { millis } from "../../../config/runtime/units.ts";
-import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
 import { decideStore } from "../../http/store.ts";
-import { tagsOf } from "../../http/tags.ts";
 import { ageAt } from "../../http/terms.ts";
 import { headSays, mergeNotModified } from "../../http/validate.ts";
 import { variantKey, varyOf } from "../../http/vary.ts";
-import type { Entry } from "../../store/entry.ts";
+import { type Entry, purgeTargetOf } from "../../store/entry.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import { isSettling } from "../purges/settling.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
@@ -55,7 +53,7 @@ export function applyHead(
       if (decision.kind === "refuse" || !isAmong(varyOf(fields), names)) {
         store.delete(place);
       } else {
-        const target = purgeTarget(shardRequest.url, tagsOf(fields));
+        const target = purgeTargetOf(shardRequest.url, { ...response, fields });
         put({ response: { ...response, fields, terms: decision.terms }, seen, target, storedAt: now() });
       }
       return;

@@ -5,7 +5,6 @@
 import type { After } from "../../../config/runtime/timers.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
-import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import { pump } from "../../body/pump.ts";
@@ -19,11 +18,12 @@ import type { Policy, StoredResponse } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { learnable } from "../../request/withheld.ts";
-import { segmentSetOf } from "../../segments/segments.ts";
-import { type Entry, isHead } from "../../store/entry.ts";
+import { SEGMENT_BYTES, segmentSetOf } from "../../segments/segments.ts";
+import { type Entry, isHead, purgeTargetOf } from "../../store/entry.ts";
 import { ORIGIN_FAILURES } from "../../tier/failures.ts";
 import type { CacheKey, OriginFollowUp, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
 import { inheritedUses } from "../../upstream/demand.ts";
+import type { SiblingPorts } from "../coding/siblings.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import { isSettling } from "../purges/settling.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
@@ -62,6 +62,8 @@ export interface FillPorts {
   readonly upstream: Upstream;
   /** Without it, the body of a cold file is fetched for its scout, and again for all. */
   readonly followUp?: OriginFollowUp;
+  /** Without it, a file that the origin has dropped answers only the clients that accept its coding. */
+  readonly decode?: SiblingPorts["decode"];
   readonly now: () => EpochMillis;
   readonly after: After;
   readonly hold: Hold;
@@ -211,14 +213,16 @@ export function listing(
   form: { readonly total?: number | undefined } & Pick<Entry, "segments" | "part" | "isShelved">,
 ) {
   const tags = tagsOf(response.fields);
-  const target: PurgeTarget = purgeTarget(fill.url, tags);
+  const target = purgeTargetOf(fill.url, response);
   const { vary, variant } = selection(ports, fill, { fields: response.fields, facts: answer.facts });
   const settling = isSettling(ports.knowledge, target, response.fields, answer);
   const isWhole = fill.unsegmented !== undefined || fill.request.context.content !== undefined;
   const mayBeCut = !settling && response.status === 200 && !fill.personal && !isWhole;
   const selecting = learnable(fill.route, vary);
   const of = { variant, tags, selecting: selecting.length === 0 ? undefined : selecting };
-  const cut = mayBeCut ? segmentSetOf(response.fields, form.total, ports.wholeUpTo, of) : undefined;
+  // An immutable file must reach the disk, which takes no larger body than a segment.
+  const wholeUpTo = target.isImmutable ? SEGMENT_BYTES : ports.wholeUpTo;
+  const cut = mayBeCut ? segmentSetOf(response.fields, form.total, wholeUpTo, of) : undefined;
   const entry: Entry = {
     kind: "entry",
     response,
@@ -238,7 +242,10 @@ export function listing(
       return;
     if (settling || fill.flight.invalidated || ports.knowledge.purges.verdict(target, entry.seen) === "hard") return;
     const { policy, request, key, url } = fill;
-    ports.store.put({ key, url, vary, variant }, { ...entry, body }, { policy, tier: request.context.tier });
+    // Only tiers add members to Cache-Status.
+    const isFromOrigin = (answer.facts?.cacheStatus.length ?? 0) === 0;
+    const fetched = { policy, tier: request.context.tier, isFromOrigin };
+    ports.store.put({ key, url, vary, variant }, { ...entry, body }, fetched);
   };
   return { entry, vary, variant, settling, withheld: fill.withheld, store };
 }

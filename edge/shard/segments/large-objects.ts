@@ -8,7 +8,7 @@ import { received } from "../../body/received.ts";
 import { type Body, discard } from "../../body/source.ts";
 import type { ByteRange } from "../../http/range.ts";
 import { segmentedAbove } from "../../segments/segments.ts";
-import type { Entry, Head } from "../../store/entry.ts";
+import { type Entry, type Head, segmentsOfHead } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { HeadFacts, SegmentAsked } from "../../tier/wire.ts";
@@ -61,7 +61,7 @@ export class LargeObjects {
     head: Head,
     { answer, covered, isUnranged }: { answer: UpstreamAnswer; covered: ByteRange; isUnranged: boolean },
   ): void {
-    const wanted = wantedOf(object, { ...head.segments, index: 0 });
+    const wanted = wantedOf(object, { ...segmentsOfHead(head), index: 0 });
     const above = answer.facts?.head;
     if (above?.arrivingUpTo !== undefined) this.#bodies.markAbove(wanted, above.arrivingUpTo);
     // The next tier has the segments, and their owners will ask it. This body has not been opened.
@@ -72,7 +72,8 @@ export class LargeObjects {
   }
 
   /** What the receiver of a head must know. `ttl`: the head's freshness left. */
-  factsOf(asked: ShardRequest, { segments }: Head, ttl: Millis): HeadFacts {
+  factsOf(asked: ShardRequest, head: Head, ttl: Millis): HeadFacts {
+    const segments = segmentsOfHead(head);
     this.unsteady.noteReleased(asked.url, segments);
     const arrivingUpTo = this.#bodies.arrivingUpTo(wantedOf(asked, { ...segments, index: 0 }));
     return { segments, arrivingUpTo, details: { ttl, ...detailsOf(asked) } };

@@ -59,7 +59,7 @@ export function wantedOf(object: ObjectRequest, segment: SegmentAsked): WantedSe
     segment,
     id: segmentKey(key, segment),
     setId: segmentKey(key, { ...segment, index: -1 }),
-    target: purgeTarget(url, segment.tags),
+    target: { ...purgeTarget(url, segment.tags), isImmutable: segment.isImmutable },
   };
 }
 

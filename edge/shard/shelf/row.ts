@@ -6,13 +6,14 @@
 
 import { hash32, shortHash } from "../../../config/runtime/hash.ts";
 import type { Bytes, EpochMillis } from "../../../config/runtime/units.ts";
-import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import { Fields } from "../../http/fields.ts";
+import { isImmutable } from "../../http/immutable.ts";
 import { tagsOf } from "../../http/tags.ts";
 import type { Policy, StoredResponse, Terms } from "../../http/terms.ts";
 import type { ItemPlace } from "../../store/entries.ts";
-import type { Entry } from "../../store/entry.ts";
+import { type Entry, purgeTargetOf } from "../../store/entry.ts";
 import type { CacheKey } from "../../tier/tier.ts";
 import type { SegmentSet } from "../../tier/wire.ts";
 
@@ -129,13 +130,13 @@ export function headOf(json: string, key: string): RowHead | undefined {
 
 /**
  * Whether the row of a response may stay after the origin has confirmed the response with new fields: it says the same
- * about tags, variants and lifetimes. Its older age does no harm.
+ * about tags, variants, lifetimes and immutability. Its older age does no harm.
  */
 export const staysCurrent = (before: StoredResponse, after: StoredResponse): boolean =>
   rulesOf(before) === rulesOf(after);
 
-const rulesOf = ({ fields, terms }: StoredResponse): string =>
-  JSON.stringify([{ ...terms, bornAt: 0 }, fields.get("vary"), tagsOf(fields)]);
+const rulesOf = ({ status, fields, terms }: StoredResponse): string =>
+  JSON.stringify([{ ...terms, bornAt: 0 }, fields.get("vary"), tagsOf(fields), isImmutable({ status, fields })]);
 
 /** Whether a row's entry was stored under the route's present policy, and none of its origins has moved since. */
 export const isUsable = (head: RowHead, policy: Policy): boolean =>
@@ -165,7 +166,7 @@ export function entryOf(
     segments,
     objectBytes,
     seen,
-    target: target ?? purgeTarget(url, tagsOf(fields)),
+    target: target ?? purgeTargetOf(url, { status, fields }),
     storedAt,
     checkedVersion: -1,
     uses: 1,

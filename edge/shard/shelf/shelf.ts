@@ -80,6 +80,14 @@ export interface Sought extends Pick<CacheKey, "key" | "url"> {
   readonly by?: string | undefined;
 }
 
+/** The request for which an entry was fetched. */
+export interface FetchedFor {
+  readonly policy: Policy;
+  readonly tier: RequestContext["tier"];
+  /** No tier above has the entry. */
+  readonly isFromOrigin?: boolean;
+}
+
 /** An entry that waits to be written. */
 interface Offer {
   readonly place: RowPlace;
@@ -206,15 +214,13 @@ export class Shelf {
   /**
    * An entry was stored in memory. It replaces an older one here, and is written if memory has lacked its key before,
    * or if it belongs to a large object. A shield writes some others as well, so all of a quiet site survives a restart.
+   * An immutable file from the origin is always written, because the next deployment may delete it there.
    */
-  stored(
-    place: RowPlace,
-    entry: Entry,
-    { policy, tier }: { readonly policy: Policy; readonly tier: RequestContext["tier"] },
-  ): void {
+  stored(place: RowPlace, entry: Entry, { policy, tier, isFromOrigin }: FetchedFor): void {
     if (!entry.isShelved) this.outdate(place);
     const wasLacked = this.#ports.frequencies.of(keyHash(place)) > 1;
-    if (wasLacked || isLarge(entry) || (tier === "shield" && this.#mayWriteFirst())) this.#offer(place, entry, policy);
+    const isNeeded = wasLacked || isLarge(entry) || (isFromOrigin && entry.target.isImmutable);
+    if (isNeeded || (tier === "shield" && this.#mayWriteFirst())) this.#offer(place, entry, policy);
   }
 
   #mayWriteFirst(): boolean {

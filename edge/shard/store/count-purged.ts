@@ -1,11 +1,10 @@
-// How many of a shard's entries new purges invalidate or make stale, for receipts and dry runs. It looks at every
-// entry.
+// How many of a shard's entries new purges invalidate, make stale or spare, for receipts and dry runs. It looks at every
+// entry in memory.
 
 import { type Bytes, bytes, epochMillis } from "../../../config/runtime/units.ts";
-import type { Scope } from "../../../control-plane/purge/event.ts";
 import { PurgeSet, type Verdict } from "../../../control-plane/purge/purge-set.ts";
 import { EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts";
-import type { DryRunResponse, PurgeNews } from "../../../control-plane/purge/wire.ts";
+import type { DryRunRequest, DryRunResponse, PurgeNews } from "../../../control-plane/purge/wire.ts";
 import type { Entry } from "../../store/entry.ts";
 
 const SEVERITY: Readonly<Record<Verdict, number>> = { alive: 0, soft: 1, hard: 2 };
@@ -26,13 +25,31 @@ export function countPurged(
   return count;
 }
 
+/** Counts the immutable files that the records of `news` match but spare, and that no `known` purge has invalidated. */
+export function countSpared(
+  news: Pick<PurgeNews, "records">,
+  entries: Iterable<Entry>,
+  known: PurgeSet,
+  canonicalUrls: (url: string) => readonly string[],
+): number {
+  const added = new PurgeSet(canonicalUrls);
+  added.merge({ v: 1, vector: {}, records: news.records });
+  let count = 0;
+  for (const { target, seen } of entries) {
+    if (!target.isImmutable || known.verdict(target, seen) === "hard") continue;
+    const unspared = added.verdict({ ...target, isImmutable: undefined }, seen);
+    if (SEVERITY[unspared] > SEVERITY[added.verdict(target, seen)]) count += 1;
+  }
+  return count;
+}
+
 // What a purge would match, without purging. The entries are matched against a purge set that contains this purge
 // alone. An entry that an earlier purge invalidated stays in the store until it is looked up or evicted, and is not
 // counted.
 
-/** Counts the entries that `scopes` match and that no `known` purge has invalidated, and the bytes of their bodies. */
+/** Counts the entries that a purge matches and that no `known` purge has invalidated, and the bytes of their bodies. */
 export function dryRun(
-  scopes: readonly Scope[],
+  { scopes, keepImmutable }: Omit<DryRunRequest, "v">,
   entries: Iterable<Entry>,
   known: PurgeSet,
   canonicalUrls: (url: string) => readonly string[],
@@ -46,16 +63,19 @@ export function dryRun(
     kind: "purge",
     severity: "hard",
     scopes,
+    keepImmutable,
     by: "dry-run",
     requestDigest: "",
   });
   let count = 0;
   let held = 0;
-  for (const entry of entries) {
+  const all = [...entries];
+  for (const entry of all) {
     if (purges.verdict(entry.target, EMPTY_VECTOR) === "alive") continue;
     if (known.verdict(entry.target, entry.seen) === "hard") continue;
     count += 1;
     held += entry.body?.byteLength ?? 0;
   }
-  return { v: 1, entries: count, bytes: bytes(held) satisfies Bytes };
+  const spared = keepImmutable && countSpared(purges, all, known, canonicalUrls);
+  return { v: 1, entries: count, bytes: bytes(held) satisfies Bytes, spared };
 }

@@ -6,14 +6,13 @@
 import type { StoredVariant } from "../../../config/runtime/explanation.ts";
 import type { Verdict } from "../../../control-plane/purge/purge-set.ts";
 import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
-import type { Policy } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
 import type { EntryStore } from "../../store/entries.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { Change, RequestContext } from "../../tier/wire.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
 import type { RowPlace } from "../shelf/row.ts";
-import type { Shelf, Sought } from "../shelf/shelf.ts";
+import type { FetchedFor, Shelf, Sought } from "../shelf/shelf.ts";
 
 /** One use in so many is noted, so that what memory answers is not evicted from the disk. */
 export const SHELF_USE_NOTED = 16;
@@ -174,11 +173,7 @@ export class ShardStore {
   }
 
   /** Stores what was fetched. `Shelf.stored` decides whether it is written to disk before its next use. */
-  put(
-    place: RowPlace,
-    entry: Entry,
-    fetched: { readonly policy: Policy; readonly tier: RequestContext["tier"] },
-  ): void {
+  put(place: RowPlace, entry: Entry, fetched: FetchedFor): void {
     this.#shelf?.stored(place, entry, fetched);
     this.#putInMemory(place, entry);
   }

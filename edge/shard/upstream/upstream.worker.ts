@@ -67,6 +67,7 @@ interface ShardParts {
  * requests.
  */
 export class UpstreamShell {
+  readonly coders: ReturnType<typeof codersWith>;
   readonly #env: Environment;
   readonly #region: RegionId;
   readonly #parts: ShardParts;
@@ -79,10 +80,11 @@ export class UpstreamShell {
     this.#region = region;
     this.#parts = parts;
     const origin = (request: UpstreamRequest, route: Route) => this.#askOrigin(request, route);
+    this.coders = codersWith(parts, sharesOf(config.memoryMiB).encoders);
     this.#negotiation = new Negotiation({
       store,
       hold,
-      ...codersWith(parts, sharesOf(config.memoryMiB).encoders),
+      ...this.coders,
       config,
       knowledge,
       origin,

@@ -102,6 +102,18 @@ test("a list is read as people write it, and one with a bad line purges nothing"
   expect(api.asked).toMatchObject([{ body: { urls: ["https://h/a", "https://h/b"], tags: ["blog", "home"] } }]);
 });
 
+test("keep-immutable goes with prefixes, and anything else purges nothing", async () => {
+  const done = () => ({ status: 200, body: RECEIPT });
+  const sparing = { prefixes: "https://h/", "keep-immutable": "true" };
+  for (const wrong of [{ tags: "blog" }, { "keep-immutable": "yes" }] as Record<string, string>[]) {
+    const run = await deploy(done, { ...sparing, ...wrong });
+    expect(run).toMatchObject({ exit: 1, said: expect.stringContaining("::error::keep-immutable ") });
+    api.stop();
+  }
+  await deploy(done, sparing);
+  expect(api.asked).toMatchObject([{ body: { prefixes: ["https://h/"], keepImmutable: true } }]);
+});
+
 test("a purge's warning becomes an annotation, and does not fail the step", async () => {
   const warnings = [{ code: "no-tags-seen", detail: "No response has had a tag." }];
   const run = await deploy(() => ({ status: 200, body: { ...RECEIPT, warnings } }), { tags: "blog" });

@@ -55,6 +55,13 @@ describe("the body", () => {
     expect(bodyOf(form({ kind: "everything", text: { ...text, tags: "x" } }))).toEqual({ everything: true });
   });
 
+  it("asks to spare immutable files if that is chosen", () => {
+    expect(bodyOf(form({ kind: "everything", keepImmutable: true }))).toEqual({
+      everything: true,
+      keepImmutable: true,
+    });
+  });
+
   it("says soft, reason and key only if there are any", () => {
     const filled = { kind: "tags", text: { ...text, tags: "x" } } as const;
     expect(bodyOf(form({ ...filled, soft: true, reason: " new ", idempotencyKey: "k" }))).toEqual({

@@ -164,6 +164,15 @@ describe("an idempotency key", () => {
     expect(refusalOf(await purge("https://a.example/%5B2%5D")).code).toBe("idempotency-conflict");
   });
 
+  test("of a purge that spares immutable files does not stand for one that removes them", async () => {
+    const network = await met(THREE);
+    const command = { scopes: [{ kind: "everything" }], idempotencyKey: "k" } as const;
+    const first = receiptOf(await network.purge("weur", { ...command, keepImmutable: true }));
+    const again = receiptOf(await network.purge("apac", { ...command, keepImmutable: true }));
+    expect(again).toMatchObject({ id: first.id, keepImmutable: true });
+    expect(refusalOf(await network.purge("apac", command)).code).toBe("idempotency-conflict");
+  });
+
   test("is a conflict if used for another purge, and the refusal names the first", async () => {
     const network = await met(THREE);
     const first = receiptOf(await network.purge("weur", { scopes, idempotencyKey: "k" }));

@@ -37,7 +37,8 @@ export function purgeFormPanel({ form }: PageState, controls: PageControls): JSX
         {kindChoice(form, controls)}
         {scopeField(form, errors, controls)}
         {reasonField(form, errors, controls)}
-        {softChoice(form, controls)}
+        {choice(form, "soft", controls)}
+        {choice(form, "keepImmutable", controls)}
         {buttons(form, ready, controls)}
         <div class="result" role="status">
           {result(form, errors)}
@@ -84,8 +85,9 @@ function result({ submission }: PurgeForm, errors: readonly FieldError[]): JSX.E
       return <p class="error">{errors.length > 0 ? "Nothing was purged." : explain(problem)}</p>;
     }
     case "tried": {
-      const { entries, bytes, missing } = submission.found;
-      const found = `Would purge ${formatPlural(entries, "entry", "entries")}, ${formatBytes(bytes)}.`;
+      const { entries, bytes, spared, missing } = submission.found;
+      const kept = spared === undefined ? "" : `, and spare ${formatPlural(spared, "immutable file")}`;
+      const found = `Would purge ${formatPlural(entries, "entry", "entries")}, ${formatBytes(bytes)}${kept}.`;
       const unasked = missing.length > 0 ? ` ${missing.join(", ")} did not answer.` : "";
       return <p>{`${found} Nothing was purged.${unasked}`}</p>;
     }
@@ -97,7 +99,10 @@ function result({ submission }: PurgeForm, errors: readonly FieldError[]): JSX.E
             {submission.receipt.soft ? "Soft purge " : "Purge "}
             {progressOf(submission.receipt)}
           </p>
-          {submission.receipt.regions.every(({ entries }) => entries === 0) && <p>Nothing in memory matched it.</p>}
+          {submission.receipt.keepImmutable && <p>Immutable files were spared.</p>}
+          {submission.receipt.regions.every(({ entries, spared }) => entries === 0 && !spared) && (
+            <p>Nothing in memory matched it.</p>
+          )}
           <p class="muted id">{submission.receipt.id}</p>
         </div>
       );
@@ -207,18 +212,24 @@ function reasonField(form: PurgeForm, errors: readonly FieldError[], controls: P
   );
 }
 
-/** The choice of a soft purge. */
-function softChoice(form: PurgeForm, controls: PageControls): JSX.Element {
+const CHOICES = {
+  soft: { name: "Soft", hint: "mark as stale and revalidate" },
+  keepImmutable: { name: "Keep immutable files", hint: "for open tabs; not with URLs or tags" },
+} as const;
+
+/** A checkbox for an option of the purge. */
+function choice(form: PurgeForm, option: keyof typeof CHOICES, controls: PageControls): JSX.Element {
+  const { name, hint } = CHOICES[option];
   return (
     <label class="check">
       <input
         type="checkbox"
-        checked={form.soft}
-        onChange={(event: Event) => edit(controls, { soft: (event.currentTarget as HTMLInputElement).checked })}
+        checked={form[option]}
+        onChange={(event: Event) => edit(controls, { [option]: (event.currentTarget as HTMLInputElement).checked })}
       />
       <span>
-        {"Soft "}
-        <span class="muted">mark as stale and revalidate</span>
+        {`${name} `}
+        <span class="muted">{hint}</span>
       </span>
     </label>
   );

@@ -49,6 +49,7 @@ function row(purge: Purge, now: EpochMillis): JSX.Element {
         </span>
         {others.length > 0 && <span class="muted">{`+${others.length}`}</span>}
         {purge.soft && <span class="badge">soft</span>}
+        {purge.keepImmutable && <span class="badge">keeps immutable</span>}
       </p>
       <p class="when muted">{formatAgo(instantOf(purge.acceptedAt), now)}</p>
       <p class="why muted">

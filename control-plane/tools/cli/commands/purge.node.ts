@@ -7,6 +7,7 @@ import { LIMITS } from "../../../../config/limits.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import { batchesOf, fieldsOf, type ScopeFields } from "../../../lists/batches.ts";
 import { type Listed, readList } from "../../../lists/read-list.ts";
+import { maySpare } from "../../../purge/sparing.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { maybeSent } from "../failure.ts";
@@ -17,13 +18,14 @@ import { describeScopes, gatherScopes, type ScopeOptions } from "../purge/purge-
 import { type ApiDryRun, type PurgeCall, type Sent, sendDryRun, sendPurge } from "../purge/send-purge.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount } from "../text/measures.ts";
-import { type ApiReceipt, dryRunText, receiptText, stateText } from "../text/receipt-text.node.ts";
+import { type ApiReceipt, dryRunText, EXCEPT_IMMUTABLE, receiptText, stateText } from "../text/receipt-text.node.ts";
 import { wholeNumber } from "../whole-number.node.ts";
 import { registerReceipts } from "./purge-receipts.node.ts";
 
 interface PurgeOptions extends CommonOptions, ScopeOptions {
   readonly file?: readonly string[];
   readonly soft?: boolean;
+  readonly keepImmutable?: boolean;
   readonly reason?: string;
   readonly wait: "accepted" | "applied" | "complete";
   readonly timeout?: number;
@@ -59,6 +61,10 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       "--soft",
       "mark responses stale instead of invalidating them: they are refreshed in the background or revalidated first",
     )
+    .option(
+      "--keep-immutable",
+      "with --prefix, --host or --everything: spare files marked immutable, which open tabs still need after a deployment",
+    )
     .option("--reason <text>", "why, for the log")
     .addOption(
       new Option("--wait <state>", "the state to wait for")
@@ -88,6 +94,7 @@ Examples:
   npx meridian purge https://shop.example/a https://shop.example/b
   npx meridian purge --tag release-7 --reason "new release" --wait complete
   npx meridian purge --prefix https://shop.example/blog --soft
+  npx meridian purge --host shop.example --keep-immutable
   npx meridian purge --tag product-7 --settle 30 --not-etag v41
   git diff --name-only --no-renames HEAD~1 | sed 's|^|https://shop.example/|' | npx meridian purge --file -
 
@@ -120,10 +127,17 @@ async function ask(urls: readonly string[], command: Command, terminal: Terminal
     const gathered = gatherScopes(given, listed, (url) => siteUrl(url, client.api, terminal.folder));
     if (gathered.kind === "invalid") return command.error(`error: ${gathered.detail}`);
     const { scopes } = gathered;
+    // The API would refuse only the batch that has such a scope.
+    const named = options.keepImmutable ? scopes.find((scope) => !maySpare(scope)) : undefined;
+    if (named !== undefined) {
+      const advice = `purge ${named.value} in a command of its own`;
+      return command.error(`error: --keep-immutable works only with prefixes, hosts or --everything: ${advice}`);
+    }
     noteReadings(scopes, terminal);
     const body = {
       everything: options.everything === true,
       soft: options.soft === true,
+      keepImmutable: options.keepImmutable,
       // A reason is one line; a message of several lines, as from a commit, is joined.
       reason: options.reason?.trim().replaceAll(/\s+/g, " "),
       ...settleFields(options),
@@ -235,8 +249,9 @@ function summaryOf(receipts: readonly ApiReceipt[]): BatchSummary {
 
 function summaryText({ state, soft, missing, receipts }: BatchSummary, terminal: Terminal): string {
   const what = `${soft ? "soft" : "hard"} purge of ${describeScopes(scopesOf(receipts))}`;
+  const except = receipts.every(({ keepImmutable }) => keepImmutable) ? EXCEPT_IMMUTABLE : "";
   const lines = [
-    `${stateText(state, terminal)}  ${what}, in ${receipts.length} batches`,
+    `${stateText(state, terminal)}  ${what}${except}, in ${receipts.length} batches`,
     `receipts ${receipts[0]?.id} to ${receipts.at(-1)?.id}; --json prints all`,
   ];
   if (missing.length > 0) lines.push("", terminal.colours.yellow(`Not known to have all yet: ${missing.join(", ")}.`));
@@ -262,7 +277,8 @@ function dryRunOf(all: readonly ApiDryRun[]): ApiDryRun {
   });
   const totals = { entries: sum(all.map(({ entries }) => entries)), bytes: sum(all.map(({ bytes }) => bytes)) };
   const scopes = { ...scopesOf(all), everything: first.scopes.everything };
-  return { ...first, ...totals, scopes, regions, missing, warnings: warningsOf(all) };
+  const spared = first.keepImmutable && sum(all.map((one) => one.spared));
+  return { ...first, ...totals, spared, scopes, regions, missing, warnings: warningsOf(all) };
 }
 
 /** Each warning once; undefined if there is none. */

@@ -19,21 +19,29 @@ export type ApiReceipt = z.output<typeof receiptSchema>;
  */
 const elapsed = (from: string, to: string): Millis => millis(Math.max(0, Date.parse(to) - Date.parse(from)));
 
+/** Follows the scopes of a purge that spares. */
+export const EXCEPT_IMMUTABLE = ", except immutable files";
+
+const whatOf = ({ scopes, keepImmutable }: Pick<ApiReceipt, "scopes" | "keepImmutable">): string =>
+  describeScopes(scopes) + (keepImmutable ? EXCEPT_IMMUTABLE : "");
+
 /** The receipt in full. */
 export function receiptText(receipt: ApiReceipt, terminal: Terminal): string {
   const { colours } = terminal;
+  const { keepImmutable } = receipt;
   const lines = [
-    `${colours.bold(receipt.id)}  ${stateText(receipt.state, terminal)}  ${receipt.soft ? "soft" : "hard"} purge of ${describeScopes(receipt.scopes)}`,
+    `${colours.bold(receipt.id)}  ${stateText(receipt.state, terminal)}  ${receipt.soft ? "soft" : "hard"} purge of ${whatOf(receipt)}`,
     `accepted ${receipt.acceptedAt} by the hub of ${receipt.hub}, requested by ${receipt.by}${receipt.reason === undefined ? "" : ` (${receipt.reason})`}`,
     ...settleText(receipt),
     "",
     drawTable(
-      ["REGION", "STATE", right("APPLIED AFTER"), right("ENTRIES"), ""],
+      ["REGION", "STATE", right("APPLIED AFTER"), right("ENTRIES"), ...(keepImmutable ? [right("SPARED")] : []), ""],
       receipt.regions.map((region) => [
         region.region,
         stateText(region.state, terminal),
         region.appliedAt === undefined ? "" : formatDuration(elapsed(receipt.acceptedAt, region.appliedAt)),
         region.entries === undefined ? "" : formatCount(region.entries),
+        ...(keepImmutable ? [region.spared === undefined ? "" : formatCount(region.spared)] : []),
         region.reason ?? "",
       ]),
       terminal,
@@ -41,7 +49,7 @@ export function receiptText(receipt: ApiReceipt, terminal: Terminal): string {
   ];
   // A mistyped URL is a valid purge, too.
   const isWidened = receipt.warnings?.some(({ code }) => code === "widened");
-  if (!isWidened && receipt.regions.every(({ entries }) => entries === 0)) {
+  if (!isWidened && receipt.regions.every(({ entries, spared }) => entries === 0 && !spared)) {
     const url = receipt.scopes.urls[0] ?? "URL";
     lines.push(
       "",
@@ -79,7 +87,7 @@ export function receiptListText(page: z.output<typeof receiptPageSchema>, now: n
       formatAge(millis(now - Date.parse(receipt.acceptedAt))),
       receipt.appliedAt === undefined ? "-" : formatDuration(elapsed(receipt.acceptedAt, receipt.appliedAt)),
       receipt.by,
-      shorten(describeScopes(receipt.scopes), 60),
+      shorten(describeScopes(receipt.scopes), 60) + (receipt.keepImmutable ? EXCEPT_IMMUTABLE : ""),
     ]),
     terminal,
   );
@@ -91,6 +99,9 @@ export function dryRunText(dryRun: z.output<typeof dryRunSchema>, terminal: Term
   const size = formatBytes(bytes(dryRun.bytes));
   const lines = [
     `Nothing was purged. A ${dryRun.soft ? "soft" : "hard"} purge of ${describeScopes(dryRun.scopes)} would invalidate ${formatCount(dryRun.entries)} ${dryRun.entries === 1 ? "entry" : "entries"} (${size}).`,
+    ...(dryRun.spared === undefined
+      ? []
+      : [`It would spare ${formatCount(dryRun.spared)} immutable ${dryRun.spared === 1 ? "file" : "files"}.`]),
     "",
     drawTable(
       ["REGION", right("ENTRIES"), right("SIZE"), ""],

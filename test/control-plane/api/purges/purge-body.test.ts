@@ -33,6 +33,16 @@ test("a purge may mix scopes, and fields that are left out have their defaults",
   expect(request.command).toEqual({ v: 1, severity: "hard", wait: "accepted", timeoutSeconds: 30 });
 });
 
+test("immutable files can be spared in prefixes, hosts and everything, but not among URLs or tags", () => {
+  for (const scopes of [{ prefixes: ["//h/a"], hosts: ["h"] }, { everything: true }]) {
+    expect(purgeOf({ ...scopes, keepImmutable: true }).command.keepImmutable).toBe(true);
+  }
+  for (const scopes of [{ urls: ["//h/a"], hosts: ["h"] }, { tags: ["t"] }]) {
+    expect(pointersOf({ ...scopes, keepImmutable: true }).pointers).toEqual(["/keepImmutable"]);
+    expect(purgeOf({ ...scopes, keepImmutable: false }).command.keepImmutable).toBeUndefined();
+  }
+});
+
 test("all fields are passed on", () => {
   const said = { reason: "new price", idempotencyKey: "k1", wait: "complete", timeoutSeconds: 60 };
   expect(purgeOf({ everything: true, soft: true, dryRun: true, ...said })).toEqual({

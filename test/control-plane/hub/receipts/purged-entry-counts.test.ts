@@ -47,6 +47,15 @@ describe("a shard", () => {
 });
 
 describe("a hub", () => {
+  test("reports the spared files with the entries, and counts each shard once", () => {
+    const counts = new PurgedEntryCounts(() => 2);
+    counts.begin([dot(1)], at(0));
+    counts.note(dot(1), { 0: 2 }, { 0: 4 });
+    expect(counts.sparedBy(dot(1))).toBeUndefined();
+    counts.note(dot(1), { 1: 0 }, { 0: 4, 1: 1 });
+    expect(counts.sparedBy(dot(1))).toBe(5);
+  });
+
   test("reports the entries of a purge once every shard has counted", () => {
     const counts = new PurgedEntryCounts(() => 3);
     counts.begin([dot(1)], at(0));

@@ -114,6 +114,17 @@ describe("what is sent", () => {
     });
   });
 
+  it("asks to spare immutable files only with the option, and shows how many were spared", async () => {
+    const regions = [{ region: "weur", state: "complete", entries: 0, spared: 12 }];
+    const run = await purge(() => receipt({ keepImmutable: true, regions }), ["--host", "h", "--keep-immutable"]);
+    expect(api.asked[0]?.body).toMatchObject({ hosts: ["h"], keepImmutable: true });
+    expect(run.out).toMatch(/except immutable files\n.*SPARED.* 12/s);
+    expect(run.out).not.toContain("Nothing in memory matched");
+    api.stop();
+    await purge(() => receipt(), ["--host", "h"]);
+    expect(api.asked.at(-1)?.body).not.toHaveProperty("keepImmutable");
+  });
+
   it("reads scopes from standard input with --file -", async () => {
     await purge(() => receipt(), ["--file", "-"], {
       input: "# a comment\n\nhttps://h/a\r\ntag: t1\nprefix:https://h/p\nhost:h\n",
@@ -210,6 +221,8 @@ describe("exit codes", () => {
     ["an unknown region", ["--tag", "t", "--via", "moon"]],
     ["a time beyond the limit", ["--tag", "t", "--timeout", "61"]],
     ["a settle time beyond the limit", ["--tag", "t", "--settle", "601"]],
+    ["sparing with a URL", ["https://h/a", "--host", "h", "--keep-immutable"]],
+    ["sparing with a tag", ["--tag", "t", "--keep-immutable"]],
     ["a stray word", ["--soft", "show-me"]],
     ["a file that is not there", ["--file", "/nonexistent-file-of-a-test"]],
     ["an API address that is none", ["--tag", "t", "--api", "ftp://h"]],

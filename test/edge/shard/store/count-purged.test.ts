@@ -15,7 +15,8 @@ async function holdingTwo() {
     (await world.only()).answer(200, { "cache-control": "max-age=60" }, "text");
     await response;
   }
-  const count = () => dryRun([PAGE], world.entries.of("shard:weur:0"), world.knowledge.purges, (url) => [url]);
+  const count = () =>
+    dryRun({ scopes: [PAGE] }, world.entries.of("shard:weur:0"), world.knowledge.purges, (url) => [url]);
   return { world, count };
 }
 

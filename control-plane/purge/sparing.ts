@@ -1,0 +1,43 @@
+// Purges that spare immutable files. A scope's record lists all its purges, and separately those that also apply to
+// immutable files. Both lists are joined by their maxima, so a purge that spares never hides one that does not, in any
+// order. A record without the second list spares nothing: losing it, as at a node of an earlier release, purges more.
+
+import type { PurgeEvent, Scope } from "./event.ts";
+import type { PurgeTarget } from "./purge-target.ts";
+import { coversAll, type Dot, EMPTY_VECTOR, join } from "./vector.ts";
+import type { PurgeDots, PurgeRecord } from "./wire.ts";
+
+type Purges = Pick<PurgeRecord, "soft" | "hard" | "ofImmutable">;
+
+const NO_DOTS: PurgeDots = { soft: EMPTY_VECTOR, hard: EMPTY_VECTOR };
+
+/** Whether a purge of this kind of scope may spare. Whoever names a URL or a tag wants those responses removed. */
+export const maySpare = ({ kind }: Pick<Scope, "kind">): boolean => kind !== "url" && kind !== "tag";
+
+/** One purge, as the dots of a record. */
+export function dotsOfPurge(
+  { hub, counter }: Dot,
+  { severity, keepImmutable }: Pick<PurgeEvent, "severity" | "keepImmutable">,
+): Purges {
+  return { ...NO_DOTS, [severity]: { [hub]: counter }, ofImmutable: keepImmutable === true ? NO_DOTS : undefined };
+}
+
+/** The purges of a scope that apply to a response which the scope matches. */
+export function dotsFor(target: Pick<PurgeTarget, "isImmutable">, purges: Purges): PurgeDots {
+  return target.isImmutable ? (purges.ofImmutable ?? purges) : purges;
+}
+
+/** Joins the purges of two records. A member that gains nothing is the same object as in `known`. */
+export function joinPurges(known: Purges | undefined, added: Purges): Purges {
+  const before: Purges = known ?? NO_DOTS;
+  const all = joinDots(before, added);
+  const { soft, hard } = all;
+  if (before.ofImmutable === undefined && added.ofImmutable === undefined) return { soft, hard };
+  const own = joinDots(before.ofImmutable ?? { soft: before.soft, hard: before.hard }, added.ofImmutable ?? added);
+  return coversAll(own.soft, soft) && coversAll(own.hard, hard) ? { soft, hard } : { soft, hard, ofImmutable: own };
+}
+
+function joinDots(known: PurgeDots, added: PurgeDots): PurgeDots {
+  const [soft, hard] = [join(known.soft, added.soft), join(known.hard, added.hard)];
+  return soft === known.soft && hard === known.hard ? known : { soft, hard };
+}

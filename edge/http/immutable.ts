@@ -1,0 +1,20 @@
+// Which responses are *immutable files*: the origin promises that their URL never gets other content (RFC 8246). A purge
+// may spare them, and they outlast their removal from the origin.
+// **Decided: an HTML page, a redirect or an error never counts.** Servers set the directive for a whole folder, so it is
+// also on their answers for missing files, such as the start page of a single-page application. Such an answer must not
+// survive the deployment that brings the file.
+
+import { listsDirective } from "./cache-control.ts";
+import type { StoredResponse } from "./terms.ts";
+
+type Head = Pick<StoredResponse, "status" | "fields">;
+
+const HTML = /^\s*(?:text\/html|application\/xhtml\+xml)\b/i;
+
+/** Whether a response has all or part of a file, rather than a page, a redirect or an error. */
+export const hasFile = ({ status, fields }: Head): boolean =>
+  (status === 200 || status === 206) && !HTML.test(fields.get("content-type") ?? "");
+
+/** Whether a response is an immutable file. It depends on no setting, so all tiers and versions agree. */
+export const isImmutable = (response: Head): boolean =>
+  hasFile(response) && listsDirective(response.fields, "immutable");

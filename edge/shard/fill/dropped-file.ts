@@ -1,0 +1,128 @@
+// Lets an immutable file outlast its removal from the origin. A deployment deletes the previous build's files, which open
+// pages still need. Hits never notice that. But a reload, a scout or a request in another coding asks the next tier, and
+// gets a 404, a redirect or the site's start page. **Decided: while an immutable file is fresh and no purge has removed
+// it, only another file replaces it.** The stored file answers instead, and keeps its age and lifetime.
+
+import { join } from "../../../control-plane/purge/vector.ts";
+import { once } from "../../body/body-parts.ts";
+import { discard, NO_BODY } from "../../body/source.ts";
+import { acceptedForm, CODINGS } from "../../http/accept-encoding.ts";
+import { decodedFields, plainFacts } from "../../http/compression.ts";
+import { isWeak } from "../../http/entity-tag.ts";
+import type { Fields } from "../../http/fields.ts";
+import { hasFile } from "../../http/immutable.ts";
+import { isOriginError } from "../../http/store.ts";
+import { ttlOf } from "../../http/terms.ts";
+import { fieldsOfVariant, ownNames, variantKey } from "../../http/vary.ts";
+import { suits } from "../../sharing/decision.ts";
+import { type Entry, isHead } from "../../store/entry.ts";
+import { FAILURES } from "../../tier/failures.ts";
+import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { HeldVariant } from "../store/shard-store.ts";
+import type { FillResult } from "./flight.ts";
+import { type Fill, type FillPorts, keep, listing } from "./keep.ts";
+import { selection } from "./selection.ts";
+
+/** These answer a request's own conditions or range, so the object exists. */
+const OF_THE_REQUEST: ReadonlySet<number> = new Set([304, 412, 416]);
+
+const lacksFile = (answer: UpstreamAnswer): boolean =>
+  !hasFile(answer) && !OF_THE_REQUEST.has(answer.status) && !isOriginError(answer.status);
+
+/** Whether the next tier has answered without a file, although this shard has a fresh immutable one for the key. */
+export const isDropped = (ports: FillPorts, fill: Fill, answer: UpstreamAnswer): boolean =>
+  lacksFile(answer) && freshFiles(ports, fill).length > 0;
+
+/** Whether storing such an answer would evict the file from another variant, because it varies by other fields. */
+export const wouldEvictFile = (ports: FillPorts, fill: Fill, answer: UpstreamAnswer): boolean =>
+  isDropped(ports, fill, answer) && selection(ports, fill, answer).vary.join() !== ports.store.varyOf(fill.key)?.join();
+
+/** The result of a fill whose file `isDropped`. Undefined if no stored variant fits, and then `missing` is untouched. */
+export async function fromDroppedFile(
+  ports: FillPorts,
+  fill: Fill,
+  missing: UpstreamAnswer,
+): Promise<FillResult | undefined> {
+  const { knowledge, store, now } = ports;
+  const { key, url, policy, route, request } = fill;
+  if (knowledge.leaseLeftFor(route) === 0) await knowledge.ensure({}, route);
+  const files = freshFiles(ports, fill);
+  const fitting = files.filter((file) => fits(ports, fill, file));
+  const isOwnVariant = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, request.fields) === variant;
+  const chosen = fitting.find(isOwnVariant) ?? fitting.find(({ entry }) => isAccepted(fill, entry)) ?? fitting[0];
+  // One that does not fit is read too. Otherwise a shard that has restarted would not know what the key varies by.
+  const variant = (chosen ?? files[0])?.variant;
+  if (variant === undefined) return undefined;
+  const found = store.lookUp({ key, url, policy, request: { fields: fieldsOfVariant(variant) } });
+  if (chosen === undefined || found.kind === "miss") return undefined;
+  discard(missing.body);
+  const validFor = knowledge.leaseLeftFor(route);
+  if (validFor === 0) return { kind: "failed", failure: FAILURES.cutOff };
+
+  const { entry } = found;
+  const { response, body } = entry;
+  // No purge that is known here applies to it (purges/stamp.ts).
+  const seen = join(entry.seen, knowledge.purges.vector);
+  const { timings } = missing;
+  const answered = { outcome: "hit", by: request.context.tier } as const;
+  const facts = { v: 1, answered, cacheStatus: [], seen, bornAt: response.terms.bornAt, validFor, timings } as const;
+  const times = { requestAt: now(), responseAt: now(), timings };
+  const answer = { kind: "answer", madeOf: "stored", ...response, body: NO_BODY, facts, ...times } as const;
+  // The file varies by what it did before, whatever the fill has sent.
+  const plain = { ...fill, selecting: [] };
+  if (isOwnVariant(chosen) || isAccepted(fill, entry)) {
+    const form = { segments: entry.segments, isShelved: isOwnVariant(chosen) && entry.isShelved };
+    const { store: put, ...listed } = listing(ports, plain, { answer, seen }, response, form);
+    put(body);
+    ports.finished(fill.flight);
+    return { kind: "kept", ...listed, entry: { ...listed.entry, body }, spool: undefined, answer };
+  }
+  const coding = codingOf(entry);
+  const source = coding && ports.decode?.(once(body ?? new Uint8Array()), coding);
+  if (source === undefined) return { kind: "failed", failure: FAILURES.overloaded };
+  const fields = fieldsWithoutCoding(response.fields);
+  const decoded = { ...answer, fields, body: { kind: "stream", length: undefined, open: () => source } } as const;
+  return keep(ports, plain, { answer: decoded, seen }, { ...response, fields });
+}
+
+function freshFiles({ store, now }: FillPorts, fill: Fill): HeldVariant[] {
+  return store.variantsOf(fill).filter(({ entry }) => {
+    const { terms } = entry.response;
+    if (!entry.target.isImmutable || entry.part !== undefined) return false;
+    return !terms.alwaysRevalidate && ttlOf(terms, now()) > 0 && store.verdictOf(entry) === "alive";
+  });
+}
+
+/**
+ * Whether a stored variant has what the origin would have sent for a fill. Its request may have had another coding, or
+ * another Origin if the file's CORS fields serve this one too. Any other field may select other content.
+ */
+function fits({ decode }: FillPorts, fill: Fill, { vary, variant, entry }: HeldVariant): boolean {
+  const { request, route, visitor, policy } = fill;
+  if (!suits(entry.response, visitor, policy)) return false;
+  if (variantKey(vary, request.fields) === variant) return true;
+  // The segments of a large object are stored under its variant.
+  if (isHead(entry) || !(isAccepted(fill, entry) || (decode && codingOf(entry)))) return false;
+  const allowed = entry.response.fields.get("access-control-allow-origin");
+  const isAllowed = !visitor.isCrossOrigin || allowed === "*" || allowed === request.fields.get("origin");
+  const isFree = (name: string): boolean => name === "accept-encoding" || (name === "origin" && isAllowed);
+  const selecting = vary.filter((name) => !isFree(name) || ownNames(route).includes(name));
+  return variantKey(selecting, request.fields) === variantKey(selecting, fieldsOfVariant(variant));
+}
+
+/** The coding of an entry's body, if this runtime can decode it. */
+const codingOf = ({ response }: Entry) => CODINGS.find((coding) => coding === response.fields.get("content-encoding"));
+
+function isAccepted({ request }: Fill, { response }: Entry): boolean {
+  const coding = response.fields.get("content-encoding");
+  const accepted = acceptedForm(request.fields.get("accept-encoding") ?? "").split(", ");
+  return coding === undefined || accepted.includes(coding);
+}
+
+function fieldsWithoutCoding(encoded: Fields): Fields {
+  const fields = decodedFields(encoded);
+  const tag = fields.get("etag");
+  // The origin's strong tag names the encoded bytes.
+  if (plainFacts(encoded) === undefined && tag !== undefined && !isWeak(tag)) fields.set("etag", `W/${tag}`);
+  return fields;
+}

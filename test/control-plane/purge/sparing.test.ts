@@ -1,0 +1,140 @@
+// Purges that spare immutable files, in a purge set: with other purges in any order, through other nodes, through nodes
+// of earlier releases, and when the set is folded.
+
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import { DigestWriter, mayBePurged, scopeHashesOf } from "../../../control-plane/purge/digest.ts";
+import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
+import { matchingPurges } from "../../../control-plane/purge/matching-purges.ts";
+import { PurgeSet, type Verdict } from "../../../control-plane/purge/purge-set.ts";
+import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import { absoluteUrls, EVERYTHING } from "../../../control-plane/purge/scope.ts";
+import { covers, type Vector } from "../../../control-plane/purge/vector.ts";
+import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
+
+const PAGE = purgeTarget("https://shop.example/assets/app.js", []);
+const FILE = { ...PAGE, isImmutable: true } as const;
+const HOST: Scope = { kind: "host", host: "shop.example" };
+/** All of them match. The two prefixes share a look-up key. */
+const SCOPES: readonly Scope[] = [
+  EVERYTHING,
+  HOST,
+  { kind: "prefix", prefix: "https://shop.example/assets" },
+  { kind: "prefix", prefix: "//shop.example/assets" },
+];
+const HUBS = ["weur.aaaa", "enam.bbbb"] as const;
+const SPARING = { keepImmutable: true } as const;
+
+type Purge = Partial<Pick<PurgeEvent, "severity" | "keepImmutable">> & { scope: Scope; hub?: string };
+
+function eventsOf(purges: readonly Purge[]): PurgeEvent[] {
+  const counters: Record<string, number> = {};
+  return purges.map(({ scope, hub = HUBS[0], severity = "hard", keepImmutable }) => {
+    counters[hub] = (counters[hub] ?? 0) + 1;
+    const logged = { v: 1, dot: { hub, counter: counters[hub] }, at: epochMillis(0), by: "test" } as const;
+    return { ...logged, kind: "purge", scopes: [scope], severity, keepImmutable, requestDigest: "" };
+  });
+}
+
+function setOf(events: readonly PurgeEvent[], set = new PurgeSet()): PurgeSet {
+  for (const event of events) set.apply(event);
+  return set;
+}
+
+const asText = (news: PurgeNews): PurgeNews => JSON.parse(JSON.stringify(news));
+
+/** What a node of an earlier release passes on, or stores. */
+const throughEarlierRelease = (news: PurgeNews): PurgeNews => ({
+  ...news,
+  records: news.records.map(({ scope, soft, hard }) => ({ scope, soft, hard })),
+});
+
+/** The verdict by the events themselves. */
+function expected(events: readonly PurgeEvent[], seen: Vector): Verdict {
+  const unseen = events.filter(({ dot }) => !covers(seen, dot));
+  return unseen.some(({ severity }) => severity === "hard") ? "hard" : unseen.length > 0 ? "soft" : "alive";
+}
+
+const anyEvents = fc
+  .array(
+    fc.record({
+      scope: fc.constantFrom(...SCOPES),
+      hub: fc.constantFrom(...HUBS),
+      severity: fc.constantFrom("soft", "hard"),
+      keepImmutable: fc.constantFrom(true, undefined),
+    }),
+    { maxLength: 8 },
+  )
+  .map(eventsOf);
+const anySeen = fc.record({ [HUBS[0]]: fc.nat(4), [HUBS[1]]: fc.nat(4) });
+
+/** What nodes say that know each hub's log up to each of its events. */
+const statesOf = (events: readonly PurgeEvent[]): PurgeNews[] =>
+  events.map(({ dot }) =>
+    asText(
+      setOf(events.filter((other) => other.dot.hub === dot.hub && other.dot.counter <= dot.counter)).newsSince({}),
+    ),
+  );
+
+test("a file is judged by the purges that do not spare it, however they arrive and are merged", () => {
+  const cases = anyEvents.chain((events) => {
+    const twice = [...statesOf(events), ...statesOf(events)];
+    return fc.tuple(fc.constant(events), fc.shuffledSubarray(twice, { minLength: twice.length }), anySeen);
+  });
+  fc.assert(
+    fc.property(cases, ([events, messages, seen]) => {
+      const merged = new PurgeSet();
+      for (const news of messages) merged.merge(news);
+      for (const set of [setOf(events), merged]) {
+        expect(set.verdict(PAGE, seen)).toBe(expected(events, seen));
+        const unsparing = events.filter(({ keepImmutable }) => !keepImmutable);
+        expect(set.verdict(FILE, seen)).toBe(expected(unsparing, seen));
+      }
+    }),
+  );
+});
+
+test("a node of an earlier release purges files too, and so does a node that hears from it", () => {
+  fc.assert(
+    fc.property(anyEvents, anySeen, (events, seen) => {
+      const news = throughEarlierRelease(setOf(events).newsSince({}));
+      for (const set of [new PurgeSet(), setOf(events)]) {
+        set.merge(news);
+        expect(set.verdict(FILE, seen)).toBe(expected(events, seen));
+      }
+    }),
+  );
+});
+
+test("repeated news change nothing, but the same purge without its sparing does", () => {
+  const set = setOf(eventsOf([{ scope: HOST }, { scope: HOST, ...SPARING }]));
+  const news = asText(set.newsSince({}));
+  expect(set.merge(news).changed).toBe(false);
+  const { version } = set;
+  set.merge(throughEarlierRelease(news));
+  expect(set.version).toBeGreaterThan(version);
+});
+
+test.each([
+  ["all of them spare", SPARING, "alive"],
+  ["one of them does not spare", {}, "hard"],
+] as const)("prefixes that are folded into their host: if %s, a file is %s", (_, first, verdict) => {
+  const prefix = (name: string): Scope => ({ kind: "prefix", prefix: `https://shop.example/${name}` });
+  const others = Array.from({ length: 20 }, (_, index) => ({ scope: prefix(`${index}`), ...SPARING }));
+  const small = new PurgeSet(absoluteUrls, { records: 8, bytes: 1e6 });
+  const set = setOf(eventsOf([{ scope: prefix("assets"), ...first }, ...others]), small);
+  expect(set.folds.host).toBeGreaterThan(0);
+  expect([set.verdict(PAGE, {}), set.verdict(FILE, {})]).toEqual(["hard", verdict]);
+});
+
+test("a digest lists a purge that spares, because it does not know which copies are files", () => {
+  const digest = new DigestWriter(absoluteUrls).of(setOf(eventsOf([{ scope: HOST, ...SPARING }])));
+  expect(mayBePurged(digest, {}, scopeHashesOf(PAGE))).toBe(true);
+});
+
+test("an explanation names the purge that removed a file, and not a later one that spares it", () => {
+  const set = setOf(eventsOf([{ scope: HOST }, { scope: HOST, ...SPARING }]));
+  const idsFor = (target: typeof PAGE) => matchingPurges(set, absoluteUrls, target, {}).map(({ id }) => id);
+  expect([idsFor(FILE), idsFor(PAGE)]).toEqual([["weur.aaaa.1"], ["weur.aaaa.2"]]);
+});
