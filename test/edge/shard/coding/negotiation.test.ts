@@ -91,6 +91,18 @@ function unwrapped(encoded: ByteSource, coding: Coding): ByteSource {
   };
 }
 
+test("the head of a large plain text is not encoded in place of its body", async () => {
+  const world = new World();
+  const large = "x".repeat(3 * 1024 * 1024);
+  const first = world.get("");
+  await world.answer(200, PAGE, large);
+  await textOf(await first);
+  await world.settle();
+  void world.get("br");
+  await world.settle();
+  expect([world.worked, world.asked.length]).toEqual([[], 1]);
+});
+
 const IN = { br: `<br>${TEXT}</br>`, gzip: `<gzip>${TEXT}</gzip>`, zstd: `<zstd>${TEXT}</zstd>` } as const;
 
 describe("requests in other codings that wait for a fetch", () => {
