@@ -6,10 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
+import { jsonFault } from "../../../../config/runtime/json-fault.ts";
 import { parseJson } from "../../../../config/runtime/parse-json.ts";
 import { bundleProject } from "../../../../control-plane/tools/local/prepare/bundle.node.ts";
 import { loadConfiguration, noticesOf } from "../../../../control-plane/tools/local/prepare/configuration.node.ts";
-import { jsonFault } from "../../../../control-plane/tools/package/json-fault.ts";
 import { whyWranglerMisreads } from "../../../../control-plane/tools/package/wrangler-file.node.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "meridian-"));
