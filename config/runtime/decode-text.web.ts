@@ -10,6 +10,14 @@ export type DecodedText =
 
 const REMEDY = "save the file as UTF-8";
 
+/** Files that are mistaken for text, by their first bytes. Saving them as UTF-8 would not help. */
+const BINARY_FORMATS = [
+  ["PK\x03\x04", "a workbook or a zip archive; export the sheet as CSV, or unpack the archive"],
+  ["\xd0\xcf\x11\xe0", "a workbook or another Office document; export it as CSV"],
+  ["\x1f\x8b", "compressed with gzip; unpack it"],
+  ["%PDF-", "a PDF document; export its source as CSV or text"],
+] as const;
+
 /** The encoding by the byte order mark; UTF-8 without one. */
 export function encodingOf(bytes: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   const mark = ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0);
@@ -25,6 +33,9 @@ export const decodeLeniently = (bytes: Uint8Array): string =>
 
 /** Reads UTF-8, or UTF-16 with its byte order mark. */
 export function decodeText(bytes: Uint8Array): DecodedText {
+  const start = String.fromCharCode(...bytes.subarray(0, 8));
+  const format = BINARY_FORMATS.find(([signature]) => start.startsWith(signature))?.[1];
+  if (format !== undefined) return { kind: "undecodable", line: 1, detail: `is not text: the file is ${format}` };
   // U+FFFD shows where invalid bytes are. A file that has that character was damaged before.
   const text = decodeLeniently(bytes);
   const [zero, invalid] = [text.indexOf("\0"), text.indexOf("\uFFFD")];

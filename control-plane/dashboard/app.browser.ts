@@ -8,7 +8,7 @@ import { type ControlApi, controlApi } from "./api-client.browser.ts";
 import type { PageControls } from "./controls.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
 import type { PageAnswer, PageProblem, ViewAnswers } from "./model.ts";
-import { bodyOf } from "./purge-form.ts";
+import { bodyOf, listProblem } from "./purge-form.ts";
 import { type Action, type PageState, reduce, SIGNED_OUT } from "./state.ts";
 import { page } from "./view/page.browser.tsx";
 import { explain as explainProblem } from "./view/problem.browser.ts";
@@ -152,8 +152,15 @@ async function setDrained(region: RegionId, drained: boolean): Promise<void> {
   dispatch({ kind: "drain-done", region });
 }
 
+/** Shows why the form's lists cannot be sent, if that is so. */
+function isRefused(): boolean {
+  const problem = listProblem(state.form);
+  if (problem !== undefined) dispatch({ kind: "purge-failed", problem });
+  return problem !== undefined;
+}
+
 async function purge(): Promise<void> {
-  if (!api || bodyOf(state.form) === undefined) return;
+  if (!api || isRefused() || bodyOf(state.form) === undefined) return;
   dispatch({ kind: "purge-sent", idempotencyKey: state.form.idempotencyKey ?? crypto.randomUUID() });
   const body = bodyOf(state.form);
   if (!body) return;
@@ -165,7 +172,7 @@ async function purge(): Promise<void> {
 
 async function dryRun(): Promise<void> {
   const body = bodyOf(state.form);
-  if (!api || !body) return;
+  if (!api || isRefused() || !body) return;
   dispatch({ kind: "purge-sent" });
   const found = valueIn(await api.dryRun(body), (problem) => dispatch({ kind: "purge-failed", problem }));
   if (found) dispatch({ kind: "dry-run-done", found });

@@ -1,12 +1,14 @@
 // The purge form as a value: the text for each kind of scope, the resulting request body, and the fields of the API's
-// errors. The API alone validates URLs and tags; the form only knows what is empty.
+// errors. form-lists.ts reads the texts.
 
+import { type FormLists, type ListKind, listsOf, USUAL } from "./form-lists.ts";
 import { formatClock, formatMillis, formatPlural } from "./format.ts";
 import { type DryRun, instantOf, type PageProblem, type Purge } from "./model.ts";
 
 /** The kinds that are lists, named as in the request's body. */
-export const LIST_KINDS = ["urls", "prefixes", "tags", "hosts"] as const;
-export type ListKind = (typeof LIST_KINDS)[number];
+const LIST_KINDS = Object.keys(USUAL) as ListKind[];
+
+export type { ListKind };
 export type ScopeKind = ListKind | "everything";
 
 /** The state of a submission. */
@@ -50,15 +52,20 @@ export type FormBody = Partial<Record<ListKind, readonly string[]>> & {
   readonly idempotencyKey?: string;
 };
 
-/** One scope per line, trimmed, with its line number from 1; empty lines are skipped but counted. */
-export function linesOf(text: string): readonly { readonly line: number; readonly value: string }[] {
-  return text
-    .split("\n")
-    .map((value, index) => ({ line: index + 1, value: value.trim() }))
-    .filter(({ value }) => value !== "");
+/** The lines of a text that have something in them. */
+export const countLines = (text: string): number => text.split("\n").filter((line) => line.trim() !== "").length;
+
+/** Why the form's lists cannot be sent, as the API would report it; undefined if they can. */
+export function listProblem(form: PurgeForm): PageProblem | undefined {
+  const refusals = form.kind === "everything" ? [] : listsOf(form.text).refusals;
+  const errors = refusals.map(({ field, why }) => ({ pointer: `/${field}`, detail: why }));
+  return errors.length === 0 ? undefined : { status: 422, title: "A list cannot be read", errors };
 }
 
-/** The request body; undefined if the form is empty. `everything` omits the lists, since it includes them. */
+const scopesOf = (form: PurgeForm, kind: ListKind): FormLists["scopes"] =>
+  listsOf(form.text).scopes.filter((scope) => USUAL[kind] === scope.kind);
+
+/** The request body; undefined if the form is empty or a list is refused. `everything` omits the lists, since it includes them. */
 export function bodyOf(form: PurgeForm): FormBody | undefined {
   const common = {
     ...(form.soft && { soft: true as const }),
@@ -69,7 +76,7 @@ export function bodyOf(form: PurgeForm): FormBody | undefined {
   if (form.kind === "everything") return { everything: true, ...common };
   const lists: Partial<Record<ListKind, readonly string[]>> = {};
   for (const kind of LIST_KINDS) {
-    const values = linesOf(form.text[kind]).map(({ value }) => value);
+    const values = scopesOf(form, kind).map(({ value }) => value);
     if (values.length > 0) lists[kind] = values;
   }
   return Object.keys(lists).length > 0 ? { ...lists, ...common } : undefined;
@@ -85,8 +92,11 @@ const NOUNS: Readonly<Record<ListKind, readonly [one: string, many: string]>> = 
 /** The button's text: `2 URLs and 1 tag`, `everything`, or empty. */
 export function summaryOf(form: PurgeForm): string {
   if (form.kind === "everything") return "everything";
+  const isRefused = listProblem(form) !== undefined;
   const parts = LIST_KINDS.flatMap((kind) => {
-    const count = linesOf(form.text[kind]).length;
+    const count = isRefused
+      ? countLines(form.text[kind])
+      : scopesOf(form, kind).filter(({ isAlternative }) => !isAlternative).length;
     return count === 0 ? [] : [`${count} ${NOUNS[kind][count === 1 ? 0 : 1]}`];
   });
   return parts.length < 2 ? (parts[0] ?? "") : `${parts.slice(0, -1).join(", ")} and ${parts.at(-1)}`;
@@ -106,8 +116,9 @@ export function fieldErrors(form: PurgeForm, problem: PageProblem): readonly Fie
     const [, name = "", index] = pointer.replace(/^#/, "").split("/");
     const kind = LIST_KINDS.find((list) => list === name);
     if (kind) {
-      const line = index === undefined ? undefined : linesOf(form.text[kind])[Number(index)]?.line;
-      return { field: kind, pointer, detail, ...(line !== undefined && { line }) };
+      const refusal = listsOf(form.text).refusals.find(({ field }) => field === kind);
+      const { field = kind, line } = (index === undefined ? refusal : scopesOf(form, kind)[Number(index)]) ?? {};
+      return { field, pointer, detail, ...(line !== undefined && { line }) };
     }
     if (name === "keepImmutable") return { field: "form", pointer, detail: `Keep immutable files ${detail}` };
     return { field: name === "reason" || name === "everything" ? name : "form", pointer, detail };

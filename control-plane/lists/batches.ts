@@ -3,7 +3,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { KiB } from "../../config/runtime/units.ts";
-import type { Listed } from "./read-list.ts";
+import type { Listed } from "./scopes.ts";
 
 /** Scopes of one purge of a longer list: five seconds of the API's rate, so progress shows. */
 const BATCH_SCOPES = 2_500;

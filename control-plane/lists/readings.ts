@@ -2,6 +2,8 @@
 // accident. Nothing shows which it is. So a purge takes every reading: one too many costs a fetch, and one too few leaves
 // an old page behind a receipt that says `complete`.
 
+import type { Item } from "./items.ts";
+
 /** The likeliest comes first. */
 export type Readings = readonly [string, ...string[]];
 
@@ -12,22 +14,36 @@ const INVISIBLE = /\p{Cf}/gu;
 const ORDINARY = /^[\w\-.~%/:?=+@]*[\w/=]$/;
 
 /** The readings of a URL or a path. */
-export function urlReadings(text: string, uncut: readonly string[] = []): Readings {
-  if (uncut.length === 0 && ORDINARY.test(text)) return [text];
-  return distinct([text, ...uncut].flatMap(beginningsOf).flatMap(spellings));
+export function urlReadings({ text, rivals = [], isDelimited = false }: Item): Readings {
+  if (rivals.length === 0 && ORDINARY.test(text)) return [text];
+  const separators = isDelimited ? [/\s/] : [/\s/, /,/, /;/, /\|/];
+  const likeliest = isDelimited ? text : withoutNote(text);
+  return distinct([likeliest, text, ...rivals].flatMap((one) => beginningsOf(one, separators)).flatMap(spellings));
+}
+
+/** A URL without the words or the columns of numbers after it. A file's name may have spaces, but has an extension. */
+function withoutNote(text: string): string {
+  if (/^\S+ .*\.[a-z]\w{1,4}$/i.test(text)) return text;
+  const word = text.split(/\s/, 1)[0] ?? "";
+  const separator = word.search(/[,;|]/);
+  // A separator between digits, or before `_` or a later slash, is likely the URL's own.
+  if (separator < 0 || /^\d.\d|^.._/.test(word.slice(separator - 1)) || word.includes("/", separator)) return word;
+  return word !== text || /[,;|]\d[\d.%]{0,20}$/.test(word) ? word.slice(0, separator) : word;
 }
 
 /** A text up to each place where a URL may end. */
-function beginningsOf(text: string): string[] {
+function beginningsOf(text: string, separators: readonly RegExp[]): string[] {
   const whole = withoutEnd(text, /[\s,;|\p{Cf}]/u);
-  const cuts = [/\s/, /,/, /;/, /\|/].map((separator) => withoutEnd(whole.split(separator, 1)[0] ?? "", /[,;|]/));
+  const cuts = separators.map((separator) => withoutEnd(whole.split(separator, 1)[0] ?? "", /[,;|]/));
   return [...new Set([...[whole, ...cuts].flatMap(withoutPunctuation), text.trim()])];
 }
 
 /** The readings of each tag or host in a text that may have several. */
 export function nameReadings(text: string): Readings[] {
   const names = text.replace(INVISIBLE, "").split(/[\s,]+/);
-  return names.flatMap((name) => {
+  return names.flatMap((name): Readings[] => {
+    // The brackets of an IPv6 address are its own.
+    if (/^\[[\da-f]*:[\da-f:.]+\]$/i.test(name)) return [[name]];
     const parts = name.split(/[;|]/).map((part) => part.replace(/^["'`“‘„«[]+|["'`”’“»\]]+$/g, ""));
     const bare = parts.filter((part) => part !== "");
     return bare.map((part) => distinct([part, name, withoutEnd(name, /[;|]/)]));
@@ -35,7 +51,7 @@ export function nameReadings(text: string): Readings[] {
 }
 
 /** The URLs that pasted text may stand for, without looking for its end. */
-export function spellings(text: string): string[] {
+function spellings(text: string): string[] {
   const visible = [text.replace(ACCIDENTAL, ""), text.replace(INVISIBLE, ""), text];
   const unescaped = [...new Set(visible)].flatMap((one) => [one.replaceAll("&amp;", "&"), one]);
   // macOS writes accents in file names as characters of their own.

@@ -384,7 +384,23 @@ export const MESSAGES_TARGETS: readonly Target[] = [
 
   target(
     "scope-list",
-    textOf("url:", "prefix:", "tag:", "host:", "\n", "#", " ", ",", '"', "/a", "https://h/a", "everything"),
+    textOf(
+      "url:",
+      "prefix:",
+      "tag:",
+      "host:",
+      "\n",
+      "#",
+      " ",
+      ",",
+      '"',
+      "/a",
+      "https://h/a",
+      "everything",
+      ..."[]{}:\t",
+      '"urls"',
+      "url,n\n",
+    ),
     (text) => {
       const read = readList(text, { site: "https://h" });
       if (read.kind === "invalid") must(/^line \d/.test(read.detail), "a refusal names no line:", read.detail);

@@ -100,12 +100,12 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
     expect(cacheStatusOf(await cdn.visit("/products/1", "JP"))).not.toMatch(HIT);
   });
 
-  it("shows the error for a URL at its line, in the API's own words", async () => {
+  it("shows the error for a URL at its line, and sends nothing", async () => {
     const { page } = watched;
-    await page.getByRole("textbox", { name: "URLs" }).fill(`${cdn.cluster.frontDoor}/\n${cdn.cluster.frontDoor}/#top`);
+    await page.getByRole("textbox", { name: "URLs" }).fill(`${cdn.cluster.frontDoor}/\n${cdn.cluster.frontDoor}/*.css`);
     await page.getByRole("button", { name: "Purge 2 URLs" }).click();
     await page.locator(".errors").getByText("Line 2:").waitFor();
-    expect(watched.complaints.splice(0)).toEqual([expect.stringContaining("422")]);
+    expect(watched.complaints).toEqual([]);
   });
 
   it("drains a region, whose clients then go elsewhere, and undrains it", async () => {

@@ -295,13 +295,12 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
 
   describe("purging", () => {
     it("shows which line has an invalid URL, then how the purge spreads from region to region", async () => {
-      expected = [/422/];
       await openSignedIn("purges");
       const urls = page.getByRole("textbox", { name: "URLs" });
       await urls.fill("https://shop.example/tea\n\nshop.example/coffee");
       await page.getByLabel("Reason").fill("new label");
       await page.getByRole("button", { name: "Purge 2 URLs" }).click();
-      await page.getByText("must be an absolute URL without a fragment").waitFor();
+      await page.getByText("does not begin with https://").waitFor();
       expect(await page.locator(".errors").innerText()).toContain("Line 3:");
       expect(await urls.getAttribute("aria-invalid")).toBe("true");
 

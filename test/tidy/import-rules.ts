@@ -131,6 +131,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   "topojson-client": ["config/"],
   "world-atlas": ["config/"],
   "i18n-iso-countries": ["config/"],
+  papaparse: ["control-plane/lists/table.ts"],
   preact: ["control-plane/dashboard/"],
   uplot: ["control-plane/dashboard/"],
 };

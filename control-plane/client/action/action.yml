@@ -1,5 +1,5 @@
 # A GitHub Action for the end of a deployment: purges what changed, waits until no node can serve anything older, then warms the caches.
-# It runs from this repository as it is: the script needs no installation.
+# It runs from this repository as it is: the script needs no installation, unless an input is a table.
 
 name: Purge and warm Meridian
 description: Purges changed URLs or tags, waits until the purge is complete in every region, then loads URLs into the caches

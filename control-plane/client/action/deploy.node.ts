@@ -7,9 +7,10 @@ import { appendFileSync } from "node:fs";
 import { decodeText } from "../../../config/runtime/decode-text.web.ts";
 import { printable } from "../../../config/runtime/printable.ts";
 import { batchesOf, fieldsOf } from "../../lists/batches.ts";
-import { type Listed, type ReadList, readList, readUrls } from "../../lists/read-list.ts";
+import { type Listed, type ReadList, urlsOf } from "../../lists/scopes.ts";
 import { maySpare } from "../../purge/sparing.ts";
 import { MeridianClient, MeridianError, type PurgeRequest, type Receipt } from "../client.web.ts";
+import { readInput } from "./read-input.node.ts";
 
 const input = (name: string): string => (process.env[`INPUT_${name.toUpperCase()}`] ?? "").trim();
 
@@ -46,11 +47,14 @@ async function deploy(): Promise<void> {
   const access = { clientId: input(names.clientId), clientSecret: input(names.clientSecret), names };
   const client = new MeridianClient({ api: input("api"), token: input("token"), access });
   const scopes = [
-    ...listed("urls", readList),
-    ...listed("prefixes", (text) => readList(text, { usual: "prefix" })),
-    ...listed("tags", (text) => readList(text, { usual: "tag" })),
+    ...listed("urls", readInput),
+    ...listed("prefixes", (text) => readInput(text, { usual: "prefix" })),
+    ...listed("tags", (text) => readInput(text, { usual: "tag" })),
   ];
-  const [{ urls }, sitemap] = [fieldsOf(listed("prefetch", readUrls)), input("sitemap") || undefined];
+  const [{ urls }, sitemap] = [
+    fieldsOf(listed("prefetch", (text) => urlsOf(readInput(text)))),
+    input("sitemap") || undefined,
+  ];
   const receipt = await purgeAll(client, scopes);
   if (urls.length === 0 && sitemap === undefined) return;
   const { warm, failures, omitted } = await client.prefetch({ urls, sitemap, after: receipt?.id });

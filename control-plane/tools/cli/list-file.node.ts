@@ -5,6 +5,7 @@ import { LIMITS } from "../../../config/limits.ts";
 import { readText, readTextFrom } from "../../../config/runtime/read-text.node.ts";
 import { scopeAt } from "../../lists/batches.ts";
 import type { Listed, ListOptions, ReadList } from "../../lists/read-list.ts";
+import { mayHavePaths } from "../../lists/scopes.ts";
 import type { CommandFailure } from "./failure.ts";
 import { localSite } from "./local-run.node.ts";
 import type { Terminal } from "./terminal.node.ts";
@@ -25,8 +26,7 @@ export async function readListFile(
   const name = file === "-" ? "standard input" : file;
   const found = file === "-" ? await readTextFrom(terminal.input(), name) : readText(file);
   if (found.kind === "unreadable") return command.error(`error: ${found.detail}`);
-  // Only a path needs the record of a local run, which may be damaged.
-  const site = /(?:^|[^\w/:])\/(?!\/)/m.test(found.text) ? localSite(api, terminal.folder) : undefined;
+  const site = mayHavePaths(found.text) ? localSite(api, terminal.folder) : undefined;
   const list = read(found.text, { site });
   return list.kind === "list" ? list.scopes : command.error(`error: ${name}, ${list.detail}`);
 }

@@ -3,6 +3,7 @@
 // bundlers allow. It would also take every file for UTF-8, and replace the bytes that are not.
 
 import { type LoadHookSync, type ResolveHookSync, registerHooks } from "node:module";
+import { extname } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { jsonFault } from "../../../config/runtime/json-fault.ts";
 import { readText } from "../../../config/runtime/read-text.node.ts";
@@ -57,9 +58,14 @@ const load: LoadHookSync = (url, context, next) => {
  */
 export async function importConfiguration(file: string): Promise<{ readonly default?: unknown }> {
   if (isJson(file)) return { default: JSON.parse(sourceOf(file)) };
+  const otherFormat = `${file} cannot be read: a configuration is a module (.ts or .js) or JSON (.json). To write one: npx meridian init`;
+  // Node also runs a module without an extension.
+  if (!/^(?:\.[cm]?[jt]s)?$/i.test(extname(file))) throw new UnreadableSource(otherFormat);
   const hooks = registerHooks({ resolve: find, load });
   try {
     return await import(pathToFileURL(file).href);
+  } catch (error) {
+    throw extname(file) === "" && !(error instanceof UnreadableSource) ? new UnreadableSource(otherFormat) : error;
   } finally {
     hooks.deregister();
   }

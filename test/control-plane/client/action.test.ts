@@ -6,7 +6,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { ROOT } from "../../tidy/source-tree.ts";
 import { type Answering, FakeApi, problemReply, RECEIPT } from "../tools/cli/fake-api.ts";
 import { behindAccess, SERVICE_TOKEN } from "./access-gate.ts";
@@ -39,16 +39,19 @@ beforeEach(() => {
 });
 afterEach(() => api.stop());
 
-async function deploy(answering: Answering, inputs: Record<string, string>) {
+async function deploy(answering: Answering, inputs: Record<string, string>, npm = "exit 1") {
   const unknown = Object.keys(inputs).filter((name) => !DEFAULTS.has(name));
   if (unknown.length > 0) throw new Error(`the action has no input ${unknown.join()}`);
   const given = { ...Object.fromEntries(DEFAULTS), api: await api.start(answering), token: "secret", ...inputs };
   const outputs = join(folder, "outputs");
   writeFileSync(outputs, "");
+  // The runner's npm is this script, so no test reaches a registry.
+  writeFileSync(join(folder, "npm"), `#!/bin/sh\n${npm}\n`, { mode: 0o755 });
   const [, script = ""] = /main: (\S+)/.exec(declaration) ?? [];
   const child = spawn(process.execPath, [join(folder, ACTION, script)], {
     env: {
       GITHUB_OUTPUT: outputs,
+      PATH: `${folder}:/usr/bin:/bin`,
       ...Object.fromEntries(Object.entries(given).map(([name, value]) => [`INPUT_${name.toUpperCase()}`, value])),
     },
   });
@@ -112,6 +115,18 @@ test("keep-immutable goes with prefixes, and anything else purges nothing", asyn
   }
   await deploy(done, sparing);
   expect(api.asked).toMatchObject([{ body: { prefixes: ["https://h/"], keepImmutable: true } }]);
+});
+
+test("a table has the packages installed, without the token, and purges nothing if that fails", async () => {
+  const done = () => ({ status: 200, body: RECEIPT });
+  const urls = 'Title,URL\n"Host: h",https://h/a';
+  expect(await deploy(done, { urls })).toMatchObject({ exit: 1, said: expect.stringMatching(/line 2 .*npm ci/) });
+  expect(api.asked).toEqual([]);
+  api.stop();
+  onTestFinished(() => rmSync(join(folder, "node_modules"), { recursive: true, force: true }));
+  const npm = `[ -z "$INPUT_TOKEN" ] && mkdir node_modules && cp -R '${ROOT}node_modules/papaparse' node_modules/`;
+  expect(await deploy(done, { urls }, npm)).toMatchObject({ exit: 0, faults: "" });
+  expect(api.asked).toMatchObject([{ body: { urls: ["https://h/a"], hosts: [] } }]);
 });
 
 test("a purge's warning becomes an annotation, and does not fail the step", async () => {

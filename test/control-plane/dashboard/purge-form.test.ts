@@ -7,7 +7,7 @@ import {
   bodyOf,
   EMPTY_FORM,
   fieldErrors,
-  linesOf,
+  listProblem,
   outcomeOf,
   type PurgeForm,
   summaryOf,
@@ -51,6 +51,15 @@ describe("the body", () => {
     expect(bodyOf(filled)).toEqual({ urls: ["https://a/1", "https://a/2"], tags: ["x"] });
   });
 
+  it.each([
+    ["https://a/1,https://a/2", ["https://a/1", "https://a/1,https://a/2", "https://a/2"], "2 URLs"],
+    ["https://a/1\u200b", ["https://a/1", "https://a/1%E2%80%8B"], "1 URL"],
+    ["Title,URL\nHost: a,https://a/1", ["https://a/1"], "1 URL"],
+  ])("has what a file with %j would", (pasted, urls, summary) => {
+    const filled = form({ text: { ...text, urls: pasted } });
+    expect([bodyOf(filled), summaryOf(filled)]).toEqual([{ urls }, summary]);
+  });
+
   it("is everything alone when that is chosen", () => {
     expect(bodyOf(form({ kind: "everything", text: { ...text, tags: "x" } }))).toEqual({ everything: true });
   });
@@ -79,7 +88,10 @@ describe("the summary", () => {
     [{}, ""],
     [{ text: { ...text, urls: "a" } }, "1 URL"],
     [{ text: { ...text, urls: "a\nb", tags: "x" } }, "2 URLs and 1 tag"],
-    [{ text: { urls: "a", prefixes: "b\nc", tags: "", hosts: "h" } }, "1 URL, 2 prefixes and 1 host"],
+    [
+      { text: { urls: "https://a/", prefixes: "https://a/b\nhttps://a/c", tags: "", hosts: "h" } },
+      "1 URL, 2 prefixes and 1 host",
+    ],
     [{ kind: "everything" }, "everything"],
   ] as const)("of %o is %s", (change, summary) => expect(summaryOf(form(change))).toBe(summary));
 });
@@ -92,11 +104,19 @@ describe("errors", () => {
   });
 
   it("refer to the line of the value, including empty lines", () => {
-    const filled = form({ text: { ...text, urls: "\nhttps://a/1\n\n\nnope" } });
-    expect(linesOf(filled.text.urls).map(({ line }) => line)).toEqual([2, 5]);
+    const filled = form({ text: { ...text, urls: "\nhttps://a/1\n\n\nhttps://a/2" } });
     expect(fieldErrors(filled, errorsAt("/urls/1"))).toEqual([
       { field: "urls", line: 5, pointer: "/urls/1", detail: "wrong" },
     ]);
+  });
+
+  it("refuse a pattern with its line, and then no list is sent", () => {
+    const filled = form({ text: { ...text, tags: "x", urls: "https://a/1\nhttps://a/*.css" } });
+    expect(bodyOf(filled)).toBeUndefined();
+    expect(fieldErrors(filled, listProblem(filled) ?? expect.unreachable())).toMatchObject([
+      { field: "urls", line: 2, detail: expect.stringContaining("no pattern") },
+    ]);
+    expect(listProblem({ ...filled, kind: "everything" })).toBeUndefined();
   });
 
   it("belong to their field or else to the form, and none is lost", () => {

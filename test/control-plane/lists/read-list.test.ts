@@ -26,6 +26,7 @@ test.each([
   ["tag:a:b", ["tag a:b"]],
   ["tag: a, b c # old", ["tag a", "tag b", "tag c"]],
   [`"tag: news",,`, ["tag news"]],
+  ["host: [::1]", ["host [::1]"]],
   ["host:*.h.test", ["host *.h.test"]],
   [`${H}/café?a=1&b=*`, ["/caf%C3%A9?a=1&b=*"]],
   [`${H}/Mercury_(planet)`, ["/Mercury_(planet)"]],
@@ -42,6 +43,15 @@ test.each([
   [`${H}/"c/caf\\303\\251.html"`, ["/c/caf%C3%A9.html"]],
   [`URL\n\n${H}/a\n,,\nURL\n${H}/a`, ["/a"]],
   [`sep=;\nPages to purge\nTitle;Address;Status\n"A; B";${H}/a;200\n;;\nC;${H}/b;`, ["/a", "/b"]],
+  [`"${H}/caf\\u00e9?a=1\\u0026b=2",`, ["/caf%C3%A9?a=1&b=2"]],
+  [`const urls = ["${H}/a", '${H}/b'];`, ["/a", "/b"]],
+  [`{"${H}/a", "${H}/b"}`, ["/a", "/b"]],
+  [`2026-12-01 10:00 ${H}/a`, ["/a"]],
+  [`R100\t${H}/a\t${H}/b`, ["/a", "/b"]],
+  [`- [x] [/text](${H}/a)`, ["/a"]],
+  [`urls:\n  - ${H}/a\n  - url: /b`, ["/a", "/b"]],
+  ["/a https://other.test/b", ["/a", "https://other.test/b"]],
+  ["/ /a / /b", ["/", "/a", "/b"]],
   [`| page | note |\n|---|---|\n| /a | old |`, ["/a"]],
 ])("%j has one reading", (text, expected) => {
   expect(read(text)).toEqual(expected);
@@ -55,15 +65,24 @@ describe("a line with several readings is purged under all, and prefetched under
     [`${H}/2,${H}/3`, ["/2", `/2,${H}/3`, "/3"]],
     [`${H}/2\u200b`, ["/2", "/2%E2%80%8B"]],
     [`${H}/my file.pdf`, ["/my%20file.pdf", "/my"]],
+    [`${H}/a (updated today)`, ["/a"]],
+    [`${H}/a,12,300`, ["/a", "/a,12,300"]],
+    [`${H}/a;Shoes;1,5`, ["/a"]],
+    [`${H}/a,New shoes`, ["/a"]],
+    [`${H}/@52.1,13.4`, ["/@52.1,13.4"]],
     [`<${H}/a|page>`, ["/a%7Cpage", "/a"]],
     [`${H}/a#top`, ["/a", "/a%23top"]],
     [`${H}/a?x=1&amp;y=2`, ["/a?x=1&y=2", "/a?x=1&amp;y=2"]],
-    [`see (${H}/a).`, ["/a).", "/a)", "/a"]],
+    [`(${H}/a).`, ["/a).", "/a)", "/a"]],
     [`${H}/cafe\u0301`, ["/cafe%CC%81", "/caf%C3%A9"]],
     [`${H}/cafÃ©`, ["/caf%C3%A9", "/caf%C3%83%C2%A9"]],
   ])("%j", (text, expected) => {
     expect(read(text)).toEqual(expect.arrayContaining(expected));
     expect(shown(readUrls(text))[0]).toBe(expected[0]);
+  });
+
+  test("a file's name with a word in quotes", () => {
+    expect(read(`${H}/my 'new' file.pdf`)).toContain("/my%20'new'%20file.pdf");
   });
 
   test("a tag in quotes", () => {
@@ -72,17 +91,26 @@ describe("a line with several readings is purged under all, and prefetched under
 });
 
 test.each([
-  ["h.test/b", "unclear"],
+  ["h.test/b", "does not begin with https://"],
   ["products/7.html", "not a scope"],
   ["everything", "not a scope"],
   ["tag:", "no value"],
   ["tag: café", "visible ASCII"],
   [`${H}/g/*.css`, `Purge the prefix ${H}/g/`],
   [`${H}/search?*`, `Purge the prefix ${H}/search`],
-  [`prefx: ${H}/blog`, "unclear"],
-  [`prefix,${H}/blog`, "unclear"],
-  [`${H}/b,h.test/c`, "unclear"],
-  [`${H}/b htps://h.test/c`, "unclear"],
+  [`prefx: ${H}/blog`, "text with a URL in it"],
+  [`prefix,${H}/blog`, "text with a URL in it"],
+  [`Do not purge ${H}/b.`, "text with a URL in it"],
+  [`${H}/b Tag: news - My Blog`, "text with a URL in it"],
+  [`${H}/b Shoes /men`, "text with a URL in it"],
+  [`${H}/b,h.test/c`, "does not begin with https://"],
+  [`${H}/b htps://h.test/c`, "does not begin with https://"],
+  ['192.0.2.1 - - [01/Dec/2026:10:00:00 +0000] "GET /b HTTP/1.1" 200 5 "https://search.test/" "a; b"', "access log"],
+  [`2026-12-01\t10:00:00\tGET\t${H}/b\t200`, "access log"],
+  ["/b https://other.test/b 301", "redirects"],
+  [`Redirect permanent /b ${H}/c`, "redirects"],
+  [`<url><loc>${H}/b</loc></url>`, "--sitemap"],
+  [`'${H}/caf\\xe9'`, "escapes"],
   ["https://user:secret@h.test/", "user name"],
   ["/b", "for a deployment, write the whole URL"],
   [`\x1b[01;31m${H}/b\x1b[m`, "--color=never"],
@@ -97,6 +125,133 @@ test.each(["news", "page.html", "tag: page", "URL prefix", "Host"])("%j on the f
   expect(list.kind === "invalid" ? list.detail : list.scopes.length).toSatisfy(
     (one) => one === 2 || /^line 1 /.test(one),
   );
+});
+
+const refused = (text: string, options: ListOptions = { site: H }): string => {
+  const list = readList(text, options);
+  return list.kind === "invalid" ? list.detail : `read as ${shown(list).join(" ")}`;
+};
+
+describe("of a table, only the column of URLs counts", () => {
+  const TITLES = [
+    "Tag: news - My Blog",
+    "Host: h.test",
+    "host:h.test",
+    `prefix: ${H}/`,
+    "Shoes / Men",
+    "Shoes | www.h.test",
+    "Prefix and suffix rules",
+    `${H}/other`,
+    "GET /x HTTP/1.1",
+    "One; two, three\tfour",
+    'A 5" nail\nhost: h.test\n',
+    "# 1",
+  ];
+  const cell = (text: string): string => `"${text.replaceAll('"', '""')}"`;
+
+  test.each(TITLES)("beside the title %j, before or after it and with any separator", (title) => {
+    for (const separator of [",", ";", "\t", "|"]) {
+      const rows = [
+        ["Address", "Title 1"],
+        [`${H}/a`, title],
+        [`${H}/b,c`, title],
+      ].map((row) => row.map(cell));
+      expect(read(rows.map((row) => row.join(separator)).join("\n"))).toEqual(["/a", "/b,c"]);
+      expect(read(rows.map((row) => row.toReversed().join(separator)).join("\n"))).toEqual(["/a", "/b,c"]);
+    }
+  });
+
+  test.each(TITLES)("and without a heading, the title %j names no tag, host or prefix either", (title) => {
+    for (const written of [cell(title), ...(/["\n,]/.test(title) ? [] : [title])]) {
+      for (const text of [`${H}/a,${written}`, `${written},${H}/a`, `${written}\t${H}/a\t200`]) {
+        const list = readList(text, { site: H });
+        expect(list.kind === "list" ? list.scopes.filter(({ kind }) => kind !== "url") : [], text).toEqual([]);
+      }
+    }
+  });
+
+  test.each([
+    ["a heading in another language", `上位のページ,クリック数\n${H}/a,3\n${H}/b,2`],
+    ["dates in the heading", `Páginas,1/12/26 - 7/12/26 Clics\n${H}/a,3\n${H}/b,2`],
+    ["a title above it", `"Internal - HTML"\n\n"Address","Status"\n"${H}/a","200"\n"${H}/b","200"\n`],
+    ["comments, also a row's", `# ---\n# Pages, by views\nPage path,Views\n/a,3\n#/c,1\n/b,2`],
+    ["a numbered heading", `#,URL\n1,${H}/a\n2,${H}/b`],
+    ["its heading twice", `url,n\n${H}/a,1\nurl,n\n${H}/b,1`],
+    ["a column of canonical URLs", `Canonical Link,Address\n${H}/x,${H}/a\n${H}/y,${H}/b`],
+    ["a few redirect targets", `Seite;Ziel\n${H}/a;\n${H}/b;${H}/x\n${H}/a;`],
+    ["no heading", `Shoes,${H}/a,200\n"Hats, new",${H}/b,200`],
+    ["no heading, and a title of two lines", `${H}/a,"one\ntwo"\n${H}/b,three`],
+    ["tabs, and quotes that are text", `URL\tTitle\n${H}/a\t"Best" shoes\n${H}/b\thats`],
+    ["two URLs in a cell", `url,note\n"${H}/a\n${H}/b",old`],
+  ])("with %s", (_what, text) => {
+    expect(read(text)).toEqual(["/a", "/b"]);
+  });
+
+  test.each([
+    [`from,to\n/a,https://other.test/b`, /^line 1 .*"from" and "to" both have URLs/],
+    [`type,value\nprefix,${H}/a\nurl,${H}/b`, /^line 1 .*begin each line with prefix:/],
+    [`prefix,note\n${H}/a,old`, /^line 1 .*begin each line with prefix:/],
+    [`url,n\n${H}/a,"1\n2"\nTotal,3`, /^line 4 .*"Total"; if it is a total/],
+    [`url,n\n${H}/a,1\n,2`, /^line 3 /],
+    [`url,n\n${H}/a,"1\n${H}/b,2`, /^line 2 .*does not end/],
+    [`url,referrer\nh.test/a,https://other.test/`, /^line 2 /],
+    [`a.html,200\n${H}/b,200`, /^line 1 /],
+    [`news,200\n${H}/b,200`, /^line 1 /],
+    [`${H}/a,tag:news`, /^line 1 .*give the table a heading/],
+    [`Seiten\n${H}/a`, /^line 1 .*If it is a heading or a title, delete it/],
+  ])("and %j is refused", (text, why) => {
+    expect(refused(text)).toMatch(why);
+  });
+});
+
+describe("JSON", () => {
+  test.each([
+    [`["${H}/caf\\u00e9", "https:\\/\\/h.test\\/a?b=1\\u0026c=2"]`, ["/caf%C3%A9", "/a?b=1&c=2"]],
+    [`["${H}/w_1,h_2/a.jpg", "tag:news"]`, ["/w_1,h_2/a.jpg", "tag news"]],
+    [
+      `{"urls":["/a"],"prefixes":["${H}/b"],"tags":["c"],"hosts":["h.test"],"reason":"${H}/why"}`,
+      ["/a", `prefix ${H}/b`, "tag c", "host h.test"],
+    ],
+    [`{"files":[{"url":"${H}/a","headers":{"Origin":"https://other.test"}}]}`, ["/a"]],
+    [`[{"title":"Host: h.test","url":"${H}/a","image":"${H}/a.png","tags":["x"]}]`, ["/a"]],
+    [`{"count":1,"results":[{"path":"/a"}]}`, ["/a"]],
+    [`{"url":"${H}/a","tags":["x"]}`, ["/a"]],
+    [`{"url":"${H}/a"}\n\n{"url":"${H}/b"}\n`, ["/a", "/b"]],
+    [`[["${H}/a", 200], ["${H}/b", 404]]`, ["/a", "/b"]],
+    [`{"data": {"urls": ["/a"]}}`, ["/a"]],
+    ['```json\n[\n{\n"url": "/a"\n}\n]\n```', ["/a"]],
+    ["[]", []],
+  ])("%s is read as JSON", (text, expected) => {
+    expect(read(text)).toEqual(expected);
+  });
+
+  test("has its URLs whole, even with another one in a query", () => {
+    expect(shown(readUrls(`["${H}/a?to=1,${H}/b"]`))).toEqual([`/a?to=1,${H}/b`]);
+  });
+
+  test.each([
+    [`[\n"${H}/a",\n"b.html"\n]`, /^line 3 \("b.html"\)/],
+    [`[\n"${H}/a",\n"${H}/*.css"\n]`, /^line 3 .*no pattern/],
+    [`{\n"urls": ["/a"],\n"prefixs": ["/b"]\n}`, /^line 3 \("prefixs"\).*unclear/],
+    [`{"urls": ["/a"], "more": {"prefixes": ["/b"]}}`, /"more".*unclear/],
+    [`{"prefix": ["/b"]}`, /unclear/],
+    [`{"prefix": "/b"}`, /prefix:/],
+    ['{"purge_everything": true}', /--everything/],
+    [`{"urls": ["/a"],\n"urls": ["/b"]}`, /^line 2 .*twice/],
+    [`{"urls": ["/a",]}`, /^line 1 .*not valid JSON/],
+    [`{"url": "/a"}\n{"url": "/b"`, /^line 2 .*not valid JSON/],
+    [`[{"url": "/a"},\n{"title": "b"}]`, /^line 2 .*"url"/],
+    ["[7]", /not a URL/],
+  ])("%j is refused", (text, why) => {
+    expect(refused(text)).toMatch(why);
+  });
+});
+
+test.each([
+  ["PK\x03\x04\x14\x00", /workbook.*CSV/],
+  ["\x1f\x8b\x08\x00", /gzip; unpack/],
+])("a file that begins with %j is named for what it is", (start, what) => {
+  expect(decodeText(Buffer.from(start, "latin1"))).toMatchObject({ detail: expect.stringMatching(what) });
 });
 
 test("a row with more columns than its heading is refused, because a comma may have split its URL", () => {
@@ -158,7 +313,8 @@ describe("a list in any form", () => {
     "empty columns": each((one) => `${H}${one};;`),
     "zero-width space": each((one) => `\u200b${H}${one}\u200b `),
     bullets: each((one, index) => `${index + 1}. ${H}${one}`),
-    sentences: each((one) => `Please purge ${H}${one}.`),
+    "full stops": each((one) => `${H}${one}.`),
+    counts: each((one, index) => `     ${index + 1} ${H}${one}`),
     slack: each((one) => `<${H}${one}>`),
     markdown: each((one) => `- [page](${H}${one})`),
     html: each((one) => `${H}${one.replaceAll("&", "&amp;")}#top`),

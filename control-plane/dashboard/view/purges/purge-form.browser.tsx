@@ -8,9 +8,10 @@ import { formatBytes, formatPlural } from "../../format.ts";
 import type { Purge } from "../../model.ts";
 import {
   bodyOf,
+  countLines,
   type FieldError,
   fieldErrors,
-  linesOf,
+  listProblem,
   type PurgeForm,
   progressOf,
   type ScopeKind,
@@ -22,7 +23,7 @@ import { regionDots } from "./purge-list.browser.tsx";
 
 /** The panel with the form. */
 export function purgeFormPanel({ form }: PageState, controls: PageControls): JSX.Element {
-  const ready = bodyOf(form) !== undefined && form.submission.kind !== "sending";
+  const ready = (bodyOf(form) ?? listProblem(form)) !== undefined && form.submission.kind !== "sending";
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     if (!ready) return;
@@ -117,7 +118,7 @@ function warningsOf({ submission }: PurgeForm): NonNullable<Purge["warnings"]> {
 const KINDS: Readonly<Record<ScopeKind, { readonly name: string; readonly hint: string; readonly example: string }>> = {
   urls: {
     name: "URLs",
-    hint: "One per line, with the host that clients use.",
+    hint: "One per line, with the host that clients use; or CSV or JSON.",
     example: "https://shop.example/tea?size=2",
   },
   prefixes: {
@@ -139,7 +140,7 @@ function kindChoice(form: PurgeForm, controls: PageControls): JSX.Element {
       <legend class="unseen">What to purge</legend>
       {(Object.keys(KINDS) as ScopeKind[]).map((kind) => {
         const chosen = form.kind === kind;
-        const count = kind === "everything" || chosen ? 0 : linesOf(form.text[kind]).length;
+        const count = kind === "everything" || chosen ? 0 : countLines(form.text[kind]);
         return (
           <label key={kind} class={chosen ? "chosen" : ""}>
             <input type="radio" name="kind" value={kind} checked={chosen} onChange={() => edit(controls, { kind })} />

@@ -12,7 +12,7 @@ import { ROUTES } from "../../../api/routes.ts";
 import { ROLLOUT_LIMITS } from "../../../hub/rollout/limits.ts";
 import { fieldsOf } from "../../../lists/batches.ts";
 import { readUrls } from "../../../lists/read-list.ts";
-import { DEFAULT_CONFIG, invalidFile } from "../../local/prepare/configuration.node.ts";
+import { DEFAULT_CONFIG, invalidFile, type Unusable } from "../../local/prepare/configuration.node.ts";
 import type { WrittenSettings } from "../../local/prepare/written-settings.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import type { ApiAnswer, ApiClient } from "../client.node.ts";
@@ -163,15 +163,16 @@ interface ReadFile {
 async function readFileOf({ client, command, terminal }: ConfigCall, file?: string): Promise<ReadFile> {
   const run = readRun(terminal.folder);
   const started = run?.control === client.api ? run.startedFrom : undefined;
-  const read = await readSettingsFile(file ?? started?.file ?? DEFAULT_CONFIG);
-  if (read.kind === "unusable") return command.error(`error: ${read.lines.join("\n")}`, { exitCode: EXIT.usage });
+  const path = file ?? started?.file ?? DEFAULT_CONFIG;
+  const refuse = ({ lines }: Unusable): never => command.error(`error: ${lines.join("\n")}`, { exitCode: EXIT.usage });
+  const read = await readSettingsFile(path);
+  if (read.kind === "unusable") return refuse(read);
   noteOldSettings(command, upgradeSettings(read.settings).notices);
   const checked = checkSettings(read.settings);
-  return {
-    settings: started === undefined ? read.settings : settingsInRun(read.settings, started),
-    fixed: read.fixed,
-    tooLarge: checked.kind === "valid" ? whyTooLarge(checked.config) : undefined,
-  };
+  const settings = started === undefined ? read.settings : settingsInRun(read.settings, started);
+  const inRun = settings === read.settings ? checked : checkSettings(settings);
+  if (inRun.kind === "invalid") return refuse(invalidFile(path, inRun.errors));
+  return { settings, fixed: read.fixed, tooLarge: checked.kind === "valid" ? whyTooLarge(checked.config) : undefined };
 }
 
 /**
@@ -187,11 +188,6 @@ function withUnapplied(result: Done | FailedCall, fixed: FixedSettings, state: C
 
 async function diff(call: ConfigCall, file?: string): Promise<Done | FailedCall> {
   const { settings, fixed } = await readFileOf(call, file);
-  const checked = checkSettings(settings);
-  if (checked.kind === "invalid") {
-    const { lines } = invalidFile("the file", checked.errors);
-    return call.command.error(`error: ${lines.join("\n")}`, { exitCode: EXIT.usage });
-  }
   const state = await call.client.ask(ROUTES.config, {});
   if (state.kind === "failed") return state;
   const { version: id } = state.value;

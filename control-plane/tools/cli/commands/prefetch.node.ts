@@ -19,6 +19,7 @@ import type { CommandFailure } from "../failure.ts";
 import { CLI_LIMITS } from "../limits.ts";
 import { faultyLines, readListFile } from "../list-file.node.ts";
 import { siteUrl } from "../local-run.node.ts";
+import { scopesOfArguments } from "../purge/purge-scopes.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatBytes } from "../text/measures.ts";
 import { progressBar } from "../text/progress-bar.node.ts";
@@ -74,7 +75,11 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
   const whole = (url: string): string => siteUrl(url, client.api, terminal.folder);
   const bar = terminal.watched && options.wait ? progressBar("warming") : undefined;
   try {
-    let listed = urls.map((url): Listed => ({ kind: "url", value: whole(url) }));
+    const given = scopesOfArguments(urls, "url", whole);
+    if (given.kind === "invalid") return command.error(`error: ${given.detail}`);
+    let listed = given.scopes.filter(({ isAlternative }) => !isAlternative);
+    const other = listed.find(({ kind }) => kind !== "url");
+    if (other !== undefined) command.error(`error: only URLs can be requested, not the ${other.kind} ${other.value}`);
     for (const file of options.file ?? []) {
       listed = [...listed, ...(await readListFile(file, readUrls, { command, terminal, api: client.api }))];
     }

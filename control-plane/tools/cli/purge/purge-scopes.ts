@@ -1,8 +1,8 @@
-// Collects a purge's scopes from its options and its list. The API validates the options, since it has the rules.
+// Collects a purge's scopes from its options and its list. URLs and prefixes are read as in a list.
 
 import type { ScopeFields } from "../../../lists/batches.ts";
-import { type Listed, whyPattern } from "../../../lists/read-list.ts";
-import { spellings } from "../../../lists/readings.ts";
+import { type Listed, readArgument } from "../../../lists/read-list.ts";
+import { mayHavePaths, quoted } from "../../../lists/scopes.ts";
 
 /** The scope options of `meridian purge`. */
 export interface ScopeOptions {
@@ -19,20 +19,33 @@ export type GatheredScopes =
 
 const invalid = (detail: string): GatheredScopes => ({ kind: "invalid", detail });
 
+/** The scopes of a command's arguments, with all their readings. `whole` completes a path. */
+export function scopesOfArguments(
+  texts: readonly string[],
+  usual: "url" | "prefix",
+  whole: (text: string) => string,
+): GatheredScopes {
+  const scopes: Listed[] = [];
+  for (const text of texts) {
+    const site = (mayHavePaths(text) && whole("/").slice(0, -1)) || undefined;
+    const read = readArgument(text, { usual, site });
+    if (read.kind === "invalid") return invalid(`${quoted(text)}: ${read.why}`);
+    for (const { line: _, ...scope } of read.scopes) scopes.push(scope);
+  }
+  return { kind: "scopes", scopes };
+}
+
 /** Merges options and list; there are no scopes with `--everything`. `whole` completes a path. */
 export function gatherScopes(
   { url = [], prefix = [], tag = [], host = [], everything = false }: ScopeOptions,
   listed: readonly Listed[] | undefined,
   whole: (text: string) => string,
 ): GatheredScopes {
-  // The API has its own advice for a final `/*`.
-  const pattern = url.find((text) => !text.endsWith("/*") && whyPattern(text) !== undefined);
-  if (pattern !== undefined) return invalid(`${pattern}: ${whyPattern(pattern)}`);
-  const pasted = (kind: "url" | "prefix", text: string): Listed[] =>
-    (/[\s#]/.test(text) ? [text] : spellings(text)).map((value) => ({ kind, value: whole(value) }));
+  const [urls, prefixes] = [scopesOfArguments(url, "url", whole), scopesOfArguments(prefix, "prefix", whole)];
+  if (urls.kind === "invalid") return urls;
+  if (prefixes.kind === "invalid") return prefixes;
   const scopes: Listed[] = [
-    ...url.flatMap((text) => pasted("url", text)),
-    ...prefix.flatMap((text) => pasted("prefix", text)),
+    ...[...urls.scopes, ...prefixes.scopes].map(({ kind, value }) => ({ kind, value })),
     ...tag.map((value) => ({ kind: "tag", value }) as const),
     ...host.map((value) => ({ kind: "host", value }) as const),
     ...(listed ?? []),

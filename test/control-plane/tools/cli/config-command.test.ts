@@ -194,6 +194,7 @@ describe("meridian config", () => {
     [["diff", fileWith({ origins: null, routes: [] })], "no origins"],
     [["apply", fileWith({ ...SETTINGS, aliasses: {} })], "aliasses: is unknown; did you mean aliases?"],
     [["diff", fileWith({ ...SETTINGS, memoryMiB: 500 })], "memoryMiB: must be 100 or less"],
+    [["apply", fileWith({ ...SETTINGS, routes: [{ name: "a", origin: "b" }] })], ".json is not a valid configuration"],
     [["apply", fileWith(SETTINGS), "--canary", "mars"], "unknown region mars"],
     [["apply", fileWith(SETTINGS), "--urls", "x"], "--urls needs --dry-run"],
   ])("refuses %j before it asks", async (args, message) => {

@@ -90,6 +90,15 @@ test("a configuration beyond the size is refused, unless an earlier release star
   expect(earlier.kind === "loaded" && noticesOf(earlier)).toEqual([expect.stringContaining("cannot be applied")]);
 });
 
+test.each([
+  ["_redirects", "/old /new 301\n"],
+  ["meridian.yaml", "origins:\n  site: {}\n"],
+])("%s is refused for its format", async (name, text) => {
+  expect(await loadConfiguration(save(name, text))).toMatchObject({
+    lines: [expect.stringContaining("a configuration is a module (.ts or .js) or JSON")],
+  });
+});
+
 test("wrangler's files must be UTF-8", () => {
   const [marked, little, big, windows] = Object.values(SAVED).map((encode) =>
     whyWranglerMisreads(save(".dev.vars", encode("KEY=é\n"))),

@@ -97,12 +97,12 @@ describe("what is sent", () => {
       urls: ["http://127.0.0.1:8787/a", "https://h/b", "http://127.0.0.1:8787/c"],
     });
     // The paths of another deployment are not those of this run.
-    await runCommand(
+    const other = await runCommand(
       register,
       ["purge", "/a", "--api", `${address.replace("127.0.0.1", "localhost")}`, "--token", "secret"],
       { folder },
     );
-    expect(api.asked[1]?.body).toMatchObject({ urls: ["/a"] });
+    expect([other.exit, other.err, api.asked.length]).toEqual([2, expect.stringContaining("write the whole URL"), 1]);
   });
 
   it("has a settle time, and old entity tags with the quotes that the shell removed", async () => {
@@ -302,7 +302,7 @@ describe("what is printed", () => {
 
   it("locates the fault in the body", async () => {
     const reply = problemReply("invalid-body", "see errors", [{ pointer: "/urls/0", detail: "this is not a URL" }]);
-    const run = await purge(() => reply, ["--url", "x"]);
+    const run = await purge(() => reply, ["--url", "https://h/x"]);
     expect(run.err).toContain("/urls/0: this is not a URL");
   });
 });

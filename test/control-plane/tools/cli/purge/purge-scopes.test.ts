@@ -7,7 +7,21 @@ const gathered = (...url: string[]) => gatherScopes({ url }, undefined, (text) =
 
 it("takes a pasted URL with and without its zero-width space", () => {
   expect(gathered("https://h/a\u200b")).toMatchObject({
-    scopes: [{ value: "https://h/a" }, { value: "https://h/a\u200b" }],
+    scopes: [{ value: "https://h/a" }, { value: "https://h/a%E2%80%8B" }],
+  });
+});
+
+it.each([
+  ["https://h/a,https://h/b", ["https://h/a", "https://h/a,https://h/b", "https://h/b"]],
+  ["https://h/a,12,300", ["https://h/a,12,300", "https://h/a"]],
+  ["https://h/w_1,h_2/a.jpg", ["https://h/w_1,h_2/a.jpg"]],
+])("reads the argument %s as a list would", (text, values) => {
+  expect(gathered(text)).toEqual({ kind: "scopes", scopes: values.map((value) => ({ kind: "url", value })) });
+});
+
+it("never shortens a prefix, which would cover more", () => {
+  expect(gatherScopes({ prefix: ["/a,1"] }, undefined, (path) => `https://h${path}`)).toMatchObject({
+    scopes: [{ kind: "prefix", value: "https://h/a,1" }],
   });
 });
 

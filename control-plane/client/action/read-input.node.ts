@@ -1,0 +1,36 @@
+// Reads an input of the Action as a list. A runner has this repository without its packages, and only tables need one.
+// So the packages are installed, by the lockfile, only when an input may be a table.
+
+import { spawnSync } from "node:child_process";
+import { createRequire } from "node:module";
+import { fileURLToPath } from "node:url";
+import { readLines } from "../../lists/lines.ts";
+import type { ListOptions, ReadList } from "../../lists/scopes.ts";
+
+const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
+const INSTALL = "npm ci --omit=dev --omit=optional --ignore-scripts --no-audit --no-fund";
+/** A registry that takes longer is out of order. */
+const INSTALL_MILLIS = 300_000;
+
+const require = createRequire(import.meta.url);
+
+/** What `readList` returns for this text. If it needs a package that cannot be installed, the list is refused. */
+export function readInput(text: string, options: ListOptions = {}): ReadList {
+  const list = readLines(text, options);
+  if (list.kind === "list" || !list.mayBeTable) return list;
+  if (!hasPackages())
+    return { ...list, detail: `${list.detail}. It was not read as a table, because this failed: ${INSTALL}` };
+  const { readList } = require("../../lists/read-list.ts") as typeof import("../../lists/read-list.ts");
+  return readList(text, options);
+}
+
+function hasPackages(): boolean {
+  try {
+    require.resolve("papaparse");
+    return true;
+  } catch {
+    // The inputs hold a token, which the installation does not need.
+    const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("INPUT_")));
+    return spawnSync(INSTALL, { cwd: ROOT, env, shell: true, stdio: "inherit", timeout: INSTALL_MILLIS }).status === 0;
+  }
+}

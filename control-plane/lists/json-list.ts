@@ -1,0 +1,132 @@
+// Reads a list that is JSON (RFC 8259), or has an object on each line: an array of strings, records with a member of
+// URLs, or the body of a purge. Invariant: a member that may name scopes is read or refuses the list, never passed over.
+
+import { jsonFault } from "../../config/runtime/json-fault.ts";
+import { chooseColumn, hasUrl, SAMPLED_ROWS } from "./columns.ts";
+import { type ItemKind, itemsOfValue } from "./items.ts";
+import { type ListOptions, type ListRefusal, ListScopes, quoted, type ReadList, refusal } from "./scopes.ts";
+
+/** The lists in the body of a purge: the API's, and Cloudflare's and Fastly's. */
+const MEMBERS: ReadonlyMap<string, ItemKind> = new Map([
+  ["urls", "url"],
+  ["files", "url"],
+  ["prefixes", "prefix"],
+  ["tags", "tag"],
+  ["surrogate_keys", "tag"],
+  ["hosts", "host"],
+]);
+
+const SHAPES = 'JSON is an array of URLs, an array of records, or an object with "urls", "prefixes", "tags" or "hosts"';
+
+type JsonRecord = Readonly<Record<string, unknown>>;
+
+const isRecord = (value: unknown): value is JsonRecord =>
+  typeof value === "object" && value !== null && !Array.isArray(value);
+
+/** The scopes of a JSON text; undefined if the text is not meant to be JSON. */
+export function readJsonList(pasted: string, options: ListOptions): ReadList | undefined {
+  // Chat programs put it between fences. No JSON string can have a line that is one.
+  const text = pasted.replace(/^```\w*$/gm, "");
+  if (!/^\s*[[{]/.test(text)) return undefined;
+  const fault = jsonFault(text);
+  if (fault === undefined) return new JsonList(text, options).read(JSON.parse(text));
+  // Arrays and sets in other languages, and links, begin with a bracket too.
+  if (!/^\s*(?:\[\s*)?\{\s*["']?[\w-]+["']?\s*:(?!\/\/)/.test(text)) return undefined;
+  const lines = text.split("\n");
+  const filled = lines.filter((line) => line.trim() !== "");
+  if (jsonFault(filled[0] ?? "") !== undefined) {
+    return refusal({ line: fault.line, written: lines[fault.line - 1] ?? "" }, `it is not valid JSON: ${fault.detail}`);
+  }
+  for (const [index, written] of lines.entries()) {
+    const detail = written.trim() === "" ? undefined : jsonFault(written)?.detail;
+    if (detail !== undefined) return refusal({ line: index + 1, written }, `it is not valid JSON: ${detail}`);
+  }
+  return new JsonList(text, options).read(filled.map((line) => JSON.parse(line)));
+}
+
+/** Its private methods return a refusal if they meet one. */
+class JsonList {
+  readonly #usual: ItemKind;
+  readonly #scopes: ListScopes;
+  /** The first line of each string. `JSON.parse` keeps no places. */
+  readonly #lines = new Map<string, number>();
+
+  constructor(text: string, options: ListOptions) {
+    this.#usual = options.usual ?? "url";
+    this.#scopes = new ListScopes(options);
+    let line = 1;
+    for (const [found] of text.matchAll(/\n|"[^"\\]*(?:\\.[^"\\]*)*"/g)) {
+      const value = found === "\n" ? undefined : (JSON.parse(found) as string);
+      if (value === undefined) line += 1;
+      else if (!this.#lines.has(value)) this.#lines.set(value, line);
+    }
+  }
+
+  read(value: unknown): ReadList {
+    const inner = isRecord(value) && Object.keys(value).length === 1 && isRecord(value.data) ? value.data : value;
+    const refused = isRecord(inner) ? this.#object(inner) : this.#array(inner as unknown[], this.#usual);
+    return refused ?? this.#scopes.list;
+  }
+
+  #object(object: JsonRecord): ListRefusal | undefined {
+    const members = Object.entries(object);
+    const all = members.find(([name, value]) => /everything/i.test(name) && value !== false);
+    if (all !== undefined) return this.#refusal(all[0], "a list cannot name everything; use --everything");
+    const lists = members.filter(([, value]) => Array.isArray(value));
+    const hasUrls = lists.some(([name]) => (MEMBERS.get(name) ?? "tag") !== "tag");
+    // A single record, whose tags are its page's.
+    if (!hasUrls && members.some(([name, value]) => name !== "reason" && hasUrl(textOf(value)))) {
+      return this.#array([object], this.#usual);
+    }
+    for (const [name, value] of members) {
+      // An export may wrap its one array in an object.
+      const isWrapped = lists.length === 1 && lists[0]?.[0] === name && !/pref|tag|host|key/i.test(name);
+      const kind = MEMBERS.get(name) ?? (isWrapped ? this.#usual : undefined);
+      const hasLists = isRecord(value) && Object.keys(value).some((inner) => MEMBERS.has(inner));
+      const mayBeMeant = Array.isArray(value) || hasLists || /^(?:url|prefix|tag|host)$/.test(name);
+      if (kind === undefined && (mayBeMeant || lists.length === 0)) {
+        return this.#refusal(name, `it is unclear what this member means. ${SHAPES}`);
+      }
+      const refused = kind && this.#array(Array.isArray(value) ? value : [value], kind);
+      if (refused !== undefined) return refused;
+    }
+    return undefined;
+  }
+
+  #array(array: readonly unknown[], kind: ItemKind): ListRefusal | undefined {
+    // A row is a record whose names are numbers.
+    const values = array.map((value) => (Array.isArray(value) ? { ...value } : value));
+    const records = values.slice(0, SAMPLED_ROWS).filter(isRecord);
+    const names = [...new Set(records.flatMap((record) => Object.keys(record)))].slice(0, SAMPLED_ROWS);
+    const column = chooseColumn(
+      names,
+      records.map((record) => names.map((name) => textOf(record[name]))),
+    );
+    if (column?.kind === "unclear") return this.#refusal(records[0], column.why);
+    const name = column && names[column.index];
+    for (const value of values) {
+      const text = isRecord(value) && name !== undefined ? value[name] : value;
+      const items = typeof text === "string" ? itemsOfValue(text, kind) : undefined;
+      if (typeof text !== "string" || items === undefined) {
+        const lacking = isRecord(value) && name !== undefined ? `its ${quoted(name)}` : "it";
+        return this.#refusal(value, `${lacking} is not a URL or a path. ${SHAPES}`);
+      }
+      const refused = this.#scopes.add({ line: this.#lineOf(text), written: text }, items);
+      if (refused !== undefined) return refused;
+    }
+    return undefined;
+  }
+
+  #refusal(value: unknown, why: string): ListRefusal {
+    const own = isRecord(value) || Array.isArray(value) ? Object.values(value) : [value];
+    const line = own.reduce<number>((last, one) => Math.max(last, this.#lineOf(textOf(one))), 1);
+    const shown = own.map((one) => (typeof one === "object" && one !== null ? "..." : `${one}`));
+    return refusal({ line, written: shown.join(", ") }, why);
+  }
+
+  #lineOf(text: string): number {
+    return this.#lines.get(text) ?? 1;
+  }
+}
+
+const textOf = (value: unknown): string => (typeof value === "string" ? value : "");
