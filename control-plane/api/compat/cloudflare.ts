@@ -82,6 +82,16 @@ export const cloudflareReceipt = (
   result: { id, state },
 });
 
+/**
+ * The list of zones: one, with the name that was asked for. Later pages are empty, because Cloudflare's SDK reads on
+ * until one is.
+ */
+export function cloudflareZones(name = "meridian", page = "1"): object {
+  const result = page === "1" ? [{ id: "0".repeat(32), name, status: "active" }] : [];
+  const info = { page: Number(page), per_page: 20, count: result.length, total_count: 1, total_pages: 1 };
+  return { success: true, errors: [], messages: [], result, result_info: info };
+}
+
 /** The answer for a problem, with Cloudflare's code if it has one of that meaning, else the HTTP status. */
 export function cloudflareProblem(what: ApiProblem): { readonly status: number; readonly answer: CloudflareAnswer } {
   const nothing = what.errors?.length === 1 && what.errors[0]?.pointer === "";

@@ -4,30 +4,47 @@
 
 import type { Context } from "hono";
 import { bearerToken } from "../access/access.ts";
+import { admit } from "../access/admission.worker.ts";
 import { readBody } from "../body.worker.ts";
 import { type ApiProblem, problem } from "../problems.ts";
 import type { Mount } from "../route.worker.ts";
-import { cloudflareProblem, cloudflareReceipt, readCloudflarePurge } from "./cloudflare.ts";
+import { cloudflareProblem, cloudflareReceipt, cloudflareZones, readCloudflarePurge } from "./cloudflare.ts";
 import { purgeCompatibly } from "./purge.worker.ts";
 
 const ZONE = "/client/v4/zones/:zone";
 
-/** Mounts both calls, and answers in Cloudflare's format for every other path under /client/v4. */
+/** Mounts both calls and the look-up of a zone, and answers in Cloudflare's format for every other path under /client/v4. */
 export function mountCloudflare(on: Mount): void {
-  on.app.post(`${ZONE}/purge_cache`, (context) => purge(on, context, "hard"));
+  on.app.on("GET", ["/client/v4/zones", "/client/v4/zones/"], (context) => findZone(on, context));
+  // Cloudflare's own WordPress plugin sends DELETE, as the API once demanded.
+  on.app.on(["POST", "DELETE"], `${ZONE}/purge_cache`, (context) => purge(on, context, "hard"));
   on.app.post(`${ZONE}/invalidate_cache`, (context) => purge(on, context, "soft"));
   on.app.all(`${ZONE}/:call{purge_cache|invalidate_cache}`, () =>
     refuse(problem("method-not-allowed", "purge with POST"), { allow: "POST" }),
   );
   on.app.all("/client/v4/*", () =>
-    refuse(problem("not-found", "only purge_cache and invalidate_cache of a zone are supported")),
+    refuse(
+      problem("not-found", "only the list of zones, and purge_cache and invalidate_cache of a zone, are supported"),
+    ),
   );
 }
 
+const tokenOf = ({ req }: Context): string | undefined => bearerToken(req.header("authorization"));
+
+const hasGlobalKey = (context: Context): boolean =>
+  tokenOf(context) === undefined && context.req.header("x-auth-key") !== undefined;
+
+/** Plugins look up their zone by its name before they purge, and silently give up without it. Every name is found. */
+async function findZone(on: Mount, context: Context): Promise<Response> {
+  if (hasGlobalKey(context)) return refuse(GLOBAL_KEY);
+  const admission = await admit(on, context, tokenOf(context), ["purge"]);
+  if (admission.kind === "refused") return refuse(admission.problem, admission.fields);
+  return Response.json(cloudflareZones(context.req.query("name"), context.req.query("page")));
+}
+
 async function purge(on: Mount, context: Context, severity: "soft" | "hard"): Promise<Response> {
-  const presented = bearerToken(context.req.header("authorization"));
-  if (presented === undefined && context.req.header("x-auth-key") !== undefined) return refuse(GLOBAL_KEY);
-  const purged = await purgeCompatibly(on, context, presented, async () => {
+  if (hasGlobalKey(context)) return refuse(GLOBAL_KEY);
+  const purged = await purgeCompatibly(on, context, tokenOf(context), async () => {
     const text = await readBody(context.req.raw);
     return text.kind === "problem" ? text : readCloudflarePurge(text.value, severity, on.ports.config.aliases);
   });

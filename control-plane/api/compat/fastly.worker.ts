@@ -4,6 +4,7 @@
 
 import type { Context } from "hono";
 import { bearerToken } from "../access/access.ts";
+import { admit } from "../access/admission.worker.ts";
 import { readBodyIfAny } from "../body.worker.ts";
 import { type ApiProblem, problem } from "../problems.ts";
 import { groupScopes } from "../purges/receipts.ts";
@@ -14,6 +15,7 @@ import { purgeCompatibly } from "./purge.worker.ts";
 /** Mounts the calls, and answers in Fastly's format for every other path under /service and /purge. */
 export function mountFastly(on: Mount): void {
   const { app } = on;
+  app.get("/service/:service", (context) => describeService(on, context));
   app.post("/service/:service/purge_all", (context) => purge(on, context, { kind: "everything" }));
   // Fastly's client sends a key unescaped, including slashes.
   app.post("/service/:service/purge/:key{.+}", (context) =>
@@ -28,13 +30,22 @@ export function mountFastly(on: Mount): void {
     refuse(problem("method-not-allowed", "purge a URL with POST or PURGE"), { allow: "POST, PURGE" }),
   );
   app.all("/service/*", () =>
-    refuse(problem("not-found", "only POST to purge and purge_all of a service is supported")),
+    refuse(problem("not-found", "only GET of a service, and POST to its purge and purge_all, are supported")),
   );
 }
 
+const tokenOf = ({ req }: Context): string | undefined =>
+  req.header("fastly-key") ?? bearerToken(req.header("authorization"));
+
+/** Fastly's WordPress plugin asks for the service's name before each purge, and silently gives up without it. */
+async function describeService(on: Mount, context: Context): Promise<Response> {
+  const admission = await admit(on, context, tokenOf(context), ["purge"]);
+  if (admission.kind === "refused") return refuse(withFastlyKey(admission.problem), admission.fields);
+  return Response.json({ id: context.req.param("service"), name: "Meridian" });
+}
+
 async function purge(on: Mount, context: Context, call: FastlyPurge | "keys"): Promise<Response> {
-  const presented = context.req.header("fastly-key") ?? bearerToken(context.req.header("authorization"));
-  const purged = await purgeCompatibly(on, context, presented, async () => {
+  const purged = await purgeCompatibly(on, context, tokenOf(context), async () => {
     const soft = context.req.header("fastly-soft-purge") !== undefined;
     const { aliases } = on.ports.config;
     if (call !== "keys") return readFastlyPurge(call, soft, aliases);

@@ -8,6 +8,7 @@ import type { PurgeBody } from "../purges/purge-body.ts";
 import { receiptStatus } from "../purges/receipts.ts";
 import { type SubmittedPurge, submitPurge } from "../purges/submit-purge.worker.ts";
 import type { Mount } from "../route.worker.ts";
+import { withAllowedSchemes } from "./schemes.ts";
 import { readWait, type Wait } from "./wait.ts";
 
 /** An accepted purge, and what its answer has in every format. */
@@ -35,7 +36,10 @@ export async function purgeCompatibly(
   if (wait.kind === "problem") return wait;
   const body = await read();
   if (body.kind === "problem") return body;
-  const request = { ...body.request, command: { ...body.request.command, wait: wait.value } };
+  const request = {
+    ...withAllowedSchemes(body.request, admission.token),
+    command: { ...body.request.command, wait: wait.value },
+  };
   const submitted = await submitPurge(on, { token: admission.token, request, context });
   if (submitted.kind === "problem") return submitted;
   const { receipt } = submitted.value;

@@ -3,6 +3,7 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
+import { sha256 } from "../../../config/runtime/digest.worker.ts";
 import { API_REQUEST_BURST } from "../../../control-plane/api/access/admission.worker.ts";
 import { API_BODY_BYTES } from "../../../control-plane/api/body.worker.ts";
 import type { Scope } from "../../../control-plane/purge/event.ts";
@@ -204,9 +205,9 @@ describe("Cloudflare's purge_cache", () => {
   test("answers other calls and methods in its envelope", async () => {
     const world = await Deployment.start();
     for (const [method, path, status, code] of [
-      ["GET", "/client/v4/zones", 404, 7003],
+      ["GET", "/client/v4/zones/z/settings", 404, 7003],
       ["POST", "/client/v4/zones/z/environments/e/purge_cache", 404, 7003],
-      ["DELETE", "/client/v4/zones/z/purge_cache", 405, 7001],
+      ["PUT", "/client/v4/zones/z/purge_cache", 405, 7001],
     ] as const) {
       const response = await world.request(path, { method, as: "admin" });
       const answer = (await response.json()) as Envelope;
@@ -341,5 +342,81 @@ describe("Fastly's calls", () => {
     for (const hub of world.hubs.values()) hub.mood = "down";
     const { status, answer } = await fastly(world, "/service/s/purge/a");
     expect([status, answer.code, answer.status]).toEqual([503, "hub-unreachable", undefined]);
+  });
+});
+
+describe("the calls of a WordPress plugin, in its order:", () => {
+  test("Fastly's asks for the service's name, and then sends keys in a field with an empty form", async () => {
+    const world = await Deployment.start();
+    const service = await fastly(world, "/service/s1", { method: "GET" });
+    expect([service.status, service.answer]).toEqual([200, { id: "s1", name: "Meridian" }]);
+    const fields = {
+      "surrogate-key": "p-1",
+      "fastly-soft-purge": "1",
+      "content-type": "application/x-www-form-urlencoded",
+    };
+    expect((await fastly(world, "/service/s1/purge", { fields, body: "" })).status).toBe(200);
+    expect(asked(world)).toEqual({ scopes: [{ kind: "tag", tag: "p-1" }], severity: "soft" });
+  });
+
+  test("Cloudflare's looks up the zone by its name, and then sends DELETE", async () => {
+    const world = await Deployment.start();
+    const zones = async (query: string) => {
+      const response = await world.request(`/client/v4/zones${query}`, { as: "shop" });
+      return ((await response.json()) as { result: { id: string; name: string }[] }).result;
+    };
+    const zone = (await zones("/?name=shop.example")).find(({ name }) => name === "shop.example");
+    expect(await zones("?name=shop.example&page=2")).toEqual([]);
+    const response = await world.request(`/client/v4/zones/${zone?.id}/purge_cache`, {
+      as: "shop",
+      method: "DELETE",
+      headers: { "content-type": "application/json" },
+      body: '{"files":["https:\\/\\/shop.example\\/"]}',
+    });
+    expect([zone?.id, response.status]).toEqual([expect.stringMatching(/^[0-9a-f]{32}$/), 200]);
+    expect(asked(world)?.scopes).toEqual([{ kind: "url", url: "https://shop.example/" }]);
+  });
+
+  test.each(["/service/s1", "/client/v4/zones?name=a"])("%s fails for a token that cannot purge", async (path) => {
+    const world = await Deployment.start();
+    const statuses = [{}, { bearer: "unknown" }, { as: "read" } as const].map(
+      async (who) => (await world.request(path, who)).status,
+    );
+    expect(await Promise.all(statuses)).toEqual([401, 401, 403]);
+  });
+});
+
+describe("a token that is limited to a prefix with a scheme", () => {
+  const start = async (prefix = "https://a.example/news") =>
+    Deployment.start({
+      tokens: [{ name: "news", sha256: await sha256(TOKENS.purge), scopes: ["purge"], prefixes: [prefix] }],
+    });
+
+  test("purges that scheme with Cloudflare's prefixes", async () => {
+    const world = await start();
+    expect((await cloudflare(world, { prefixes: ["a.example/news/2026"] })).status).toBe(200);
+    expect(asked(world)?.scopes).toEqual([{ kind: "prefix", prefix: "https://a.example/news/2026" }]);
+  });
+
+  test.each([
+    ["https://a.example/news", "https://a.example/news/1"],
+    ["http://a.example/news", "http://a.example/news/1"],
+    ["//a.example/news", "//a.example/news/1"],
+  ])("%s purges %s with Fastly's URL", async (prefix, url) => {
+    const world = await start(prefix);
+    expect((await fastly(world, "/purge/a.example/news/1")).status).toBe(200);
+    expect(asked(world)?.scopes).toEqual([{ kind: "url", url }]);
+  });
+
+  test("gains nothing outside it, nor the other scheme, nor anything in Meridian's own call", async () => {
+    const world = await start();
+    const refused = [
+      await fastly(world, "/purge/a.example/newsletter"),
+      await cloudflare(world, { prefixes: ["a.example/news/1", "a.example/"] }),
+      await cloudflare(world, { files: ["http://a.example/news/1"] }),
+      await world.purge({ urls: ["//a.example/news/1"] }),
+    ];
+    expect(refused.map(({ status }) => status)).toEqual([403, 403, 403, 403]);
+    expect(nobodyAsked(world)).toBe(true);
   });
 });
