@@ -3,6 +3,8 @@
 // a result. Settings are those of a route. `doctor`, `explain`, `prefetch`, `tail`, `top` and the dashboard
 // use this table.
 
+import { PURGE_NOT_HERE, RELAY_ADVICE } from "./purge-methods.ts";
+
 interface CauseText {
   readonly text: string;
   readonly advice?: string;
@@ -173,6 +175,7 @@ const CAUSES: Readonly<Record<string, CauseText>> = {
     advice: "This is a fault of Meridian: purge the URL again, and report the log entry of the request.",
   },
   // --- no cache took part
+  [PURGE_NOT_HERE]: { text: "a purge at the site's address, which purged nothing", advice: RELAY_ADVICE },
   redirect: { text: "the route redirects it" },
   preflight: { text: "the route answers preflights" },
   bypass: { text: "the route or the method bypasses the cache" },

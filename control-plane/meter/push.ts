@@ -42,7 +42,14 @@ const pushSchema = z.object({
     gauges: values,
   }),
   tops: z
-    .object({ urls: topNames, missed: topNames, tags: topNames, routes: topNames, outdated: topNames })
+    .object({
+      urls: topNames,
+      missed: topNames,
+      tags: topNames,
+      routes: topNames,
+      outdated: topNames,
+      refused: topNames,
+    })
     .exactOptional(),
   responses: z.array(edgeResponse).exactOptional(),
 });

@@ -2,6 +2,7 @@
 
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import { addTop, type TopList, type Tops } from "../../config/runtime/metrics/tops.ts";
+import { PURGE_NOT_HERE, reportedMethod, SENT_METHOD_FIELD } from "../../config/runtime/purge-methods.ts";
 import { toSeconds } from "../../config/runtime/units.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
 import { tagsOf } from "../http/tags.ts";
@@ -100,11 +101,13 @@ function sourceOf(outcome: Answered["outcome"]): "stored" | "fetched" | undefine
 
 /**
  * Counts a request under its URL, tags and route, with the cause if it missed the cache. Only requests in the sample
- * are counted, and only if a cache or an origin has answered them.
+ * are counted, and only if a cache or an origin has answered them. Refused purges are all counted, in a list of their
+ * own, because one among a million requests leaves a page outdated.
  */
 export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): void {
   const { admitted } = record.request;
   const { given } = record.response;
+  if (admitted.kind === "refused" && admitted.code === PURGE_NOT_HERE) countRefusedPurge(tops, record);
   if (admitted.kind === "refused" || given === undefined) return;
   const requests = sampler.weigh(record);
   if (requests === 0) return;
@@ -117,6 +120,14 @@ export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): v
   add("routes", admitted.route.name);
   if (cause !== undefined) add("missed", query < 0 ? keyed : keyed.slice(0, query));
   for (const tag of tagsOf(given.fields).slice(0, TOP_TAGS)) add("tags", tag);
+}
+
+function countRefusedPurge(tops: Tops, { request: { received }, line }: RequestRecord): void {
+  // The line's host and path have no credentials and no signature.
+  const url = `${received.url.split(":", 1)[0]}://${line.host}${line.path.split("?", 1)[0]}`;
+  const method = reportedMethod(received.method, received.fields.get(SENT_METHOD_FIELD));
+  const counts = { requests: 1, causes: { [PURGE_NOT_HERE]: 1 }, before: 0 };
+  addTop(tops, "refused", `${method} ${url}`, counts, EDGE_LIMITS.topNames);
 }
 
 /** The name under which all further withheld fields of a route are counted. */

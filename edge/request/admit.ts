@@ -4,6 +4,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { hasControl } from "../../config/runtime/field-value.ts";
+import { isPurgeMethod, PURGE_NOT_HERE, PURGE_REFUSAL } from "../../config/runtime/purge-methods.ts";
 import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
 import { normaliseUrl, partsOfUrl, targetOfUrl, writtenTarget } from "../../config/runtime/spelling/normal-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -132,9 +133,7 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     const detail = `The field ${name} has a control character (RFC 9110 section 5.5).`;
     return refused(400, "bad-field", detail);
   }
-  if (arrival.method === "PURGE") {
-    return refused(405, "purge-not-here", "Purge through the control API: POST /v1/purges.");
-  }
+  if (isPurgeMethod(arrival.method)) return refused(405, PURGE_NOT_HERE, PURGE_REFUSAL);
   if (arrival.method === "TRACE" || arrival.method === "CONNECT") {
     // An origin that supports TRACE returns the request, including the secret by which the origin recognises Meridian.
     return refused(405, "method-not-here", `${arrival.method} is not passed on.`);

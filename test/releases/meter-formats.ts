@@ -33,7 +33,14 @@ export const measurements = {
   gauges: numbers,
 } as const;
 const names = { "[text]": { requests: "number", causes: numbers, before: "number" } } as const;
-export const tops = { "urls?": names, "missed?": names, "outdated?": names, "tags?": names, "routes?": names } as const;
+export const tops = {
+  "urls?": names,
+  "missed?": names,
+  "outdated?": names,
+  "refused?": names,
+  "tags?": names,
+  "routes?": names,
+} as const;
 export const sample = {
   at: "instant",
   requests: "number",

@@ -21,9 +21,9 @@ export interface TopCounts {
 /**
  * `urls`: the most requested ones, as they are in cache keys. `missed`: URLs without their queries, only their misses.
  * `tags` and `routes`: by name. `outdated`: URLs of responses that self-checks found to be older than the origin's, or
- * than a purge.
+ * than a purge. `refused`: the method and the URL of purges that were sent to the site's address.
  */
-const TOP_LISTS = ["urls", "missed", "tags", "routes", "outdated"] as const;
+const TOP_LISTS = ["urls", "missed", "tags", "routes", "outdated", "refused"] as const;
 export type TopList = (typeof TOP_LISTS)[number];
 export type Tops = Readonly<Partial<Record<TopList, Readonly<Record<string, TopCounts>>>>>;
 /** Lists that can be added to. */

@@ -49,6 +49,10 @@ export const topsSchema = z
       description:
         "URLs with responses that were older than the origin's, or that a purge had invalidated. Edges check a small sample; requests says for how many responses it stands",
     }),
+    refusedPurges: z.array(topSchema).optional().meta({
+      description:
+        "Requests such as PURGE and BAN at the site's address, which purged nothing. Each name is a method and a URL. Absent if there were none",
+    }),
     routes: z.array(topSchema).meta({ description: "Lowest hit ratio first" }),
     tags: z.array(topSchema).meta({ description: "Frequent tags, lowest hit ratio first" }),
     missing: z.array(z.enum(REGION_IDS)).meta({ description: "Regions that did not answer" }),
@@ -74,10 +78,12 @@ export function topsAnswer(regions: readonly Tops[], missing: readonly RegionId[
       .map(topOf)
       .sort((a, b) => a.hitRatio - b.hitRatio || b.requests - a.requests);
   const first = <Item>(items: readonly Item[]): Item[] => items.slice(0, SHOWN_TOPS);
+  const refused = namesIn("refused").filter(([name]) => mayRead(token, name.slice(name.indexOf(" ") + 1)));
   return {
     urls: first(urlsIn("urls")).map(topOf),
     missed: first(urlsIn("missed")).map(topOf),
     outdated: first(urlsIn("outdated")).map(topOf),
+    ...(refused.length > 0 && { refusedPurges: first(refused).map(topOf) }),
     routes: first(lowest("routes")),
     tags: first(lowest("tags")),
     missing: [...missing],

@@ -40,7 +40,7 @@ export function cachingView({ answers: { tops }, sample }: PageState): readonly 
       answered(tops, (lists) =>
         table<TopRow>({
           label: title,
-          rows: lists[id].slice(0, DASHBOARD_LIMITS.topRows),
+          rows: (lists[id] ?? []).slice(0, DASHBOARD_LIMITS.topRows),
           keyOf: (top) => top.name,
           empty: "Nothing in the last minutes.",
           columns: [{ name, kind: "wide", cell: (top) => <span class="id">{top.name}</span> }, ...columns],
@@ -66,7 +66,10 @@ export function cachingView({ answers: { tops }, sample }: PageState): readonly 
     ),
   );
   const missing = tops?.kind === "value" ? tops.value.missing : [];
+  const [refused] = (tops?.kind === "value" && tops.value.refusedPurges) || [];
+  const remedy = refused?.causes[0]?.advice ?? "";
   return [
+    ...(refused ? [list("refusedPurges", "Refused purges", "Request", remedy, REQUESTS)] : []),
     advice,
     hitsPanel(sample?.total.hitsFrom),
     list(

@@ -21,6 +21,7 @@ import { Cluster } from "./cluster.node.ts";
 import { openOn } from "./door/door.node.ts";
 import { createControlDoor, createDirectDoor, createFrontDoor, type Surroundings } from "./door/doors.node.ts";
 import { openGeoDatabase } from "./door/geo-database.node.ts";
+import { purgeNotices } from "./door/refused-purges.node.ts";
 import type { LaunchEvent } from "./events.ts";
 import { ExampleOrigin } from "./example-origin.node.ts";
 import { Cables, layLinks } from "./link/links.node.ts";
@@ -312,7 +313,11 @@ async function openDoors(
     return `http://127.0.0.1:${await openOn(server, port, purpose)}`;
   };
   const recheck = recheckOrigins(othersOrigins(plan), (text) => plan.onEvent({ kind: "notice", text }));
-  const frontDoor = createFrontDoor(surroundings, (_request, handed) => recheck(handed));
+  const noticePurge = purgeNotices((text) => plan.onEvent({ kind: "notice", text }));
+  const frontDoor = createFrontDoor(surroundings, (request, handed) => {
+    noticePurge(request);
+    recheck(handed);
+  });
   cluster.addresses = {
     frontDoor: await open(frontDoor, plan.ports.frontDoor, "front door"),
     control: await open(createControlDoor(surroundings, cluster.hearControl), plan.ports.control, "control API"),

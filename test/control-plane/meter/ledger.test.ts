@@ -175,7 +175,7 @@ test.each(Object.keys(METRICS) as MetricName[])("a meter that is full of %s fits
   const causes = many(TOP_CAUSES, (index) => `${index}`.padEnd(32, "c"), number);
   const quotes = (index: number): string => `${index}`.padEnd(TOP_NAME_CHARACTERS, '"');
   const names = many(LIMITS.topNames, quotes, { requests: number, before: number, causes });
-  const tops = { urls: names, missed: names, tags: names, routes: names, outdated: names };
+  const tops = { urls: names, missed: names, tags: names, routes: names, outdated: names, refused: names };
 
   const ledger = new MeterLedger(structuredClone(BUSY), T0, "isolate");
   ledger.add({ ...push("a".repeat(64), 1, deltas), tops }, T0);

@@ -94,3 +94,25 @@ test("an origin that names more and more fields creates no more series", () => {
   expect(Object.keys(counters)).toHaveLength(WITHHELD_FIELDS + 1);
   expect(counters["meridian_vary_withheld_total|pages|other"]).toBe(2);
 });
+
+test("every refused purge is counted under its method and URL, whatever the sample, and no other refusal is", () => {
+  const tops: Tops = {};
+  const sampler = Object.assign(new Sampler(), { weigh: () => 0 });
+  for (const request of [
+    { method: "PURGE", url: "https://shop.example/a?b" },
+    { method: "PURGE" },
+    { method: "BAN" },
+    { method: "PURGE", fields: { "meridian-sent-method": "PURGEKEYS" } },
+    { method: "TRACE" },
+  ]) {
+    countTop(tops, recorded(request), sampler);
+  }
+  const counts = (requests: number) => ({ requests, causes: { "purge-not-here": requests }, before: 0 });
+  expect(tops).toEqual({
+    refused: {
+      "PURGE https://shop.example/a": counts(2),
+      "BAN https://shop.example/a": counts(1),
+      "PURGEKEYS https://shop.example/a": counts(1),
+    },
+  });
+});

@@ -88,6 +88,8 @@ test.each([
   ["TRACE", {}, "405 method-not-here"],
   ["CONNECT", {}, "405 method-not-here"],
   ["PURGE", {}, "405 purge-not-here"],
+  ["BAN", {}, "405 purge-not-here"],
+  ["PURGEKEYS", {}, "405 purge-not-here"],
   ["GET", HANDSHAKE, "pipe"],
   // `Upgrade` alone bypasses neither cache nor gate, and a POST keeps its method and content.
   ["GET", { upgrade: "websocket" }, "lookup"],

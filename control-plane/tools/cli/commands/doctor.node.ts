@@ -10,7 +10,7 @@ import type { RunRecord } from "../../local/state/state-files.ts";
 import { isAlive } from "../../local/supervision/processes.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import { addCommonOptions, type CommonOptions, connect, isLoopback } from "../common-options.node.ts";
-import { checkCdn, checkReach } from "../doctor/cdn-checks.ts";
+import { checkCdn, checkReach, checkRefusedPurges } from "../doctor/cdn-checks.ts";
 import type { CheckResult, CheckSeverity } from "../doctor/check-result.ts";
 import { checkConfiguration } from "../doctor/configuration-checks.ts";
 import { checkMachine } from "../doctor/machine-checks.ts";
@@ -90,6 +90,8 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     configuration.kind === "loaded" ? await originFacts(openOrigins(configuration.config, configuration.settings)) : [];
   begin(`the CDN at ${client.api}`);
   const answer = await client.ask(ROUTES.diagnosis, {}, { timeoutMillis: CLI_LIMITS.diagnosisMillis });
+  const tops = answer.kind === "answer" ? await client.ask(ROUTES.top, {}) : undefined;
+  const purges = tops?.kind === "answer" ? checkRefusedPurges(tops.value) : [];
   begin("the site with and without Meridian");
   const ownRun = run?.control === client.api ? run : undefined;
   const sources = { client, configuration, run: ownRun, page, environment: terminal.environment };
@@ -107,7 +109,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     ...checkConfiguration(configuration),
     ...checkOrigins(origins, configuration.kind === "loaded" ? allRoutes(configuration.settings) : []),
     ...(answer.kind === "answer"
-      ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...platform, ...site]
+      ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...purges, ...platform, ...site]
       : [...site, checkReach(answer.failure, isNamed)]),
   ];
   const diagnosis = answer.kind === "answer" ? { diagnosis: answer.value } : {};

@@ -45,6 +45,7 @@ const firstOf = (tops: TopsAnswer, rows: number): TopsAnswer => ({
   urls: tops.urls.slice(0, rows),
   missed: tops.missed.slice(0, rows),
   outdated: tops.outdated.slice(0, rows),
+  refusedPurges: tops.refusedPurges?.slice(0, rows),
   routes: tops.routes.slice(0, rows),
   tags: tops.tags.slice(0, rows),
 });
@@ -55,8 +56,8 @@ const firstOf = (tops: TopsAnswer, rows: number): TopsAnswer => ({
  */
 function topText(tops: TopsAnswer, terminal: Terminal): string {
   const { colours } = terminal;
-  const { urls, missed, outdated, routes, tags } = tops;
-  if (urls.length === 0)
+  const { urls, missed, outdated, refusedPurges = [], routes, tags } = tops;
+  if (urls.length === 0 && refusedPurges.length === 0)
     return ["There have been no requests in the last minutes.", ...silence(tops, terminal)].join("\n");
   const ratios = (title: string, list: readonly Top[]): string[] =>
     list.length === 0
@@ -81,7 +82,9 @@ function topText(tops: TopsAnswer, terminal: Terminal): string {
           ),
         ];
   const advice = new Map(
-    [...missed, ...outdated, ...routes, ...tags].flatMap(({ causes }) => causes.slice(0, 1)).map(adviceOf),
+    [...refusedPurges, ...missed, ...outdated, ...routes, ...tags]
+      .flatMap(({ causes }) => causes.slice(0, 1))
+      .map(adviceOf),
   );
   advice.delete("");
   return [
@@ -92,6 +95,7 @@ function topText(tops: TopsAnswer, terminal: Terminal): string {
     ),
     ...urlsBy("MISSES", "URLS WITH THE MOST MISSES", missed),
     ...urlsBy("RESPONSES", "URLS WITH OUTDATED RESPONSES", outdated),
+    ...urlsBy("REQUESTS", "REFUSED PURGES", refusedPurges),
     ...ratios("ROUTE", routes),
     ...ratios("TAG", tags),
     ...(advice.size === 0 ? [] : ["", "What to do:"]),

@@ -23,6 +23,10 @@ import { namedHosts, routesVariable } from "./host-checks.ts";
 import { upload } from "./upload.node.ts";
 import { describeFailure, describeToken, type LiveWorker, wayBack } from "./what-is-live.ts";
 
+/** For a first deployment. Cloudflare goes on accepting the site's purges. */
+const MOVE_PURGES =
+  "Purges that are sent to Cloudflare now succeed and remove nothing. Send them to Meridian: docs/deploying.md";
+
 /** What is to be deployed. */
 export interface Publication {
   readonly config: Config;
@@ -109,7 +113,8 @@ export async function publish(wanted: Publication, output: Output): Promise<Exit
     checked.unverified === 0
       ? ""
       : " Open the hosts that are not verified in a browser: their responses must have Meridian-Request-Id.";
-  for (const line of [`Deployed version ${result.version}.${doubt}`, ...token, ...back]) output.out(line);
+  const purges = before.migration === undefined ? [withDocumentPaths(MOVE_PURGES)] : [];
+  for (const line of [`Deployed version ${result.version}.${doubt}`, ...purges, ...token, ...back]) output.out(line);
   return EXIT.done;
 }
 

@@ -1,7 +1,9 @@
 // Checks a running CDN, deployed or local, by the reports of its nodes (`GET /v1/diagnosis`). On a single machine, all
 // regions are in one place and may share memory, which is not a fault.
 
+import { RELAY_ADVICE } from "../../../../config/runtime/purge-methods.ts";
 import type { DiagnosedNode, Diagnosis } from "../../../api/observe/diagnosis.ts";
+import type { TopsAnswer } from "../../../api/observe/top.ts";
 import { type CommandFailure, describeFailure } from "../failure.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
 
@@ -40,6 +42,15 @@ export function checkCdn(facts: CdnFacts): CheckResult[] {
     checkProcessor(facts, answering),
     checkCacheApi(facts),
   ];
+}
+
+/** A warning if purges were sent to the site's address in the last minutes. Anybody can send one, so it is no problem. */
+export function checkRefusedPurges({ refusedPurges = [] }: Pick<TopsAnswer, "refusedPurges">): CheckResult[] {
+  const [first] = refusedPurges;
+  if (first === undefined) return [];
+  const methods = [...new Set(refusedPurges.map(({ name }) => name.split(" ", 1)[0]))].join(", ");
+  const detail = `requests with ${methods} were refused and purged nothing, such as ${first.name}`;
+  return [warning("purges", detail, RELAY_ADVICE)];
 }
 
 const nameOf = ({ kind, region, index }: DiagnosedNode): string =>

@@ -8,13 +8,15 @@
 
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from "node:http";
-import type { Socket } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { printable } from "../../../../config/runtime/printable.ts";
+import { PURGE_NOT_HERE, PURGE_REFUSAL } from "../../../../config/runtime/purge-methods.ts";
 import { KiB } from "../../../../config/runtime/units.ts";
 import { lingerAfterAnswer } from "../link/early-answer.node.ts";
 import { PortInUse } from "../prepare/free-ports.node.ts";
 import { type Handed, hand, handUpgrade, type ProxyPassage } from "./proxy.node.ts";
+import { purgeIn, type UnparsedPurge } from "./refused-purges.node.ts";
 import { requestTarget } from "./request-target.ts";
 
 /** How long a connection beyond `DOOR_CONNECTIONS` may take to read its refusal. */
@@ -37,6 +39,8 @@ export interface DoorOptions {
   readonly choose: (request: IncomingMessage) => ProxyPassage;
   /** Called with the outcome of each request. */
   readonly onHanded?: (request: IncomingMessage, handed: Handed) => void;
+  /** Called with the door's port for each refused purge whose method Node cannot parse. */
+  readonly onUnparsedPurge?: (purge: UnparsedPurge, port: number) => void;
   /** Clients' connections at once; DOOR_CONNECTIONS by default. */
   readonly connections?: number;
 }
@@ -102,10 +106,14 @@ export function createDoor(options: DoorOptions): Server {
   });
   // Beyond this, connections are closed unanswered: each answer takes a file descriptor.
   server.maxConnections = connections + DOOR_CONNECTIONS_REFUSED;
-  server.on("clientError", (error: NodeJS.ErrnoException, socket: Duplex) => {
+  server.on("clientError", (error: NodeJS.ErrnoException & { rawPacket?: Buffer }, socket: Socket) => {
+    const purge = error.code === "HPE_INVALID_METHOD" ? purgeIn(error.rawPacket) : undefined;
+    // A sender that ignores the answer may have left already, so the port is the server's.
+    if (purge !== undefined) options.onUnparsedPurge?.(purge, (server.address() as AddressInfo | null)?.port ?? 0);
     // Only a fault before the first answer can be answered, and only if the connection is still open.
     if (!socket.writable || error.code === "ECONNRESET" || refused.has(socket)) socket.destroy();
-    else socket.end(wireOf(faultOf(name, error)));
+    else if (purge === undefined) socket.end(wireOf(faultOf(name, error)));
+    else socket.end(wireOf(problemOf(name, 405, PURGE_REFUSAL, PURGE_NOT_HERE), [`Allow: ${METHODS}`]));
   });
   server.on("connect", (_request, socket: Duplex) => {
     socket.on("error", () => socket.destroy());
@@ -180,6 +188,7 @@ const SPECIAL_ERRORS = {
   "too-many-connections": "connection_limit_reached",
   "region-overloaded": "connection_limit_reached",
   "lost-on-the-way": "connection_terminated",
+  [PURGE_NOT_HERE]: "http_request_error",
 } as const;
 
 const OVERLOADED = "The region has more requests than it can process. Try again in a moment.";

@@ -15,6 +15,7 @@ import { LOCAL_LIMITS } from "../limits.ts";
 import { createDoor } from "./door.node.ts";
 import { type Atlas, type Door, nearestFirst, placeClient } from "./nearest.ts";
 import type { Handed, ProxyTarget } from "./proxy.node.ts";
+import { purgeCounter } from "./refused-purges.node.ts";
 import { RegionQueue } from "./region-queue.ts";
 import { answersProbe } from "./sign-of-life.node.ts";
 
@@ -86,6 +87,7 @@ export function createFrontDoor(
       if (centre !== undefined) fields.push([DATA_CENTRE_FIELD, centre.code]);
       return { targets, fields, drop: INTERNAL, onSilent };
     },
+    onUnparsedPurge: purgeCounter(),
     ...(onHanded && { onHanded }),
   });
 }

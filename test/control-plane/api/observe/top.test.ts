@@ -72,3 +72,19 @@ test("a cause is explained in words, even one that is not in the list", () => {
   expect(explainCause("origin-refused")).toEqual({ text: "origin refused" });
   expect(explainCause("constructor")).toEqual({ text: "constructor" });
 });
+
+test("refused purges are listed with their remedy, and a limited token sees only its own hosts'", async () => {
+  const limited = {
+    name: "shop",
+    sha256: await sha256(TOKENS.read),
+    scopes: ["read"],
+    hosts: ["shop.example"],
+  } as const;
+  const world = await Deployment.start({ tokens: [limited] });
+  expect(await tops(world)).not.toHaveProperty("refusedPurges");
+  const once = counts(1, { "purge-not-here": 1 });
+  world.measure("weur", {}, { refused: { "BAN https://shop.example/": once, "PURGE https://other.example/": once } });
+  expect((await tops(world)).refusedPurges).toMatchObject([
+    { name: "BAN https://shop.example/", causes: [{ advice: expect.stringContaining("meridian relay --listen") }] },
+  ]);
+});

@@ -52,3 +52,11 @@ it("cuts the lists of --json only to --rows, and exits with 0 if every region an
   const run = await runCommand(register, ["top", "--json", "--rows", "1", "--api", address]);
   expect([JSON.parse(run.out).urls, run.exit]).toEqual([TOPS.urls.slice(0, 1), 0]);
 });
+
+it("names refused purges and the relay, even if there were no other requests", async () => {
+  const refusedPurges = [top("BAN https://shop.example/", 3, 0, "purge-not-here")];
+  const address = await api.start(() => ({ status: 200, body: { ...TOPS, urls: [], refusedPurges } }));
+  const { out } = await runCommand(register, ["top", "--api", address]);
+  expect(out).toMatch(/REFUSED PURGES.*\n +3 +BAN https:\/\/shop\.example\/ /);
+  expect(out).toContain("npx meridian relay --listen 127.0.0.1:PORT");
+});

@@ -5,7 +5,12 @@ import { bytes, MiB, millis } from "../../../../../config/runtime/units.ts";
 import type { RegionId } from "../../../../../config/runtime/world/regions.ts";
 import { validate } from "../../../../../config/schema/validate.ts";
 import type { DiagnosedNode, Diagnosis } from "../../../../../control-plane/api/observe/diagnosis.ts";
-import { type CdnFacts, checkCdn, checkReach } from "../../../../../control-plane/tools/cli/doctor/cdn-checks.ts";
+import {
+  type CdnFacts,
+  checkCdn,
+  checkReach,
+  checkRefusedPurges,
+} from "../../../../../control-plane/tools/cli/doctor/cdn-checks.ts";
 import type { CheckResult } from "../../../../../control-plane/tools/cli/doctor/check-result.ts";
 import { checkConfiguration } from "../../../../../control-plane/tools/cli/doctor/configuration-checks.ts";
 import { checkMachine, type MachineFacts } from "../../../../../control-plane/tools/cli/doctor/machine-checks.ts";
@@ -207,4 +212,17 @@ describe("the checks of a running CDN", () => {
     const nodes: DiagnosedNode[] = [{ kind: "hub", region: "weur", reason: "cannot be reached" }];
     expect(check({ nodes, missingSecrets: ["K"] })).toHaveLength(2);
   });
+});
+
+test("refused purges are a warning that names their methods and the relay", () => {
+  expect(checkRefusedPurges({})).toEqual([]);
+  const names = ["PURGE https://h/a", "BAN https://h/", "PURGE https://h/b"];
+  const refusedPurges = names.map((name) => ({ name, requests: 1, hitRatio: 0, causes: [] }));
+  expect(checkRefusedPurges({ refusedPurges })).toMatchObject([
+    {
+      severity: "warning",
+      detail: expect.stringMatching(/PURGE, BAN .*PURGE https:\/\/h\/a$/),
+      advice: expect.stringContaining("meridian relay --listen"),
+    },
+  ]);
 });
