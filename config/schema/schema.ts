@@ -11,6 +11,7 @@ import { actionsSchema } from "./action-schema.ts";
 import { controlAccessSchema } from "./control-access.ts";
 import { FRAMEWORK_NAMES } from "./frameworks.ts";
 import { originSchema } from "./origin-schema.ts";
+import { HOP_BY_HOP } from "./reserved-fields.ts";
 import { keySchema, matchSchema, selectingFields, ttlSchema } from "./route-parts.ts";
 import {
   coordinates,
@@ -29,6 +30,16 @@ import { telemetrySchema } from "./telemetry-schema.ts";
 function whyNotTargeted(name: string): string | undefined {
   if (name === "meridian-cdn-cache-control") return "it is Meridian's own, which always comes first";
   return ["cache-control", "expires", "pragma"].includes(name) ? "it applies to all caches" : undefined;
+}
+
+/** Why a route cannot take tags from a response field, which clients then do not get. */
+function whyNoTagHeader(name: string): string | undefined {
+  if (name === "cache-tag") return "Cloudflare removes it before a Worker sees it, so let the origin use another name";
+  if (["edge-cache-tag", "surrogate-key", "cache-groups"].includes(name)) return "its tags are always read";
+  const isNeeded = /^(?:content-.*|.*-control|age|date|etag|expires|last-modified|location|set-cookie|vary)$/.test(
+    name,
+  );
+  return isNeeded || HOP_BY_HOP.has(name) ? "it has another meaning in HTTP" : undefined;
 }
 
 function whyNoPreference(key: string): string | undefined {
@@ -129,6 +140,11 @@ export const routeSchema = z.strictObject({
     .max(8)
     .superRefine(distinctFields)
     .default(["Cloudflare-CDN-Cache-Control", "CDN-Cache-Control", "Surrogate-Control"]),
+  /**
+   * A further response header that lists tags, separated by commas or spaces, such as Drupal's `Cache-Tags`,
+   * `X-Magento-Tags` or `xkey`. Clients do not get it. Purge the route after you set this: older responses have no tags.
+   */
+  tagHeader: fieldNameUnless(whyNoTagHeader).optional(),
   /**
    * How to treat a 304 whose validator differs from the stored response's: `strict` fetches again (RFC 9111 section
    * 4.3.4), `lenient` trusts the origin and keeps the stored response, for servers that change the tag of compressed

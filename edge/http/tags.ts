@@ -18,6 +18,18 @@ export const tagsOf = (fields: Fields): string[] => tagsIn(fields).slice(0, MOST
 export const hasTooManyTags = (fields: Fields): boolean => tagsIn(fields).length > MOST_TAGS;
 
 /**
+ * Moves the tags in a route's `tagHeader` to `Edge-Cache-Tag`. Every tier reads that field without knowing the route, and
+ * no client gets it.
+ */
+export function adoptTags(fields: Fields, tagHeader: string | undefined): void {
+  const name = tagHeader?.toLowerCase();
+  const listed = name === undefined ? undefined : fields.get(name);
+  if (name === undefined || listed === undefined) return;
+  fields.delete(name);
+  fields.append("edge-cache-tag", listed.replace(/[ \t,]+/g, ","));
+}
+
+/**
  * Fields meant for this cache alone. CDN-Cache-Control and Cache-Groups are kept, because later caches may use them.
  */
 const CONTROL_FIELDS: ReadonlySet<string> = new Set([

@@ -18,6 +18,7 @@ import { resendable } from "../../origin/resend.worker.ts";
 import { discard } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
 import { PSEUDONYM, via } from "../http/forwardable.ts";
+import { adoptTags } from "../http/tags.ts";
 import { originTarget } from "../request/cache-key.ts";
 import { withoutPlatformCookies } from "../request/cookies.ts";
 import { forwardedFields } from "../request/forwarded.ts";
@@ -168,6 +169,7 @@ async function attempt(
   // A response for one client keeps the platform's cookies: one of them binds the client to a server.
   const fields = context.passes || request.isOwn ? given : withoutPlatformCookies(given);
   nameSite(fields, outcome.status, named);
+  adoptTags(fields, route.tagHeader);
   countReply(tally, origin, outcome.status, fields);
   const answer = {
     kind: "answer",
