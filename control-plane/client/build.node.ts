@@ -1,5 +1,5 @@
-// Builds the package: one module without imports, and its types. `npm pack` runs it. The compiler declares the client,
-// and the types of the API's messages are printed from the API's schemas.
+// Builds the package: one module without imports, its types, and the relay's command. `npm pack` runs it. The compiler
+// declares the client, and the types of the API's messages are printed from the API's schemas.
 
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
@@ -91,6 +91,17 @@ export async function buildClient(): Promise<void> {
     outdir: "dist",
     format: "esm",
     target: "es2022",
+    logLevel: "silent",
+  });
+  await build({
+    absWorkingDir: HERE,
+    entryPoints: ["../relay/main.node.ts"],
+    bundle: true,
+    outfile: "dist/relay.js",
+    banner: { js: "#!/usr/bin/env node" },
+    platform: "node",
+    format: "esm",
+    target: "node20",
     logLevel: "silent",
   });
   declareClient();

@@ -3,6 +3,7 @@
 import { ADDRESSES } from "./addresses.ts";
 import { FIELDS } from "./fields.ts";
 import { MESSAGES_TARGETS } from "./messages.ts";
+import { RELAY } from "./relay.ts";
 import type { Target } from "./target.ts";
 
-export const TARGETS: readonly Target[] = [...ADDRESSES, ...FIELDS, ...MESSAGES_TARGETS];
+export const TARGETS: readonly Target[] = [...ADDRESSES, ...FIELDS, ...MESSAGES_TARGETS, ...RELAY];

@@ -1,14 +1,16 @@
 // The package `meridian-client` as its users get it: packed, installed into an empty folder, imported from JavaScript,
 // TypeScript and a Worker. The JavaScript is the README's example.
 
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { FakeApi, RECEIPT, REGION_LIST } from "../control-plane/tools/cli/fake-api.ts";
 
 const run = promisify(execFile);
@@ -53,6 +55,23 @@ test("the README's example purges and warms, with nothing else installed", async
     { token: "Bearer secret", body: { tags: ["product-7"], wait: "complete" } },
     { body: { after: RECEIPT.id } },
   ]);
+});
+
+test("its command relays a PURGE, and stops at SIGTERM", async () => {
+  const api = new FakeApi();
+  const address = await api.start(() => ({ status: 200, body: RECEIPT }));
+  const env = { ...environment, MERIDIAN_API: address, MERIDIAN_TOKEN: "secret" };
+  const options = ["--listen", "0", "--site", "https://shop.example", "--state", "state", "--json"];
+  const relay = spawn(join(folder, "node_modules/.bin/meridian-relay"), options, { cwd: folder, env });
+  onTestFinished(() => {
+    relay.kill("SIGKILL");
+    api.stop();
+  });
+  const [line] = await once(createInterface(relay.stdout), "line");
+  expect((await fetch(`http://${JSON.parse(line).address}/a`, { method: "PURGE" })).status).toBe(200);
+  relay.kill("SIGTERM");
+  expect(await once(relay, "exit")).toEqual([0, null]);
+  expect(api.asked).toMatchObject([{ token: "Bearer secret", body: { urls: ["//shop.example/a"] } }]);
 });
 
 test("its types are those of the API's schemas, and need no others", async () => {

@@ -43,6 +43,8 @@ import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { SCOPE_DEPTH } from "../../control-plane/purge/purge-target.ts";
 import { PURGE_RECORDS } from "../../control-plane/purge/room.ts";
 import { OWED_BYTES, OWED_SCOPES } from "../../control-plane/purge/widen.ts";
+import { RELAY_BACKLOG_PURGES, RELAY_REFUSED_PURGES } from "../../control-plane/relay/backlog.ts";
+import { RELAY_HEAD_BYTES } from "../../control-plane/relay/request-head.ts";
 import { FAULT_SECONDS, MOST_PER_SECOND } from "../../control-plane/tools/cli/commands/chaos.node.ts";
 import { LATENCY_PER_SECOND } from "../../control-plane/tools/cli/commands/latency.node.ts";
 import { LATENCY_LIMITS } from "../../control-plane/tools/latency/limits.ts";
@@ -194,6 +196,9 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ["`idempotencyKey`", characters(IDEMPOTENCY_KEY_CHARACTERS), "The purge is refused."],
     ["`timeoutSeconds`", seconds(LIMITS.purgeWaitSeconds), "The purge is refused."],
     ["`settleSeconds`", seconds(LIMITS.purgeSettleSeconds), "The purge is refused."],
+    ["Headers of a request to `meridian relay`", `${RELAY_HEAD_BYTES / KiB} KiB`, "431"],
+    ["Unsent purges of a relay", count(RELAY_BACKLOG_PURGES), "New ones purge their whole site."],
+    ["Purges that the API has refused and a relay keeps", count(RELAY_REFUSED_PURGES), "The oldest are dropped."],
     ["Scopes that a token purges", rate(API_SCOPE_BURST, API_SCOPES_PER_SECOND), "429"],
     [
       "Scopes that a token purges with `settleSeconds`",

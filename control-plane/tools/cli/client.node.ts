@@ -74,6 +74,11 @@ export class ApiClient {
     this.#endpoint = { api, token, access: { ...access, names: ACCESS_VARIABLES }, fetch: this.#fetch };
   }
 
+  /** The address, the credentials and the connections, for a caller that reads the answers itself. */
+  get endpoint(): ApiEndpoint {
+    return this.#endpoint;
+  }
+
   async ask<R extends ApiRoute, Value extends AnswerOf<R> = AnswerOf<R>>(
     route: R,
     given: Given<R>,

@@ -5,6 +5,7 @@
 // White space and quotes around a value are ignored. A service token of Cloudflare Access comes from two variables.
 
 import type { Command } from "commander";
+import { isLoopback } from "../../../config/runtime/spelling/loopback.ts";
 import { faultOfServiceToken, isTokenText } from "../../client/cloudflare-access.ts";
 import { bareValue } from "./bare-value.ts";
 import { ACCESS_VARIABLES, ApiClient, type FailedAnswer } from "./client.node.ts";
@@ -70,9 +71,7 @@ function givenValue(
   return usage(`${name} is empty. Is a secret missing where it is set? Give it a value, or omit it`);
 }
 
-/** Whether a host name is this machine's own: 127.0.0.0/8, ::1 or localhost. */
-export const isLoopback = (hostname: string): boolean =>
-  /^(127(\.\d{1,3}){3}|\[?::1\]?|localhost|.+\.localhost)$/i.test(hostname);
+export { isLoopback };
 
 /** What a command prints, as JSON and for people, and its exit code. */
 export interface CommandResult {

@@ -11,6 +11,7 @@ const COMMANDS = [
   "up",
   "purge",
   "prefetch",
+  "relay",
   "status",
   "latency",
   "deploy",

@@ -1,0 +1,100 @@
+// The relay's socket: it passes each request on as soon as it has arrived, and writes the answers in order. A request
+// counts even if its client has already left, because most programs do not care about the answer.
+
+import { once } from "node:events";
+import { STATUS_CODES } from "node:http";
+import { type AddressInfo, createServer, type Socket } from "node:net";
+import { PURGE_METHODS } from "./purge-forms.ts";
+import { type ReadHead, readHead } from "./request-head.ts";
+
+/** Open connections. Each may hold one request's head. */
+const MOST_CONNECTIONS = 1_024;
+/** How long a silent connection stays open. */
+const IDLE_MILLIS = 60_000;
+
+/** An address to listen on. */
+export interface ListenAddress {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** A status, and one line for people. */
+export interface Answer {
+  readonly status: number;
+  readonly text: string;
+}
+
+/** A request, or why the connection's bytes are none. */
+export type Received = Exclude<ReadHead, { kind: "incomplete" }>;
+
+/** Handles a request. It must not reject. */
+export type Handler = (received: Received) => Promise<Answer>;
+
+export interface Listener {
+  readonly address: ListenAddress;
+  /** Closes the socket and its connections. */
+  close(): void;
+}
+
+/** Starts to listen. Rejects with the system's error, such as EADDRINUSE. `onError` gets later ones. */
+export async function listen(at: ListenAddress, handle: Handler, onError: (error: Error) => void): Promise<Listener> {
+  const sockets = new Set<Socket>();
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+    sockets.add(socket.on("close", () => sockets.delete(socket)));
+    serve(socket, handle);
+  });
+  server.maxConnections = MOST_CONNECTIONS;
+  await once(server.listen(at), "listening");
+  server.on("error", onError).on("drop", () => onError(new Error(`more than ${MOST_CONNECTIONS} connections`)));
+  const { address: host, port } = server.address() as AddressInfo;
+  const close = (): void => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  };
+  return { address: { host, port }, close };
+}
+
+function serve(socket: Socket, handle: Handler): void {
+  /** Undefined after the connection's last request. */
+  let received: string | undefined = "";
+  let answered = Promise.resolve();
+  const end = (): void => {
+    received = undefined;
+    void answered.then(() => socket.end());
+  };
+  const take = (request: Received): void => {
+    const connection = request.kind === "head" ? request.head.connection : "close";
+    answered = Promise.all([handle(request), answered]).then(([answer]) => {
+      const isHead = request.kind === "head" && request.head.method === "HEAD";
+      // A client that reads no answers must not fill the memory with them.
+      if (socket.writable && !socket.write(responseOf(answer, connection, isHead ? "head" : "whole"))) socket.pause();
+    });
+    if (connection === "close") end();
+  };
+  socket.setEncoding("latin1").setTimeout(IDLE_MILLIS, () => socket.destroy());
+  socket.on("drain", () => socket.resume()).on("end", end);
+  // Only an answer is lost when a client resets its connection.
+  socket.on("error", () => socket.destroy());
+  socket.on("data", (text: string) => {
+    if (received !== undefined) received += text;
+    while (received !== undefined) {
+      const read = readHead(received);
+      if (read.kind === "incomplete") return;
+      if (read.kind === "head") received = received.slice(read.length);
+      take(read);
+    }
+  });
+}
+
+function responseOf({ status, text }: Answer, connection: string, extent: "head" | "whole"): string {
+  return [
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
+    "Content-Type: text/plain; charset=utf-8",
+    "X-Content-Type-Options: nosniff",
+    `Content-Length: ${Buffer.byteLength(text) + 1}`,
+    `Connection: ${connection}`,
+    ...(status === 405 ? [`Allow: ${PURGE_METHODS.join(", ")}`] : []),
+    "",
+    extent === "head" ? "" : `${text}\n`,
+  ].join("\r\n");
+}

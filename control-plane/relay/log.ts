@@ -1,0 +1,57 @@
+// The relay's log. Programs ignore the relay's answers, so the log is the only place where a failure shows. Lines quote
+// requests, so they are cut and made printable.
+
+import { printable } from "../../config/runtime/printable.ts";
+import type { Receipt } from "../client/messages.ts";
+import type { Purge } from "./purge-forms.ts";
+
+/** Characters of a line, and of a request's part in it. */
+const LINE_CHARACTERS = 1_000;
+const QUOTED_CHARACTERS = 200;
+/** Scopes that a line names. The receipt has all of them. */
+const NAMED_SCOPES = 3;
+
+/** `refused`: the relay has refused a request. `failed`: an accepted purge has not been carried out. */
+export type RelayEvent = { readonly text: string } & (
+  | { readonly kind: "listening"; readonly address: string }
+  | { readonly kind: "purged"; readonly receipt: Receipt }
+  | { readonly kind: "warning" | "refused" | "failed" | "stopped" }
+);
+
+export type RelayLog = (event: RelayEvent) => void;
+
+const cut = (text: string, most: number): string => (text.length > most ? `${text.slice(0, most)}...` : text);
+
+/** A part of a request, short enough to leave room for the rest of a line. */
+export const quoted = (text: string): string => cut(text, QUOTED_CHARACTERS);
+
+/** One line for people or, with the whole receipt, for programs. `at`: an instant in ISO 8601. */
+export function lineOf(event: RelayEvent, at: string, format: "text" | "json"): string {
+  const text = cut(event.text, LINE_CHARACTERS).replaceAll("\n", " ");
+  return printable(format === "json" ? JSON.stringify({ at, ...event, text }) : `${at} ${event.kind}: ${text}`);
+}
+
+/** A purge's URL, prefix or tag. */
+export function textOf({ scope }: Purge): string {
+  switch (scope.kind) {
+    case "url":
+      return scope.url;
+    case "prefix":
+      return scope.prefix;
+    case "tag":
+      return scope.tag;
+    case "host":
+      return scope.host;
+    case "everything":
+      return "everything";
+  }
+}
+
+/** Such as `tag a, tag b, tag c and 4 more`. */
+export function summaryOf(purges: readonly Purge[]): string {
+  const named = purges.slice(0, NAMED_SCOPES).map((purge) => {
+    const { kind } = purge.scope;
+    return `${kind === "url" || kind === "everything" ? "" : `${kind} `}${quoted(textOf(purge))}`;
+  });
+  return named.join(", ") + (purges.length > NAMED_SCOPES ? ` and ${purges.length - NAMED_SCOPES} more` : "");
+}

@@ -1,0 +1,44 @@
+// Decides what an answer of the control API means for a batch. A purge is given up only if the API itself refuses it.
+// Failures that concern every batch are waited out. Any other failure may be caused by one purge, such as a URL that a
+// firewall dislikes, so the batch is split until that purge is alone.
+
+import type { Diversion } from "../client/cloudflare-access.ts";
+import type { Problem, Receipt } from "../client/messages.ts";
+import type { Batch } from "./backlog.ts";
+import type { Purge } from "./purge-forms.ts";
+
+/** An answer as far as it is read here. `diversion` explains one that is not the API's. */
+export interface ApiReply {
+  readonly status: number;
+  readonly json: unknown;
+  readonly diversion?: Diversion | undefined;
+}
+
+export type Outcome =
+  | { readonly kind: "delivered"; readonly receipt: Receipt }
+  | { readonly kind: "refused"; readonly culprits: ReadonlySet<Purge>; readonly detail: string }
+  | { readonly kind: "unavailable" | "suspect"; readonly detail: string };
+
+/** Problems that are about a request's scopes. */
+const OF_SCOPES: readonly string[] = ["host-not-allowed", "invalid-body", "too-many-scopes", "body-too-large"];
+
+const has = <Value>(json: unknown, ...members: readonly (string & keyof Value)[]): json is Value =>
+  typeof json === "object" && json !== null && members.every((member) => member in json);
+
+/** What to do with a batch after this answer. */
+export function outcomeOf(batch: Batch, { status, json, diversion }: ApiReply): Outcome {
+  if (status < 300 && has<Receipt>(json, "id", "state", "signature")) return { kind: "delivered", receipt: json };
+  if (!has<Problem>(json, "code", "title", "detail")) {
+    const detail = diversion
+      ? `${diversion.summary} ${diversion.advice}`
+      : `the answer (${status}) is not the control API's`;
+    const mayBeScopes = [400, 403, 413, 500].includes(status) && diversion?.code !== "access-refused";
+    return { kind: mayBeScopes ? "suspect" : "unavailable", detail };
+  }
+  const errors = Array.isArray(json.errors) ? json.errors : [];
+  const detail = [json.detail, ...errors.slice(0, 1).map((error) => error?.detail)].join(": ");
+  if (!OF_SCOPES.includes(json.code)) return { kind: json.code === "internal" ? "suspect" : "unavailable", detail };
+  const named = errors.flatMap((error) => batch[Number(/^\/\w+\/(\d+)$/.exec(error?.pointer)?.[1])] ?? []);
+  const culprits = new Set(batch.length === 1 ? batch : named);
+  return culprits.size > 0 ? { kind: "refused", culprits, detail } : { kind: "suspect", detail };
+}

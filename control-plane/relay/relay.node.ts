@@ -1,0 +1,195 @@
+// The relay: it stands where a site expects its Varnish, and passes the site's purges on to the control API.
+// Invariant: a request gets 200 only after its purges are on the disk. Requests that arrive together share one write.
+// The journal is named after the relay's address, so the socket also keeps a second relay away from the file.
+
+import { join } from "node:path";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
+import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
+import { epochMillis } from "../../config/runtime/units.ts";
+import type { ApiEndpoint } from "../client/transport.web.ts";
+import { Backlog } from "./backlog.ts";
+import { Journal, readJournal } from "./journal.node.ts";
+import { type Answer, type ListenAddress, listen, type Received } from "./listener.node.ts";
+import { quoted, type RelayEvent, type RelayLog, summaryOf } from "./log.ts";
+import { type Purge, translate } from "./purge-forms.ts";
+import { Sender } from "./sender.node.ts";
+import { onSites, type Sites, wholeCache, widened } from "./sites.ts";
+
+/** How long a relay that is being stopped continues to send. */
+const STOP_MILLIS = 3_000;
+/** Lines about single requests. A web page could otherwise fill the disk through the log. */
+const REQUEST_LINES = { burst: 100, perSecond: 1 };
+
+export interface RelayOptions {
+  readonly listen: ListenAddress;
+  readonly endpoint: ApiEndpoint;
+  /** The hosts that visitors use, if they were given. */
+  readonly sites: readonly string[];
+  /** The local run's host, if `endpoint` is its API. */
+  readonly frontDoor?: string | undefined;
+  /** The folder for the journal. */
+  readonly state: string;
+  readonly log: RelayLog;
+}
+
+export interface RunningRelay {
+  readonly address: ListenAddress;
+  /** Sends for up to a few more seconds, and stops listening. What is left stays in the journal. */
+  stop(): Promise<void>;
+}
+
+const now = () => epochMillis(Math.round(performance.now()));
+const hostAndPort = ({ host, port }: ListenAddress): string => `${host.includes(":") ? `[${host}]` : host}:${port}`;
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+/** Starts a relay. Rejects with a message for the user if it cannot listen or keep a journal. */
+export async function startRelay(options: RelayOptions): Promise<RunningRelay> {
+  const { log } = options;
+  let relay: Relay;
+  const onError = (error: Error): void => relay.note({ kind: "refused", text: `A connection: ${error.message}` });
+  const listener = await listen(options.listen, (received) => relay.answer(received), onError).catch((error) => {
+    throw new Error(`cannot listen on ${hostAndPort(options.listen)}: ${messageOf(error)}. Give another --listen`);
+  });
+  const { address } = listener;
+  const file = join(options.state, `relay-${hostAndPort(address).replace(/[^\w.]+/g, "-")}.txt`);
+  const api = isLoopback(new URL(options.endpoint.api).hostname) ? "local" : "deployed";
+  try {
+    relay = new Relay(options, { given: options.sites, frontDoor: options.frontDoor, api, port: address.port }, file);
+  } catch (error) {
+    listener.close();
+    throw new Error(`cannot keep unsent purges in ${file}: ${messageOf(error)}. Give another folder with --state`);
+  }
+  if (!isLoopback(address.host)) {
+    log({ kind: "warning", text: "Everybody who can reach this address can purge. Protect it with a firewall." });
+  }
+  const hosts = options.sites.join(", ") || "the host that each request names";
+  const also = options.sites.length === 0 && options.frontDoor !== undefined ? ` and on ${options.frontDoor}` : "";
+  const text = `The relay is ready at http://${hostAndPort(address)}. It purges URLs on ${hosts}${also}, through ${options.endpoint.api}. ${relay.unsent} unsent in ${file}`;
+  log({ kind: "listening", text, address: hostAndPort(address) });
+  const stop = async (): Promise<void> => {
+    await relay.stop();
+    // Only now may another relay take the address, and with it the journal.
+    listener.close();
+    log({ kind: "stopped", text: `${relay.unsent} unsent in ${file}` });
+  };
+  return { address, stop };
+}
+
+class Relay {
+  readonly #log: RelayLog;
+  readonly #sites: Sites;
+  readonly #backlog: Backlog;
+  readonly #journal: Journal;
+  readonly #sender: Sender;
+  readonly #stopping = new AbortController();
+  /** The purges that wait for the next write, and whether it has succeeded. */
+  #writing: { readonly purges: Purge[]; readonly isStored: Promise<boolean> } | undefined;
+  #lines: Bucket | undefined;
+  #omittedLines = 0;
+
+  constructor({ endpoint, log }: RelayOptions, sites: Sites, file: string) {
+    this.#log = log;
+    this.#sites = sites;
+    const { purges, damaged } = readJournal(file);
+    const instead = damaged === 0 ? [] : wholeCache(sites).map((scope): Purge => ({ scope, severity: "hard" }));
+    if (damaged > 0) {
+      log({ kind: "warning", text: `${file} has ${damaged} damaged lines. Purging ${summaryOf(instead)} instead.` });
+    }
+    const kept = purges.flatMap(({ scope, severity }) =>
+      onSites(sites, scope).map((one) => ({ scope: one, severity })),
+    );
+    const backlog = new Backlog((scope) => widened(sites, scope), [...instead, ...kept]);
+    this.#backlog = backlog;
+    this.#journal = new Journal(file, backlog);
+    const { signal } = this.#stopping;
+    // The timer rejects only when the signal aborts.
+    const pause = (millis: number): Promise<void> => sleep(millis, undefined, { signal }).catch(() => undefined);
+    const onProgress = (): void => void this.#onDisk(() => this.#journal.compact());
+    this.#sender = new Sender({ endpoint, backlog, log, onProgress, now, pause, signal });
+    void this.#sender.drain();
+  }
+
+  get unsent(): number {
+    return this.#backlog.unsent;
+  }
+
+  async answer(received: Received): Promise<Answer> {
+    if (received.kind === "unreadable") return this.#refuse(received.status, quoted(received.detail));
+    const request = `${received.head.method} ${quoted(received.head.target)}`;
+    const asked = translate(received.head, this.#sites);
+    if (asked.kind === "refused") return this.#refuse(asked.status, `${request}: ${asked.detail}`);
+    if (asked.ignored.length > 0) {
+      this.note({
+        kind: "warning",
+        text: `${request}: no cached response can have the tags ${asked.ignored.join(" ")}`,
+      });
+    }
+    const { kind, purges } = this.#backlog.add(asked.purges);
+    if (kind === "full") return this.#refuse(503, `${request}: too many purges are unsent`);
+    if (kind === "widened") {
+      this.note({
+        kind: "warning",
+        text: `${request}: too many purges are unsent, so this becomes ${summaryOf(purges)}`,
+      });
+    }
+    void this.#sender.drain();
+    if (await this.#store(purges)) return { status: 200, text: `Queued: ${summaryOf(purges)}` };
+    return { status: 503, text: "The purge cannot be written to the disk. It is sent unless the relay stops first." };
+  }
+
+  /** Logs something about a single request. */
+  note(event: RelayEvent): void {
+    const { kind, bucket } = takeFrom(this.#lines, REQUEST_LINES, now());
+    this.#lines = bucket;
+    if (kind === "refused") this.#omittedLines += 1;
+    else {
+      this.#noteOmitted();
+      this.#log(event);
+    }
+  }
+
+  async stop(): Promise<void> {
+    const timer = setTimeout(() => this.#stopping.abort(), STOP_MILLIS);
+    await this.#sender.drain();
+    clearTimeout(timer);
+    this.#stopping.abort();
+    await this.#writing?.isStored;
+    this.#onDisk(() => this.#journal.rewrite());
+    this.#noteOmitted();
+  }
+
+  #noteOmitted(): void {
+    if (this.#omittedLines > 0) this.#log({ kind: "warning", text: `${this.#omittedLines} lines were omitted.` });
+    this.#omittedLines = 0;
+  }
+
+  #refuse(status: number, text: string): Answer {
+    this.note({ kind: "refused", text });
+    return { status, text };
+  }
+
+  #store(purges: readonly Purge[]): Promise<boolean> {
+    if (this.#writing === undefined) {
+      const waiting: Purge[] = [];
+      const isStored = nextTurn().then(() => {
+        this.#writing = undefined;
+        return this.#onDisk(() => this.#journal.append(waiting));
+      });
+      this.#writing = { purges: waiting, isStored };
+    }
+    for (const purge of purges) this.#writing.purges.push(purge);
+    return this.#writing.isStored;
+  }
+
+  /** Returns whether the write has succeeded. */
+  #onDisk(write: () => void): boolean {
+    try {
+      write();
+      return true;
+    } catch (error) {
+      this.note({ kind: "failed", text: `Unsent purges are only in memory: ${messageOf(error)}` });
+      return false;
+    }
+  }
+}

@@ -1,0 +1,143 @@
+// Sends the backlog to the control API, one batch at a time and within a token's rate, and logs each outcome. It waits
+// for `accepted`: from then on the hubs are responsible. It never gives up on an API that is unavailable.
+
+import { randomUUID } from "node:crypto";
+import { parseJson } from "../../config/runtime/parse-json.ts";
+import { type Bucket, secondsUntil, takeFrom } from "../../config/runtime/token-bucket.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import { API_SCOPE_BURST, API_SCOPES_PER_SECOND } from "../api/access/purge-quota.ts";
+import { CLIENT_LIMITS } from "../client/limits.ts";
+import type { PurgeRequest } from "../client/messages.ts";
+import { type ApiEndpoint, callApi } from "../client/transport.web.ts";
+import type { Backlog, Batch } from "./backlog.ts";
+import { type RelayLog, summaryOf, textOf } from "./log.ts";
+import { type Outcome, outcomeOf } from "./outcome.ts";
+
+/** The pause before each batch. The many requests of one edit then share a receipt. */
+const GATHER_MILLIS = 100;
+/** The pause after a failure doubles from the first of these to the second. */
+const FIRST_RETRY_MILLIS = 500;
+const LAST_RETRY_MILLIS = 10_000;
+/** The longest `Retry-After` that is obeyed. */
+const LONGEST_RETRY_AFTER_MILLIS = 60_000;
+
+const RATE = { burst: API_SCOPE_BURST, perSecond: API_SCOPES_PER_SECOND };
+
+export interface SenderPorts {
+  readonly endpoint: ApiEndpoint;
+  readonly backlog: Backlog;
+  readonly log: RelayLog;
+  /** Called after purges have left the backlog. */
+  readonly onProgress: () => void;
+  readonly now: () => EpochMillis;
+  /** Resolves early once `signal` aborts. */
+  readonly pause: (millis: number) => Promise<void>;
+  /** Stops the sender, and the request that is under way. */
+  readonly signal: AbortSignal;
+}
+
+export class Sender {
+  readonly #ports: SenderPorts;
+  #running: Promise<void> | undefined;
+  #bucket: Bucket | undefined;
+  #failures = 0;
+
+  constructor(ports: SenderPorts) {
+    this.#ports = ports;
+  }
+
+  /** Starts to send, unless it already does. Resolves when nothing is left to send, or when it is stopped. */
+  drain(): Promise<void> {
+    this.#running ??= this.#run();
+    return this.#running;
+  }
+
+  async #run(): Promise<void> {
+    const { backlog, now, pause, signal } = this.#ports;
+    do {
+      await pause(GATHER_MILLIS);
+      const batch = backlog.next(now());
+      if (batch !== undefined) await this.#deliver(batch);
+    } while (backlog.unsent > 0 && !signal.aborted);
+    this.#running = undefined;
+  }
+
+  async #deliver(batch: Batch): Promise<void> {
+    const { backlog, log, now, pause, signal } = this.#ports;
+    // A repetition with the same key is the same purge, in case that only the answer was lost.
+    const body = { ...bodyOf(batch), idempotencyKey: randomUUID() };
+    const room = takeFrom(this.#bucket, RATE, now(), batch.length);
+    if (room.kind === "refused") await pause(secondsUntil(room.bucket, RATE, batch.length) * 1000);
+    while (!signal.aborted) {
+      const { outcome, retryAfterMillis = 0 } = await this.#call(batch, body);
+      if (outcome.kind === "delivered" || outcome.kind === "refused") return this.#settle(batch, outcome);
+      if (signal.aborted) return;
+      const text = `Not purged yet: ${summaryOf(batch)}. ${backlog.unsent} unsent in all. Reason: ${outcome.detail}`;
+      log({ kind: "failed", text });
+      if (outcome.kind === "suspect") backlog.split(batch, now());
+      // A single suspect has a pause of its own, which does not delay the others.
+      if (outcome.kind === "suspect" && batch.length === 1) return;
+      const own = Math.min(LAST_RETRY_MILLIS, FIRST_RETRY_MILLIS * 2 ** this.#failures++);
+      await pause(Math.max(own, Math.min(retryAfterMillis, LONGEST_RETRY_AFTER_MILLIS)));
+      if (outcome.kind === "suspect") return;
+    }
+  }
+
+  #settle(batch: Batch, outcome: Extract<Outcome, { kind: "delivered" | "refused" }>): void {
+    const { backlog, log, now, onProgress } = this.#ports;
+    this.#failures = 0;
+    if (outcome.kind === "delivered") {
+      const { id, state, warnings = [] } = outcome.receipt;
+      this.#bucket = takeFrom(this.#bucket, RATE, now(), batch.length).bucket;
+      backlog.delivered(batch);
+      onProgress();
+      log({ kind: "purged", text: `Purge ${id} is ${state}: ${summaryOf(batch)}`, receipt: outcome.receipt });
+      for (const { detail } of warnings) log({ kind: "warning", text: `Purge ${id}: ${detail}` });
+      return;
+    }
+    const dropped = backlog.refused(batch, outcome.culprits, now());
+    onProgress();
+    const what = summaryOf([...outcome.culprits]);
+    const advice = "The relay tries again after a restart, for example with another token or with --site";
+    log({ kind: "failed", text: `Not purged: ${what}. The API says: ${outcome.detail}. ${advice}.` });
+    if (dropped > 0) log({ kind: "failed", text: `${dropped} older refused purges were dropped to make room.` });
+  }
+
+  async #call(batch: Batch, body: PurgeRequest): Promise<{ outcome: Outcome; retryAfterMillis?: number }> {
+    const { endpoint, signal } = this.#ports;
+    const { api, fetch: request = fetch } = endpoint;
+    // `AbortSignal.any` would leave an entry in the long-lived signal for each call.
+    const call = new AbortController();
+    const abort = (event: Event): void => call.abort((event.target as AbortSignal).reason);
+    signal.addEventListener("abort", abort);
+    const stoppable: ApiEndpoint["fetch"] = (url, sent) => {
+      sent.signal.addEventListener("abort", abort);
+      return request(url, { ...sent, signal: call.signal });
+    };
+    const timeoutMillis = CLIENT_LIMITS.clientAnswerMillis;
+    const answer = await callApi({ ...endpoint, fetch: stoppable }, { path: "/v1/purges", body, timeoutMillis });
+    signal.removeEventListener("abort", abort);
+    switch (answer.kind) {
+      case "answer":
+        return { outcome: outcomeOf(batch, { status: answer.status, json: parseJson(answer.text) }) };
+      case "refused":
+        return { outcome: outcomeOf(batch, answer), retryAfterMillis: answer.retryAfterMillis };
+      case "unreachable":
+        return { outcome: { kind: "unavailable", detail: `no answer from ${api}: ${reasonOf(answer.cause)}` } };
+    }
+  }
+}
+
+const FIELDS = { url: "urls", prefix: "prefixes", tag: "tags", host: "hosts" } as const;
+
+function bodyOf(batch: Batch): PurgeRequest {
+  const { scope, severity } = batch[0] as Batch[number];
+  const scopes = scope.kind === "everything" ? { everything: true } : { [FIELDS[scope.kind]]: batch.map(textOf) };
+  return { ...scopes, soft: severity === "soft", reason: "meridian relay" };
+}
+
+function reasonOf(cause: unknown): string {
+  // Node's `fetch` fails with "fetch failed", and has the reason in the cause.
+  const fault = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
+  return fault instanceof Error ? fault.message || fault.name : String(fault);
+}

@@ -1,0 +1,56 @@
+// Decides on which hosts a site's purge applies. A program names the host that it knows: the public one, its own, or
+// the address of its proxy. The cache knows only the host that visitors use, and a purge of another host would succeed
+// and remove nothing. The scheme says nothing either, because programs reach their proxy by plain HTTP.
+
+import type { Scope } from "../purge/event.ts";
+import { EVERYTHING } from "../purge/scope.ts";
+
+/** What the relay knows about the sites that it purges. Hosts have a port unless it is the default. */
+export interface Sites {
+  /** The hosts of `--site`. If there are any, no URL of another host is purged. */
+  readonly given: readonly string[];
+  /** The host of the local run, if the relay purges that. */
+  readonly frontDoor?: string | undefined;
+  /** Whether the control API is on this machine. A deployment is never visited by an address or a name without dots. */
+  readonly api: "local" | "deployed";
+  /** The port on which the relay listens. */
+  readonly port: number;
+}
+
+/** The hosts on which to purge a URL that names this host. Empty if the relay cannot know them. */
+export function hostsFor(sites: Sites, named: string | undefined): readonly string[] {
+  const url = URL.canParse(`http://${named ?? ""}`) ? new URL(`http://${named}`) : undefined;
+  if (sites.given.length > 0) {
+    const same = sites.given.filter((host) => new URL(`http://${host}`).hostname === url?.hostname);
+    return same.length > 0 ? same : sites.given;
+  }
+  const hosts = [url !== undefined && mayBeSite(sites, url) ? url.host : undefined, sites.frontDoor];
+  return [...new Set(hosts)].filter((host) => host !== undefined);
+}
+
+function mayBeSite({ api, port }: Sites, url: URL): boolean {
+  if (url.port === String(port)) return false;
+  return api === "local" || /\.(?!localhost$)[a-z][^.]*\.?$/.test(url.hostname);
+}
+
+/** All of a host. A token that is limited to the host or to this prefix may purge it. */
+const wholeHost = (host: string): Scope => ({ kind: "prefix", prefix: `//${host}/` });
+
+/** What a program means when it empties its proxy without naming a host. */
+export const wholeCache = ({ given }: Sites): readonly Scope[] =>
+  given.length > 0 ? given.map(wholeHost) : [EVERYTHING];
+
+/** Scopes that cover this one. There are only a few of them for each host. */
+export function widened(sites: Sites, scope: Scope): readonly Scope[] {
+  if (scope.kind !== "url" && scope.kind !== "prefix") return wholeCache(sites);
+  return [wholeHost((scope.kind === "url" ? scope.url : scope.prefix).split("/")[2] as string)];
+}
+
+/** A scope that an earlier run has left, on this run's sites. That run may have lacked `--site`. */
+export function onSites(sites: Sites, scope: Scope): readonly Scope[] {
+  if (scope.kind === "everything") return wholeCache(sites);
+  if (sites.given.length === 0 || (scope.kind !== "url" && scope.kind !== "prefix")) return [scope];
+  const [, named, path] = /^\/\/([^/]*)(.*)$/.exec(scope.kind === "url" ? scope.url : scope.prefix) ?? [];
+  const urls = hostsFor(sites, named).map((host) => `//${host}${path}`);
+  return urls.map((url) => (scope.kind === "url" ? { kind: "url", url } : { kind: "prefix", prefix: url }));
+}

@@ -1,0 +1,36 @@
+// Reads lists of tags that programs write as regular expressions for Varnish. It recognizes the shapes that these
+// programs generate, and never runs an expression. Any other expression is no list. Drupal and Magento do not escape
+// their tags, so a dot is a dot.
+
+/** One tag: escaped punctuation, and characters without a meaning in a regular expression. */
+const TAG = String.raw`(?:\\[^0-9A-Za-z]|[^\\^$|?*+()[\]{}])+`;
+const TAGS = String.raw`${TAG}(?:\|${TAG})*`;
+/** `(^|,)` */
+const START = String.raw`\(\^\|\\?,\)`;
+/** `(,|$)`, `($|\,)` or `(,.+)?$` */
+const END = String.raw`(?:\(\\?,\|\$\)|\(\$\|\\?,\)|\(,\.\+\)\?\$)`;
+
+/** Drupal's `a|b` and `a b`. */
+const BARE = new RegExp(`^(${TAGS})$`);
+/** FOSHttpCache's `(^|,)(a|b)(,|$)` and its older `(a|b)(,.+)?$`, and API Platform's `(a|b)($|\,)`. */
+const GROUPED = new RegExp(String.raw`^(?:${START})?\((${TAGS})\)${END}$`);
+/** One part of Magento's `((^|,)a(,|$))|((^|,)b(,|$))`. Older releases of API Platform omit the brackets of a single one. */
+const DELIMITED = new RegExp(String.raw`(?:\(${START}(${TAG})${END}\)|${START}(${TAG})${END})(?:\|(?!$)|$)`, "gy");
+
+/** The tags that a pattern lists; undefined if it is another regular expression. */
+export function tagsOfPattern(pattern: string): readonly string[] | undefined {
+  const list = (BARE.exec(pattern) ?? GROUPED.exec(pattern))?.[1];
+  const written = list === undefined ? delimitedTags(pattern) : list.match(new RegExp(TAG, "g"));
+  // Dots alone match every response.
+  if (!written || written.some((tag) => /^\.+$/.test(tag))) return undefined;
+  return written.flatMap((tag) => tagsOfList(tag.replace(/\\(.)/g, "$1")));
+}
+
+function delimitedTags(pattern: string): readonly string[] | undefined {
+  const parts = [...pattern.matchAll(DELIMITED)];
+  const isWhole = parts.length > 0 && parts.map(([text]) => text).join("") === pattern;
+  return isWhole ? parts.map(([, bracketed, single]) => bracketed ?? (single as string)) : undefined;
+}
+
+/** The tags of a plain list. Commas and spaces separate them, as in a response's header. */
+export const tagsOfList = (list: string): readonly string[] => list.split(/[ \t,]+/).filter((tag) => tag !== "");

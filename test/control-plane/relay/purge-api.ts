@@ -1,0 +1,36 @@
+// The control API's purges without hubs: the real reader of bodies, limits of tokens and quota.
+
+import { epochMillis } from "../../../config/runtime/units.ts";
+import type { TokenRecord } from "../../../control-plane/api/access/access.ts";
+import { PurgeQuota } from "../../../control-plane/api/access/purge-quota.ts";
+import { mayPurge } from "../../../control-plane/api/access/token-limits.ts";
+import { readPurgeValue } from "../../../control-plane/api/purges/purge-body.ts";
+import { scopeKey } from "../../../control-plane/purge/scope.ts";
+import { problemReply, RECEIPT, type Reply } from "../tools/cli/fake-api.ts";
+
+export class PurgeApi {
+  /** The keys of the accepted scopes, in order. */
+  readonly purged: string[] = [];
+  readonly statuses: number[] = [];
+  limits: Pick<TokenRecord, "hosts" | "prefixes" | "tags"> = {};
+  readonly #quota = new PurgeQuota();
+
+  answer(body: unknown, now = Date.now()): Reply {
+    const reply = this.#reply(body, now);
+    this.statuses.push(reply.status);
+    return reply;
+  }
+
+  #reply(body: unknown, now: number): Reply {
+    const read = readPurgeValue(body, {});
+    if (read.kind === "problem") return { status: read.problem.status, body: read.problem };
+    const { scopes } = read.request;
+    const outside = scopes.filter(({ scope }) => !mayPurge(this.limits, scope));
+    const errors = outside.map(({ pointer }) => ({ pointer, detail: "the token is limited" }));
+    if (errors.length > 0) return problemReply("host-not-allowed", "not allowed", errors);
+    const taken = this.#quota.take("relay", scopes.length, undefined, epochMillis(now));
+    if (taken.kind === "refused") return { status: 429, body: taken.problem, fields: taken.fields };
+    for (const { scope } of scopes) this.purged.push(scopeKey(scope));
+    return { status: 200, body: RECEIPT };
+  }
+}

@@ -1,0 +1,236 @@
+// The relay with real sockets and files: its commands, its journal, and what survives when it is killed.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { connect } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Backlog } from "../../../control-plane/relay/backlog.ts";
+import { Journal, readJournal } from "../../../control-plane/relay/journal.node.ts";
+import type { RelayEvent } from "../../../control-plane/relay/log.ts";
+import { readListen } from "../../../control-plane/relay/options.node.ts";
+import type { Purge } from "../../../control-plane/relay/purge-forms.ts";
+import { type RelayOptions, startRelay } from "../../../control-plane/relay/relay.node.ts";
+import { register } from "../../../control-plane/tools/cli/commands/relay.node.ts";
+import { ROOT } from "../../tidy/source-tree.ts";
+import { FakeApi } from "../tools/cli/fake-api.ts";
+import { runCommand } from "../tools/cli/run-command.ts";
+import { PurgeApi } from "./purge-api.ts";
+
+const purgeOf = (path: string | number, host = "a.test"): string => `PURGE /${path} HTTP/1.1\r\nHost: ${host}\r\n\r\n`;
+const statusesIn = (answers: string): number[] =>
+  [...answers.matchAll(/^HTTP\/1\.1 (\d+)/gm)].map(([, status]) => Number(status));
+/** Sends all requests at once, closes its side, and returns the statuses. */
+const send = async (port: number, ...requests: readonly string[]): Promise<number[]> =>
+  statusesIn(await text(connect(port, "127.0.0.1").end(requests.join(""))));
+const until = (check: () => void): Promise<void> => vi.waitFor(check, { timeout: 60_000 });
+
+async function surroundings() {
+  const [purges, server] = [new PurgeApi(), new FakeApi()];
+  const network = { isUp: true };
+  const api = await server.start(({ body }) => (network.isUp ? purges.answer(body) : "hang up"));
+  const state = mkdtempSync(join(tmpdir(), "meridian-relay-"));
+  onTestFinished(() => {
+    server.stop();
+    rmSync(state, { recursive: true, force: true });
+  });
+  const events: RelayEvent[] = [];
+  const start = (port = 0, more: Partial<RelayOptions> = {}) =>
+    startRelay({
+      ...{ listen: { host: "127.0.0.1", port }, endpoint: { api, token: "t" }, sites: [], state },
+      log: (event) => events.push(event),
+      ...more,
+    });
+  const journal = (): string => join(state, readdirSync(state)[0] as string);
+  return { purges, server, network, api, state, events, start, journal };
+}
+
+test("pipelined requests are answered in order, and a refused one does not affect the others", async () => {
+  const { start, purges, events, journal } = await surroundings();
+  const relay = await start();
+  const ban = (tags: string): string => `BAN / HTTP/1.1\r\nCache-Tags: ${tags}\r\n\r\n`;
+  expect(await send(relay.address.port, purgeOf(1), ban("a.*"), ban("a|b"))).toEqual([200, 400, 200]);
+  await relay.stop();
+  expect(purges.purged).toEqual(["url //a.test/1", "tag a", "tag b"]);
+  expect(events.map(({ kind }) => kind)).toEqual(["listening", "refused", "purged", "purged", "stopped"]);
+  expect(readFileSync(journal(), "utf8")).toBe("");
+});
+
+test("a purge in the body of a web page's POST is not carried out", async () => {
+  const { start, purges } = await surroundings();
+  const relay = await start();
+  const post = `POST / HTTP/1.1\r\nContent-Type: text/plain\r\nContent-Length: ${purgeOf(1).length}\r\n\r\n`;
+  expect(await send(relay.address.port, post, purgeOf(1))).toEqual([400]);
+  await relay.stop();
+  expect(purges.purged).toEqual([]);
+});
+
+test("a flood of refused requests is counted instead of logged", async () => {
+  const { start, events } = await surroundings();
+  const relay = await start();
+  await send(relay.address.port, "GET / HTTP/1.1\r\n\r\n".repeat(1_000));
+  await relay.stop();
+  const omitted = events.map((event) => Number(/^(\d+) lines were omitted/.exec(event.text)?.[1] ?? 0));
+  expect(events.length).toBeLessThan(200);
+  expect(omitted.reduce((a, b) => a + b) + events.filter(({ kind }) => kind === "refused").length).toBe(1_000);
+});
+
+test("a purge that the token may not make is sent after a restart with a better one", async () => {
+  const { start, purges } = await surroundings();
+  purges.limits = { hosts: ["a.test"] };
+  const first = await start();
+  await send(first.address.port, purgeOf(1, "b.test"), purgeOf(2));
+  await first.stop();
+  purges.limits = {};
+  await (await start(first.address.port)).stop();
+  expect(purges.purged).toEqual(["url //a.test/2", "url //b.test/1"]);
+});
+
+test("purges that a limited token may not make apply to --site after a restart with it", async () => {
+  const { start, purges } = await surroundings();
+  purges.limits = { hosts: ["a.test"] };
+  const first = await start();
+  await send(first.address.port, purgeOf(1, "origin.test"), "PURGE / HTTP/1.1\r\nClear-Cache: true\r\n\r\n");
+  await first.stop();
+  expect(purges.purged).toEqual([]);
+  await (await start(first.address.port, { sites: ["a.test"] })).stop();
+  expect(purges.purged).toEqual(["url //a.test/1", "prefix //a.test/"]);
+});
+
+test.each([
+  ["half a line is ignored", "hard url //a.test/1\nhard url //a.te", ["url //a.test/1"]],
+  ["a damaged line purges the site", "\0\0\0\nhard tag a\n", ["prefix //a.test/", "tag a"]],
+])("in the journal, %s", async (_, content, purged) => {
+  const { start, purges, journal } = await surroundings();
+  const first = await start();
+  await first.stop();
+  appendFileSync(journal(), content);
+  await (await start(first.address.port, { sites: ["a.test"] })).stop();
+  expect(purges.purged).toEqual(purged);
+});
+
+test("a purge that cannot be stored is answered with 503, and still sent", async () => {
+  const { start, purges, journal } = await surroundings();
+  const relay = await start();
+  const file = journal();
+  rmSync(file);
+  mkdirSync(file);
+  expect(await send(relay.address.port, purgeOf(1))).toEqual([503]);
+  rmSync(file, { recursive: true });
+  expect(await send(relay.address.port, purgeOf(2))).toEqual([200]);
+  await relay.stop();
+  expect(purges.purged).toEqual(["url //a.test/1", "url //a.test/2"]);
+});
+
+test("a URL that is purged again and again during an outage does not fill the disk", async () => {
+  const file = join((await surroundings()).state, "journal");
+  const purge: Purge = { scope: { kind: "url", url: `//a.test/${"a".repeat(1_000)}` }, severity: "soft" };
+  const journal = new Journal(file, new Backlog(() => [], [purge]));
+  for (let round = 0; round < 30; round += 1) journal.append(Array(100).fill(purge));
+  expect(statSync(file).size).toBeLessThan(1.2 * 2 ** 20);
+  expect(readJournal(file)).toMatchObject({ damaged: 0, purges: expect.arrayContaining([purge]) });
+});
+
+test("a second relay at the same address fails before it touches the journal", async () => {
+  const { start, journal } = await surroundings();
+  const relay = await start();
+  const before = statSync(journal()).ino;
+  await expect(start(relay.address.port)).rejects.toThrow(/cannot listen on 127\.0\.0\.1:\d+: .*EADDRINUSE/);
+  expect(statSync(journal()).ino).toBe(before);
+  await relay.stop();
+});
+
+test("a relay without a usable folder does not start", async () => {
+  const { start, state } = await surroundings();
+  writeFileSync(join(state, "file"), "");
+  await expect(start(0, { state: join(state, "file") })).rejects.toThrow(/cannot keep unsent purges.*--state/);
+});
+
+test("the relay listens on loopback unless a host is given", () => {
+  expect(["6081", ":6081", "[::]:6081", "10.0.0.7:6081"].map((each) => readListen(each).host)).toEqual([
+    ...["127.0.0.1", "127.0.0.1", "::", "10.0.0.7"],
+  ]);
+});
+
+test("`meridian relay` sends its token, purges on --site, and logs the receipt", async () => {
+  const { api, state, server, purges } = await surroundings();
+  let port = 0;
+  const run = await runCommand(register, ["relay", "--listen", "0", "--site", "https://shop.test", "--json"], {
+    environment: { MERIDIAN_API: api, MERIDIAN_TOKEN: "secret", XDG_STATE_HOME: state },
+    onOut: (line) => {
+      port ||= readListen(JSON.parse(line).address).port;
+    },
+    interrupt: (interrupt) => void send(port, purgeOf(1)).then(interrupt),
+  });
+  expect([run.exit, server.asked[0]?.token, purges.purged]).toEqual([0, "Bearer secret", ["url //shop.test/1"]]);
+  expect(JSON.parse(run.out.split("\n")[1] ?? "")).toMatchObject({ kind: "purged", receipt: { id: "weur.k3f9x2.17" } });
+  expect(readdirSync(join(state, "meridian"))).toEqual([`relay-127.0.0.1-${port}.txt`]);
+});
+
+test.each([
+  [["--listen", "127.0.0.1"], "--listen takes"],
+  [["--listen", "127.0.0.1:70000"], "--listen takes"],
+  [["--site", "https://shop.test/blog"], "--site takes"],
+  [["--api", "https://control.test"], "give a token"],
+])("`meridian relay` with %j is a usage error", async (options, message) => {
+  expect(await runCommand(register, ["relay", ...options])).toMatchObject({
+    exit: 2,
+    err: expect.stringContaining(message),
+  });
+});
+
+test("killing the relay during 10,000 purges loses none that it has answered", async () => {
+  const { api, state, purges, network } = await surroundings();
+  let port = 0;
+  const launch = async () => {
+    const options = ["--listen", String(port), "--state", state, "--api", api, "--token", "t", "--json"];
+    const child = spawn(process.execPath, [`${ROOT}control-plane/relay/main.node.ts`, ...options]);
+    onTestFinished(() => void child.kill("SIGKILL"));
+    const [line] = await once(createInterface(child.stdout), "line");
+    port = readListen(JSON.parse(line).address).port;
+    return child;
+  };
+  const answered: string[] = [];
+  /** Keeps up to 200 requests under way, and kills the relay when it has answered this many in all. */
+  const purgeUntilKilled = async (total: number, name: string): Promise<void> => {
+    const child = await launch();
+    const socket = connect(port, "127.0.0.1").on("error", () => undefined);
+    const closed = new Promise((resolve) => socket.on("close", resolve));
+    let sent = 0;
+    const sendOne = (): boolean => socket.write(purgeOf(`${name}-${sent++}`));
+    while (sent < 200) sendOne();
+    createInterface(socket)
+      .on("error", () => undefined)
+      .on("line", (line) => {
+        if (!line.startsWith("Queued: ")) return;
+        if (answered.push(`url ${line.slice("Queued: ".length)}`) === total) child.kill("SIGKILL");
+        else if (answered.length < total) sendOne();
+      });
+    await Promise.all([closed, once(child, "exit")]);
+  };
+
+  await purgeUntilKilled(3_000, "first");
+  network.isUp = false;
+  await purgeUntilKilled(6_000, "outage");
+  network.isUp = true;
+  await purgeUntilKilled(10_000, "third");
+  await launch();
+  expect(answered.length).toBeGreaterThanOrEqual(10_000);
+  await until(() => {
+    const purged = new Set(purges.purged);
+    expect(answered.filter((key) => !purged.has(key)).length).toBe(0);
+  });
+}, 120_000);

@@ -1,0 +1,158 @@
+// The backlog and its sender, on a clock that only their pauses advance: batches, the rate, outages and refusals.
+
+import { expect, test } from "vitest";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import { Backlog, keyOf, RELAY_BACKLOG_PURGES, RELAY_REFUSED_PURGES } from "../../../control-plane/relay/backlog.ts";
+import type { RelayEvent } from "../../../control-plane/relay/log.ts";
+import type { Purge } from "../../../control-plane/relay/purge-forms.ts";
+import { Sender } from "../../../control-plane/relay/sender.node.ts";
+import { widened } from "../../../control-plane/relay/sites.ts";
+import { problemReply, type Reply } from "../tools/cli/fake-api.ts";
+import { PurgeApi } from "./purge-api.ts";
+
+const url = (path: string | number, host = "a.test"): Purge => ({
+  scope: { kind: "url", url: `//${host}/${path}` },
+  severity: "hard",
+});
+const tag = (name: string, severity: Purge["severity"] = "hard"): Purge => ({
+  scope: { kind: "tag", tag: name },
+  severity,
+});
+const urls = (count: number): Purge[] => Array.from({ length: count }, (_, index) => url(index));
+const newBacklog = (purges: readonly Purge[]): Backlog =>
+  new Backlog((scope) => widened({ given: [], api: "deployed", port: 1 }, scope), purges);
+
+type Body = Record<string, unknown>;
+
+/** A sender that stops after an hour. `intercept` may answer instead of the API, or throw. */
+function world(purges: readonly Purge[], intercept: (body: Body, call: number) => Reply | undefined = () => undefined) {
+  const [api, backlog, stop] = [new PurgeApi(), newBacklog(purges), new AbortController()];
+  const calls: { readonly at: number; readonly body: Body }[] = [];
+  const events: RelayEvent[] = [];
+  let now = 0;
+  const sender = new Sender({
+    endpoint: {
+      api: "http://api.test",
+      fetch: async (_url, request) => {
+        const body = JSON.parse(request.body ?? "");
+        calls.push({ at: now, body });
+        const reply = intercept(body, calls.length) ?? api.answer(body, now);
+        return new Response(JSON.stringify(reply.body), { status: reply.status, headers: reply.fields });
+      },
+    },
+    backlog,
+    log: (event) => events.push(event),
+    onProgress: () => undefined,
+    now: () => epochMillis(now),
+    pause: async (millis) => {
+      now += millis;
+      if (now > 3_600_000) stop.abort();
+    },
+    signal: stop.signal,
+  });
+  return { api, backlog, calls, events, sender };
+}
+
+test("waiting purges are sent once, in a batch for each kind and severity, and receipts are logged", async () => {
+  const { sender, calls, events, backlog } = world([url(1), tag("a"), url(2), url(1), tag("b", "soft")]);
+  await sender.drain();
+  expect(calls.map(({ body }) => body)).toMatchObject([
+    { urls: ["//a.test/1", "//a.test/2"], soft: false },
+    { tags: ["a"], soft: false },
+    { tags: ["b"], soft: true },
+  ]);
+  expect(events[0]?.text).toBe("Purge weur.k3f9x2.17 is applied: //a.test/1, //a.test/2");
+  expect([backlog.all, backlog.characters]).toEqual([[], 0]);
+});
+
+test("a URL that arrives again while its purge is under way is purged again", async () => {
+  const { sender, api, backlog } = world([url(1)], (_, call) => void (call === 1 && backlog.add([url(1)])));
+  await sender.drain();
+  expect(api.purged).toEqual(["url //a.test/1", "url //a.test/1"]);
+});
+
+test("more purges than a burst never exceed the API's rate", async () => {
+  const { sender, api } = world(urls(30_000));
+  await sender.drain();
+  expect([api.purged.length, new Set(api.statuses)]).toEqual([30_000, new Set([200])]);
+});
+
+test("long URLs are sent in bodies that the API accepts", async () => {
+  const { sender, calls, api } = world(Array.from({ length: 300 }, (_, index) => url(`${index}`.padEnd(8_000, "a"))));
+  await sender.drain();
+  expect(api.purged).toHaveLength(300);
+  expect(Math.max(...calls.map(({ body }) => JSON.stringify(body).length))).toBeLessThan(2 ** 20);
+});
+
+test.each<[string, () => Reply]>([
+  ["a lost connection", () => expect.unreachable()],
+  ["a revoked token", () => problemReply("token-unknown", "revoked")],
+  ["too few regions", () => problemReply("not-durable", "too few")],
+  ["a proxy's error", () => ({ status: 502, body: "" })],
+  ["another server's 200", () => ({ status: 200, body: { id: 1 } })],
+])("after %s, the same purge is repeated until it has a receipt", async (_, failure) => {
+  const { sender, calls, api, events } = world(urls(2), (_body, call) => (call <= 30 ? failure() : undefined));
+  await sender.drain();
+  expect(api.purged).toHaveLength(2);
+  expect(new Set(calls.map(({ body }) => JSON.stringify(body))).size).toBe(1);
+  expect(events.map(({ kind }) => kind)).toEqual([...Array(30).fill("failed"), "purged"]);
+  expect((calls[30]?.at ?? 0) - (calls[29]?.at ?? 0)).toBe(10_000);
+});
+
+test("Retry-After is obeyed", async () => {
+  const limited = { ...problemReply("too-many-requests", "wait"), fields: { "retry-after": "7" } };
+  const { sender, calls } = world(urls(1), (_, call) => (call === 1 ? limited : undefined));
+  await sender.drain();
+  expect((calls[1]?.at ?? 0) - (calls[0]?.at ?? 0)).toBe(7_000);
+});
+
+test("what a limited token may not purge is logged and kept, and the rest is purged", async () => {
+  const foreign = Array.from({ length: 50 }, (_, index) => url(index, "b.test"));
+  const everything: Purge = { scope: { kind: "everything" }, severity: "hard" };
+  const { sender, api, backlog, events } = world([tag("a"), everything, ...foreign, url(1)]);
+  api.limits = { hosts: ["a.test"] };
+  await sender.drain();
+  expect(api.purged).toEqual(["url //a.test/1"]);
+  expect([backlog.unsent, backlog.all]).toEqual([0, [tag("a"), everything, ...foreign]]);
+  expect(events[0]).toMatchObject({ kind: "failed", text: expect.stringMatching(/tag a.*the token is limited/) });
+});
+
+test.each<[string, Reply]>([
+  ["a firewall", { status: 403, body: "blocked" }],
+  ["a fault of the API", problemReply("internal", "failed")],
+])("a URL that always fails at %s blocks no other, and is not given up", async (_, failure) => {
+  const isPoisoned = (body: Body): boolean => (body.urls as string[]).includes("//a.test/77");
+  const { sender, api, backlog, calls } = world(urls(500), (body, call) => {
+    if (call === 40) backlog.add([url("later")]);
+    return isPoisoned(body) ? failure : undefined;
+  });
+  await sender.drain();
+  expect(api.purged).toHaveLength(500);
+  expect([backlog.unsent, backlog.all]).toEqual([1, [url(77)]]);
+  expect(calls[40]).toMatchObject({ at: (calls[39]?.at ?? 0) + 100, body: { urls: ["//a.test/later"] } });
+});
+
+test("a full backlog keeps what it has, and widens new purges until those fill their room too", () => {
+  const backlog = newBacklog(urls(RELAY_BACKLOG_PURGES - 1));
+  const add = (purge: Purge): string => {
+    const { kind, purges } = backlog.add([purge]);
+    return [kind, ...purges.map(keyOf)].join(": ");
+  };
+  expect(add(url("last"))).toBe("added: hard url //a.test/last");
+  expect(add(url("more"))).toBe("widened: hard prefix //a.test/");
+  expect(add(tag("a"))).toBe("widened: hard everything");
+  expect(add(url(5))).toBe("added: hard url //a.test/5");
+  for (let host = 0; host < 998; host += 1) add(url("", `${host}.test`));
+  expect(add(url("", "new.test"))).toBe("full");
+  expect(add(url("again"))).toBe("widened: hard prefix //a.test/");
+  expect(backlog.unsent).toBe(RELAY_BACKLOG_PURGES + 1_000);
+});
+
+test("refused purges cannot fill the backlog", () => {
+  const backlog = newBacklog(urls(RELAY_REFUSED_PURGES + 3));
+  const now = epochMillis(0);
+  let dropped = 0;
+  for (let batch = backlog.next(now); batch; batch = backlog.next(now))
+    dropped += backlog.refused(batch, new Set(batch), now);
+  expect([dropped, backlog.all.length, backlog.all[0]]).toEqual([3, RELAY_REFUSED_PURGES, url(3)]);
+});

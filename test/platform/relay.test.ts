@@ -1,0 +1,50 @@
+// A site's own purges in a deployment: its tags arrive in a route's `tagHeader`, and its BAN and PURGE through the relay.
+
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { request } from "undici";
+import { expect, onTestFinished, test } from "vitest";
+import { startRelay } from "../../control-plane/relay/relay.node.ts";
+import { SITE } from "./fixture/platform.node.ts";
+import { CACHEABLE, useSite } from "./fixture/site.node.ts";
+
+const site = useSite({
+  routes: [
+    { name: "drupal", origin: "site", match: { paths: ["/node/*"] }, tagHeader: "Purge-Cache-Tags" },
+    { name: "passed", origin: "site", match: { paths: ["/admin/*"] }, tagHeader: "purge-cache-tags", mode: "bypass" },
+  ],
+});
+
+test("a BAN purges the tags of a route's tagHeader, which clients do not get, and a PURGE its URL", async () => {
+  const { platform } = site;
+  const paths = ["/node/1", "/node/10", "/other/1", "/other/2", "/admin/1"];
+  let version = "old";
+  for (const path of paths) {
+    const tags = `node_list node:${path.split("/")[2]},rendered`;
+    site.serve(path, (_, response) => response.writeHead(200, { ...CACHEABLE, "purge-cache-tags": tags }).end(version));
+  }
+  const visit = () => Promise.all(paths.map((path) => platform.fetch(path, { from: "apac" })));
+  const first = await visit();
+  await visit();
+  version = "new";
+
+  const state = await mkdtemp(join(tmpdir(), "meridian-relay-"));
+  const relay = await startRelay({
+    listen: { host: "127.0.0.1", port: 0 },
+    endpoint: { api: platform.env.MERIDIAN_API, token: platform.env.MERIDIAN_TOKEN },
+    sites: [new URL(SITE).host],
+    state,
+    log: ({ text }) => console.log(text),
+  });
+  onTestFinished(() => relay.stop().then(() => rm(state, { recursive: true })));
+  const address = `http://127.0.0.1:${relay.address.port}`;
+  await (await request(address, { method: "BAN", headers: { "cache-tags": "node:1|node:3" } })).body.dump();
+  await (await request(`${address}/other/2`, { method: "PURGE" })).body.dump();
+
+  await expect.poll(async () => (await visit()).map(({ text }) => text)).toEqual(["new", "old", "old", "new", "new"]);
+  for (const answers of [first, await visit()]) {
+    const hasTags = answers.map(({ headers }) => JSON.stringify(headers).includes("node_list"));
+    expect(hasTags).toEqual([false, false, true, true, false]);
+  }
+});
