@@ -70,9 +70,9 @@ export interface UpstreamAnswer {
   readonly facts?: ResponseFacts;
   /**
    * Set if the next tier was not asked for it: it was made from what is stored in another coding or in another shard,
-   * or from another request's fetch.
+   * or from another request's fetch. `dropped`: it is a stored file that the next tier no longer has.
    */
-  readonly madeOf?: "stored" | "under-way";
+  readonly madeOf?: "stored" | "under-way" | "dropped";
   /** When the request was sent, and when the response's header arrived. */
   readonly requestAt: EpochMillis;
   readonly responseAt: EpochMillis;

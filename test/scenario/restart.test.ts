@@ -4,12 +4,13 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { LiveRegion } from "../../config/runtime/explanation.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
-import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
+import { type Page, type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 import { Faults } from "./soak/faults.node.ts";
 
 const REGIONS: readonly RegionId[] = ["enam", "weur"];
@@ -48,11 +49,12 @@ async function visitAll(): Promise<string[]> {
   return texts;
 }
 
-/** Whether each region has a page on the disk of one of its shards. */
-async function isOnDisk(path: string, { api, cluster }: Running = cdn): Promise<boolean> {
+/** Whether each region, or `only` that one, has a page on the disk of one of its shards. */
+async function isOnDisk(path: string, { api, cluster }: Running = cdn, only?: RegionId): Promise<boolean> {
   const { json } = await api(`/v1/explain?live=true&url=${encodeURIComponent(`${cluster.frontDoor}${path}`)}`);
   const { live } = json as { live: readonly LiveRegion[] };
-  return live.every(({ stored }) => stored.some(({ tiers }) => tiers.includes("disk")));
+  const asked = live.filter(({ region }) => region === (only ?? region));
+  return asked.every(({ stored }) => stored.some(({ tiers }) => tiers.includes("disk")));
 }
 
 test("all regions are killed: the origin gets no request for what they had stored, except for what was purged", async () => {
@@ -93,6 +95,40 @@ test("a file that is larger than memory costs the origin one download", async ()
   }
   expect(["GET", "HEAD"].map((method) => origin.requests("/film.mp4", method))).toEqual([1, 1]);
 }, 120_000);
+
+test("files that one visitor requested outlast a deployment and a restart, in every region and coding", async () => {
+  const text = "export const build = 1;\n".repeat(200);
+  const fields = { "content-type": "text/javascript", "cache-control": "public, max-age=31536000, immutable" };
+  const encoded = { "content-encoding": "gzip", vary: "Accept-Encoding" };
+  const files = new Map<string, Page>([
+    ["/build/tagged.js", { body: Buffer.from(text), fields: { ...fields, etag: '"1"' } }],
+    ["/build/plain.js", { body: Buffer.from(text), fields }],
+    ["/build/encoded.js", { body: gzipSync(text), fields: { ...fields, ...encoded } }],
+  ]);
+  const pages = new Map([...files, ["/build/", { body: Buffer.from("old"), fields: {} }]]);
+  for (const [path, page] of pages) {
+    origin.pages.set(path, page);
+    await cdn.prime(path, CLIENTS.enam);
+  }
+  for (const path of files.keys()) await expect.poll(() => isOnDisk(path, cdn, "enam"), { timeout: 20_000 }).toBe(true);
+
+  for (const path of files.keys()) origin.pages.delete(path);
+  origin.pages.set("/build/", { body: Buffer.from("new") });
+  const purge = { prefixes: [`${cdn.cluster.frontDoor}/build`], wait: "complete" };
+  const dryRun = await cdn.api("/v1/purges", { ...purge, keepImmutable: true, dryRun: true });
+  expect(dryRun.json).toMatchObject({ keepImmutable: true, entries: 1, spared: 3 });
+  const { json } = await cdn.api("/v1/purges", { ...purge, keepImmutable: true });
+  expect(json).toMatchObject({ state: "complete", keepImmutable: true });
+  await (await new Faults(cdn, REGIONS).kill("enam", "kept"))();
+
+  const visits: Record<string, string>[] = [{ "accept-encoding": "identity" }, { "cache-control": "no-cache" }, {}];
+  for (const path of files.keys()) {
+    for (const headers of visits) expect((await cdn.visit(path, CLIENTS.weur, { headers })).text, path).toBe(text);
+  }
+  expect((await cdn.visit("/build/", CLIENTS.weur)).text).toBe("new");
+  await expect.poll(async () => (await cdn.api("/v1/purges", purge)).status, { timeout: 60_000 }).toBe(200);
+  for (const path of files.keys()) expect((await cdn.visit(path, CLIENTS.weur)).status).toBe(404);
+}, 180_000);
 
 test("a page that changed while shards stored nothing on disk does not return with the earlier configuration", async () => {
   const stateFolder = await mkdtemp(join(tmpdir(), "meridian-"));

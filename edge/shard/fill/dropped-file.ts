@@ -67,7 +67,7 @@ export async function fromDroppedFile(
   const answered = { outcome: "hit", by: request.context.tier } as const;
   const facts = { v: 1, answered, cacheStatus: [], seen, bornAt: response.terms.bornAt, validFor, timings } as const;
   const times = { requestAt: now(), responseAt: now(), timings };
-  const answer = { kind: "answer", madeOf: "stored", ...response, body: NO_BODY, facts, ...times } as const;
+  const answer = { kind: "answer", madeOf: "dropped", ...response, body: NO_BODY, facts, ...times } as const;
   // The file varies by what it did before, whatever the fill has sent.
   const plain = { ...fill, selecting: [] };
   if (isOwnVariant(chosen) || isAccepted(fill, entry)) {

@@ -40,7 +40,8 @@ export function withDetails(
 ): Outcome {
   if (outcome.kind === "failed") return outcome;
   const isCached = outcome.kind !== "forwarded" || ttl !== undefined;
-  const isJustKept = (outcome.kind === "forwarded" && outcome.stored) || outcome.detail === OTHER_CODING;
+  const isFromStore = outcome.detail === MADE_OF.stored || outcome.detail === MADE_OF.dropped;
+  const isJustKept = (outcome.kind === "forwarded" && outcome.stored) || isFromStore;
   const lasts = isJustKept && ttl !== undefined ? { ttl } : {};
   const { key, detail } = detailsOf(asked);
   return { ...outcome, ...lasts, ...(isCached && detail !== undefined && { detail }), key };
@@ -56,8 +57,8 @@ export const detailsOf = ({
   detail: leaseState.kind === "cut-off" ? "cut-off" : undefined,
 });
 
-/** The `Cache-Status` of an answer that was made from the same response stored in another coding. */
-const OTHER_CODING = "other-coding";
+/** The `Cache-Status` of an answer that was made from another coding, or from a file that the origin has dropped. */
+const MADE_OF = { stored: "other-coding", dropped: "dropped-at-origin" } as const;
 
 /**
  * The outcome of a fill: stored and released, or relayed for the reason `notKept`. An answer made from a stored
@@ -65,8 +66,8 @@ const OTHER_CODING = "other-coding";
  * collapsed.
  */
 export function forwarded(why: ForwardReason, answer: UpstreamAnswer, notKept?: string): Outcome {
-  if (answer.madeOf === "stored") {
-    return { kind: "hit", ttl: millis(Number.POSITIVE_INFINITY), detail: OTHER_CODING };
+  if (answer.madeOf === "stored" || answer.madeOf === "dropped") {
+    return { kind: "hit", ttl: millis(Number.POSITIVE_INFINITY), detail: MADE_OF[answer.madeOf] };
   }
   const isShared = why === "collapsed" || answer.madeOf === "under-way";
   const reason = isShared

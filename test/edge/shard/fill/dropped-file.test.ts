@@ -149,6 +149,12 @@ test("a reload that is a HEAD or asks for a range gets the file", async () => {
   expect(await get({ ...RELOAD, range: "bytes=1-2" })).toBe("206 od");
 });
 
+test("Cache-Status says that the origin has dropped the file", async () => {
+  const { tiers } = await deployed();
+  const { cache } = await tiers.get("/app.js", RELOAD);
+  expect(cache).toMatch(/^meridian-shield;hit;ttl=604800;detail=dropped-at-origin, /);
+});
+
 test("a reload gets a large file", async () => {
   const [world, origin] = [new ShardWorld(), new LargeOrigin(3 * SEGMENT_BYTES)];
   origin.fields = { "cache-control": FOR_EVER };
