@@ -24,6 +24,7 @@ export function dotsOfPurge(
 
 /** The purges of a scope that apply to a response which the scope matches. */
 export function dotsFor(target: Pick<PurgeTarget, "isImmutable">, purges: Purges): PurgeDots {
+  // mutant: nothing-is-spared
   return target.isImmutable ? (purges.ofImmutable ?? purges) : purges;
 }
 
@@ -33,7 +34,10 @@ export function joinPurges(known: Purges | undefined, added: Purges): Purges {
   const all = joinDots(before, added);
   const { soft, hard } = all;
   if (before.ofImmutable === undefined && added.ofImmutable === undefined) return { soft, hard };
-  const own = joinDots(before.ofImmutable ?? { soft: before.soft, hard: before.hard }, added.ofImmutable ?? added);
+  // mutant: sparing-hides-earlier-purges, with before.ofImmutable ?? NO_DOTS
+  const earlier = before.ofImmutable ?? { soft: before.soft, hard: before.hard };
+  // mutant: sparing-hides-later-purges, with joinDots(earlier, added.ofImmutable ?? NO_DOTS)
+  const own = joinDots(earlier, added.ofImmutable ?? added);
   return coversAll(own.soft, soft) && coversAll(own.hard, hard) ? { soft, hard } : { soft, hard, ofImmutable: own };
 }
 

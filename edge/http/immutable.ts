@@ -16,5 +16,7 @@ export const hasFile = ({ status, fields }: Head): boolean =>
   (status === 200 || status === 206) && !HTML.test(fields.get("content-type") ?? "");
 
 /** Whether a response is an immutable file. It depends on no setting, so all tiers and versions agree. */
-export const isImmutable = (response: Head): boolean =>
-  hasFile(response) && listsDirective(response.fields, "immutable");
+export function isImmutable(response: Head): boolean {
+  // mutant: pages-are-spared
+  return hasFile(response) && listsDirective(response.fields, "immutable");
+}

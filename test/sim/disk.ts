@@ -7,6 +7,8 @@ import { MemoryRows } from "../fixtures/memory-rows.ts";
 import type { Chance } from "./chance.ts";
 
 export class Disk extends MemoryRows {
+  /** It returns exactly what was written, for runs that check what survives a restart. */
+  isFaithful = false;
   readonly #chance: Chance;
   readonly #values = new Map<string, unknown>();
   /** The object's other storage. */
@@ -36,6 +38,7 @@ export class Disk extends MemoryRows {
   }
 
   override rowsIn({ first, last }: IdRange): readonly FoundRow[] {
+    if (this.isFaithful) return super.rowsIn({ first, last });
     return [...this.#past].flatMap(([id, past]) => {
       if (id < first || id > last || this.#chance.is(0.1)) return [];
       const row = this.#chance.is(0.3) ? this.#chance.pick(past) : this.rows.get(id);

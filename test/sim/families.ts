@@ -9,6 +9,7 @@ import type { Scope } from "../../control-plane/purge/event.ts";
 import { heldClocks, withBusyMachines } from "./busy-machines.ts";
 import { Chance } from "./chance.ts";
 import { crowds, followers, outages } from "./crowds.ts";
+import { deployments } from "./deployments.ts";
 import { edgesOf, withPages } from "./edge-plans.ts";
 import { evidence } from "./evidence.ts";
 import { longLeases } from "./long-leases.ts";
@@ -63,6 +64,7 @@ export const FAMILIES = [
   "replaced-shards",
   "first-after-version",
   "evidence",
+  "deployments",
 ] as const;
 
 /**
@@ -95,13 +97,17 @@ export const FAMILIES = [
  * `away-writes`, `replaced-shards`: a client writes while a region is away, or a shard runs twice (writes.ts).
  * `first-after-version`: edges learn of a version from the answers to their clients' requests (version-changes.ts).
  * `evidence`: members have a cookie that no list knows, or the origin refuses fills (evidence.ts).
+ * `deployments`: the origin drops an immutable file, and purges spare it or not (deployments.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
+/** The families that share the odd seeds. */
+const IN_TURN = FAMILIES.filter((family) => family !== "mixed" && family !== "deployments");
+
 /** The family of a seed in a run over all families. */
 function familyOf(seed: number): Family {
-  if (seed % 2 === 0) return "mixed";
-  return FAMILIES[1 + (((seed - 1) / 2) % (FAMILIES.length - 1))] as Family;
+  if (seed % 2 === 0) return seed % 50 === 0 ? "deployments" : "mixed";
+  return IN_TURN[((seed - 1) / 2) % IN_TURN.length] as Family;
 }
 
 /** The plan of seed `seed`, of its own family or of `family`. */
@@ -139,6 +145,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
   crowds,
   outages,
   customers,
+  deployments,
   "first-after-version": firstAfterVersion,
   "away-writes": awayWrites,
   "replaced-shards": (chance) => replacedShards(chance, common(0, chance).links),

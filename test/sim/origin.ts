@@ -21,7 +21,8 @@ export const SITE = "site.test";
  * `by-customer`: it depends on the plan's `selector`; `public-by-customer`: the same, but public, and without a validator
  * that tells its variants apart; `metered`: by customer, and one of them and anonymous callers get errors; `throttled`: the same for all, but
  * one address gets errors that have no `Vary`; `club`: private for the visitor `member`; `picky`: a cacheable 404 for
- * requests without Accept-Language, and no `Vary`.
+ * requests without Accept-Language, and no `Vary`; `file`: immutable, and the same in every language;
+ * `immutable-page`: HTML that claims the same.
  */
 export type ObjectKind =
   | "tagged"
@@ -40,7 +41,9 @@ export type ObjectKind =
   | "metered"
   | "throttled"
   | "club"
-  | "picky";
+  | "picky"
+  | "file"
+  | "immutable-page";
 
 /** One request that reached the origin, or was sent to it. */
 export interface Fetch {
@@ -61,6 +64,8 @@ export interface Fetch {
   audience: "all" | "one" | "those-waiting";
   /** When the latest fetch began that another cache answered with this one's response. */
   repeatedAt?: number;
+  /** Its response is an immutable file. */
+  isImmutable?: boolean;
 }
 
 /** The facts that a body contains about itself. */
@@ -111,6 +116,8 @@ export class Origin {
   readonly #published: number[][];
   /** The statuses other than errors that each object has had, as `object status`. */
   readonly #statuses = new Set<string>();
+  /** The objects that a deployment has deleted. */
+  readonly dropped = new Set<number>();
   readonly #plan: OriginPlan;
   readonly #chance: Chance;
   readonly #scheduler: Scheduler;
@@ -235,7 +242,9 @@ export class Origin {
     const isAnonymous = kind === "metered" && customer === "none";
     if (customer !== undefined && (isAnonymous || isOverQuota(customer))) return this.#error(fetch, fields, customer);
     const isPersonal = this.isPersonal(object, request);
-    const status = (kind === "missing" && isOdd) || (kind === "picky" && !isPersonal) ? 404 : 200;
+    const isMissing = (kind === "missing" && isOdd) || (kind === "picky" && !isPersonal) || this.dropped.has(object);
+    const status = isMissing ? 404 : 200;
+    fetch.isImmutable = kind === "file" && !isMissing;
     this.#statuses.add(`${object} ${status}`);
     const isPrivate =
       kind === "private" || (kind === "fickle" && isOdd) || ((kind === "members" || kind === "club") && isPersonal);
@@ -243,7 +252,7 @@ export class Origin {
     fields.set("cache-control", cacheControlOf(kind, isPrivate));
     fields.set("cache-tag", tagsOf(object).join(","));
     // Text is negotiated, so its response may come from a variant in another coding.
-    if (object % 2 === 0) fields.set("content-type", "text/plain");
+    if (object % 2 === 0) fields.set("content-type", kind === "immutable-page" ? "text/html" : "text/plain");
     if (kind === "by-cookie") fields.set("vary", "Cookie");
     if (this.setsGuestCookie(object, request)) fields.set("set-cookie", `guest=fetch-${fetch.id}`);
     // Each body names its fetch, like a page with a nonce. These stand for pages that are the same each time.
@@ -310,6 +319,9 @@ function cacheControlOf(kind: ObjectKind, isPrivate: boolean): string {
       return "max-age=600, public, stale-while-revalidate=30, stale-if-error=600";
     case "dated":
       return "max-age=3";
+    case "file":
+    case "immutable-page":
+      return "max-age=600, immutable";
     case "missing":
       return "max-age=60, stale-while-revalidate=30";
     default:

@@ -31,6 +31,8 @@ export type Step = { readonly at: number } & (
       readonly leavesAfter: number | undefined;
     }
   | { readonly kind: "publish"; readonly object: number }
+  /** The origin answers 404 for the object from now on. */
+  | { readonly kind: "drop"; readonly object: number }
   /**
    * A client changes the object with an unsafe method. In its own region, the edge reports that to `shard`. `isForm`: it
    * posts a form, whose response names the object (see `formsIn`).
@@ -70,6 +72,7 @@ export type Step = { readonly at: number } & (
       readonly object: number | undefined;
       readonly scopes: readonly Scope[];
       readonly severity: Severity;
+      readonly keepImmutable?: true;
       readonly key: string | undefined;
       readonly waits: "accepted" | "complete";
     }
@@ -206,6 +209,8 @@ export interface Plan extends OriginPlan {
   readonly mostPurges?: number;
   /** At most one region is away after a write, so no region may answer its client with an older version. */
   readonly keepsWrites?: boolean;
+  /** Every request for this object gets it, up to this instant, although the origin drops it. */
+  readonly keepsFile?: { readonly object: number; readonly until: number };
   readonly steps: readonly Step[];
 }
 

@@ -99,6 +99,8 @@ export interface ShardSurroundings {
   /** What a fetch with these options gets, from the origin or from a cache before it. */
   read(fetch: Fetch, request: Fields, options: ReturnType<typeof platformOptions>): OriginAnswer;
   readonly purgeRecords: number;
+  /** The disk loses and evicts no rows. */
+  readonly hasFaithfulDisk?: boolean;
   readonly digestScopes?: number | undefined;
   readonly encodes?: boolean | undefined;
   readonly thinks: number;
@@ -290,7 +292,9 @@ export class Instance {
       tellHub: (request) =>
         site.within(this.life, "changed", around.changed(region, request), SHARD_LIMITS.forgetTimeoutMillis),
     });
-    this.shelf = new Shelf(disk, bytes(SHELF_BYTES), { now, hold: () => undefined, frequencies: new Frequencies() });
+    disk.isFaithful = around.hasFaithfulDisk === true;
+    const capacity = bytes(disk.isFaithful ? Number.MAX_SAFE_INTEGER : SHELF_BYTES);
+    this.shelf = new Shelf(disk, capacity, { now, hold: () => undefined, frequencies: new Frequencies() });
     this.versions = new ShardVersions({
       compiled: config,
       region,
@@ -358,6 +362,7 @@ export class Instance {
       config,
       knowledge: this.knowledge,
       upstream: (request) => asker.ask(request),
+      decode: CODERS.decode,
       now,
       after,
       invalidate: (change) =>

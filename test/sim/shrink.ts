@@ -58,6 +58,8 @@ function whatOf(step: Step): string {
       const who = [step.visitor ?? "analytics", customer, step.accepts].filter(Boolean).join("; ");
       return `a client (${who}) in ${step.region} asks for object ${step.object} (${step.language ?? "any language"})${demand}${leaves}`;
     }
+    case "drop":
+      return `the origin drops object ${step.object}`;
     case "publish":
       return `object ${step.object} changes`;
     case "change":
@@ -72,8 +74,9 @@ function whatOf(step: Step): string {
     case "purge": {
       const scopes = step.scopes.map((scope) => Object.values(scope).join(" ")).join(" and ");
       const changed = step.object === undefined ? "" : `object ${step.object} changes, and `;
+      const spares = step.keepImmutable ? " that spares files" : "";
       const key = step.key === undefined ? "" : ` under ${step.key}`;
-      return `${changed}${step.region} is asked for a ${step.severity} purge of ${scopes}${key}, until ${step.waits}`;
+      return `${changed}${step.region} is asked for a ${step.severity} purge of ${scopes}${spares}${key}, until ${step.waits}`;
     }
     case "list":
       return `${step.region} is asked for the list of purges`;

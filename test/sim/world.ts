@@ -205,6 +205,7 @@ class World {
       fetches: this.#fetches,
       digestScopes: this.#plan.lists?.digestScopes,
       encodes: this.#plan.encodes,
+      hasFaithfulDisk: this.#plan.keepsFile !== undefined,
       thinks: this.#plan.thinks,
       slowObject: this.#plan.slowObject,
       isolate: (of: RegionId, index: number) => {
@@ -253,6 +254,9 @@ class World {
       }
       case "publish":
         this.#origin.publish(step.object);
+        return;
+      case "drop":
+        this.#origin.dropped.add(step.object);
         return;
       case "change":
         void this.#region(step.region).edge.write(step);
@@ -423,6 +427,7 @@ class World {
       v: 1,
       scopes: step.scopes,
       severity: step.severity,
+      keepImmutable: step.keepImmutable,
       by: "simulator",
       ...(step.key === undefined ? {} : { idempotencyKey: step.key }),
       wait: step.waits,

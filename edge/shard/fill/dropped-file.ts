@@ -30,8 +30,10 @@ const lacksFile = (answer: UpstreamAnswer): boolean =>
   !hasFile(answer) && !OF_THE_REQUEST.has(answer.status) && !isOriginError(answer.status);
 
 /** Whether the next tier has answered without a file, although this shard has a fresh immutable one for the key. */
-export const isDropped = (ports: FillPorts, fill: Fill, answer: UpstreamAnswer): boolean =>
-  lacksFile(answer) && freshFiles(ports, fill).length > 0;
+export function isDropped(ports: FillPorts, fill: Fill, answer: UpstreamAnswer): boolean {
+  // mutant: dropped-file-goes
+  return lacksFile(answer) && freshFiles(ports, fill).length > 0;
+}
 
 /** Whether storing such an answer would evict the file from another variant, because it varies by other fields. */
 export const wouldEvictFile = (ports: FillPorts, fill: Fill, answer: UpstreamAnswer): boolean =>

@@ -219,7 +219,8 @@ export class Shelf {
   stored(place: RowPlace, entry: Entry, { policy, tier, isFromOrigin }: FetchedFor): void {
     if (!entry.isShelved) this.outdate(place);
     const wasLacked = this.#ports.frequencies.of(keyHash(place)) > 1;
-    const isNeeded = wasLacked || isLarge(entry) || (isFromOrigin && entry.target.isImmutable);
+    const isOnlyCopy = isFromOrigin && entry.target.isImmutable;
+    const isNeeded = wasLacked || isLarge(entry) || isOnlyCopy;
     if (isNeeded || (tier === "shield" && this.#mayWriteFirst())) this.#offer(place, entry, policy);
   }
 

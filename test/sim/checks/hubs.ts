@@ -124,7 +124,9 @@ export class HubChecks {
       const before = { ...purges.vector, [hub]: counter - 1 };
       for (let object = 0; object < objects; object++) {
         if (!matches(event, object)) continue;
-        const verdict = purges.verdict(purgeTarget(urlOf(object), tagsOf(object)), before);
+        // If a purge applies to an immutable file, it applies to any response.
+        const isImmutable = event.keepImmutable ? undefined : true;
+        const verdict = purges.verdict({ ...purgeTarget(urlOf(object), tagsOf(object)), isImmutable }, before);
         if (verdict === event.severity || verdict === "hard") continue;
         this.#findings.report("purge-forgotten", `${name} finds ${urlOf(object)} ${verdict} despite ${hub}.${counter}`);
       }

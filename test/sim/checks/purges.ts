@@ -8,7 +8,7 @@ import type { Receipt } from "../../../control-plane/hub/commands.ts";
 import type { ControlEvent, PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
 import { type Dot, formatDot, join, parseDot, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { Findings } from "../findings.ts";
-import { tagsOf, urlOf } from "../origin.ts";
+import { type Fetch, tagsOf, urlOf } from "../origin.ts";
 import type { Scheduler } from "../scheduler.ts";
 
 /** A purge, with the state of the world when it was first logged. */
@@ -147,6 +147,10 @@ const inOrder = (event: ControlEvent): unknown =>
 
 export const matches = (event: PurgeEvent, object: number): boolean =>
   event.scopes.some((scope) => matchesScope(scope, object));
+
+/** Whether a purge applies to the response of a fetch. */
+export const applies = (event: PurgeEvent, { object, isImmutable }: Fetch): boolean =>
+  matches(event, object) && !(event.keepImmutable && isImmutable);
 
 function matchesScope(scope: Scope, object: number): boolean {
   const url = urlOf(object);

@@ -23,7 +23,7 @@ import { MOST_DRIFT } from "../plan.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { HubChecks } from "./hubs.ts";
 import type { ObservedShard } from "./observed.ts";
-import { matches, type PurgeChecks } from "./purges.ts";
+import { applies, matches, type PurgeChecks } from "./purges.ts";
 
 type Delivered = Pick<UpstreamAnswer, "fields" | "facts">;
 
@@ -136,7 +136,7 @@ export class ReleaseChecks {
     if (this.#site.otherCache && facts !== undefined && isJustFetched(facts)) return;
     for (const { event, issuedAt, completeAt, versions } of this.#purges.all()) {
       if (event.severity !== "hard" || completeAt === undefined || completeAt > at) continue;
-      if (fetch.startedAt >= issuedAt || !matches(event, object) || this.#outlivedDistrust(fetch, issuedAt)) continue;
+      if (fetch.startedAt >= issuedAt || !applies(event, fetch) || this.#outlivedDistrust(fetch, issuedAt)) continue;
       if (isCutOff && (this.#mayLag || version >= (versions[object] ?? 0))) continue;
       this.#findings.report(
         "old-after-complete",
@@ -158,7 +158,7 @@ export class ReleaseChecks {
     if (this.#site.otherCache && isJustFetched(release.answer.facts)) return;
     const { fetch, object, version } = content;
     for (const { event, issuedAt, versions } of this.#purges.within(release.known)) {
-      if (event.severity !== "hard" || !matches(event, object)) continue;
+      if (event.severity !== "hard" || !applies(event, fetch)) continue;
       const isOld = fetch.startedAt < issuedAt || (!this.#mayLag && version < (versions[object] ?? 0));
       if (!isOld || this.#outlivedDistrust(fetch, issuedAt)) continue;
       const demanded = covers(release.demanded, event.dot);

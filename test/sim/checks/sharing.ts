@@ -4,7 +4,8 @@
 // - no `Set-Cookie` reaches a second client, and a client gets the guest cookie that the origin would have set;
 // - a private response was made from its client's whole request, and a client for whom the origin has a page of their
 //   own gets no other;
-// - a client gets no message between tiers in place of a response, and none under a version that is known to be replaced.
+// - a client gets no message between tiers in place of a response, and none under a version that is known to be replaced;
+// - a file that purges spare is served after the origin has dropped it, where the plan says so.
 // Lost messages repeat requests, and lost isolates lose responses. So these hold only in calm runs:
 // - the origin gets a client's whole request at most once, and no other request for a page that was always private;
 // - an origin's error does not replace a stored response.
@@ -30,7 +31,7 @@ export interface Visit extends HttpRequest {
   readonly askedAt: number;
 }
 
-type SharingPlan = Pick<Plan, "isCalm" | "replacedAt">;
+type SharingPlan = Pick<Plan, "isCalm" | "replacedAt" | "keepsFile">;
 
 export class SharingChecks {
   readonly #findings: Findings;
@@ -38,12 +39,15 @@ export class SharingChecks {
   readonly #origin: Origin;
   readonly #isCalm: boolean;
   readonly #replacedAt: number;
+  readonly #keepsFile: Plan["keepsFile"];
   /** The client that got each `Set-Cookie`. */
   readonly #cookies = new Map<string, string>();
   /** When a client first got a shared response, by region, object and variant. */
   readonly #sharedAt = new Map<string, number>();
 
-  constructor(findings: Findings, scheduler: Scheduler, origin: Origin, { isCalm = false, replacedAt }: SharingPlan) {
+  constructor(findings: Findings, scheduler: Scheduler, origin: Origin, plan: SharingPlan) {
+    const { isCalm = false, replacedAt, keepsFile } = plan;
+    this.#keepsFile = keepsFile;
     this.#findings = findings;
     this.#scheduler = scheduler;
     this.#origin = origin;
@@ -55,6 +59,9 @@ export class SharingChecks {
   answered(visit: Visit, status: number, { config }: Admitted): void {
     // The origin never sends this status, and a referral has it.
     if (status === 204) this.#report("not-a-response", visit, "gets a 204");
+    const isKept = visit.object === this.#keepsFile?.object && visit.askedAt < this.#keepsFile.until;
+    const wasFetched = (): boolean => this.#origin.fetches.some(({ isImmutable }) => isImmutable);
+    if (isKept && status !== 200 && wasFetched()) this.#report("file-lost", visit, `gets ${status}`);
     const isCompiled = config.handledUnder?.version === COMPILED;
     if (isCompiled && visit.askedAt > this.#replacedAt) this.#report("old-version", visit, "gets the compiled version");
   }
