@@ -115,6 +115,10 @@ export const LIMITS = {
   prefetchUnheardMillis: 20_000,
   /** How long a body is read: a large object from a slow origin is warm as far as it was read. */
   warmBodyMillis: 60_000,
+  /** URLs of one refill after a purge. */
+  refillUrls: 1_000,
+  /** How long a refill fetches. The URLs that remain are reported as failed. */
+  refillMillis: 60_000,
 
   // --- the control API
   /** Scopes in one purge, and so in one event to every hub and shard. */

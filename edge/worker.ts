@@ -5,23 +5,24 @@
 import { WorkerEntrypoint } from "cloudflare:workers";
 import configuration from "meridian:configuration";
 import type { Environment } from "../config/runtime/node/environment.worker.ts";
-import { isProbeName, useBundled } from "../config/runtime/node/nodes.worker.ts";
+import { isProbeName, isWarmerName, useBundled } from "../config/runtime/node/nodes.worker.ts";
 import { controlFetch, loadedWhenCreated, loadMeter } from "../control-plane/worker.ts";
 import { isForControlHost } from "./serve/control-host.worker.ts";
 import { explain } from "./serve/explain/explain.worker.ts";
 import { answerOwnRequest, isOwnRequest } from "./serve/own-requests.worker.ts";
 import { serve } from "./serve/serve.worker.ts";
-import { warm } from "./serve/warm.worker.ts";
+import { purgedUrls, warm } from "./serve/warm.worker.ts";
 import { answerPeer } from "./upstream/internal.worker.ts";
 
 export type { Environment } from "../config/runtime/node/environment.worker.ts";
 export { Hub } from "../control-plane/worker.ts";
 export { Shard } from "./shard/shard.worker.ts";
 
-/** Meters, and the doctor's probes. */
-export const Meter = loadedWhenCreated(async (name) =>
-  isProbeName(name) ? (await import("./serve/probe.worker.ts")).ProbeObject : loadMeter(name),
-);
+/** Meters, the doctor's probes, and the warmers of refills. */
+export const Meter = loadedWhenCreated(async (name) => {
+  if (isWarmerName(name)) return (await import("./serve/warmer.worker.ts")).Warmer;
+  return isProbeName(name) ? (await import("./serve/probe.worker.ts")).ProbeObject : loadMeter(name);
+});
 
 if (configuration !== undefined) useBundled(configuration);
 
@@ -41,6 +42,7 @@ export default {
       return controlFetch(request, env, ctx, {
         explain: (query) => explain(env, query, countryOf),
         warm: (query) => warm(env, query, countryOf),
+        purgedUrls: (url) => purgedUrls(env, url),
         probe: async (region, urls) => (await import("./serve/probe.worker.ts")).probe(env, region, urls),
       });
     }

@@ -19,6 +19,17 @@ export interface WarmQuery {
   readonly after?: string;
   /** The caller reads the body of a response with status 200. Routes that store nothing are then requested too. */
   readonly keep?: true;
+  /** Visitors got status 200, and this media type if it is known. No other response is stored. */
+  readonly like?: { readonly type?: string | undefined };
+}
+
+/** What the control API sends to a region's warmer (edge/serve/warmer.worker.ts). */
+export interface WarmOrder {
+  readonly v: 1;
+  readonly queries: readonly WarmQuery[];
+  readonly concurrency: number;
+  /** The warmer answers after this time at the latest. */
+  readonly withinMillis: Millis;
 }
 
 export type Warmed =

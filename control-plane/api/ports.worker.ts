@@ -43,6 +43,7 @@ export interface ControlPorts {
   hub(region: RegionId): Node;
   meter(region: RegionId): Node;
   shard(region: RegionId, index: number): Node;
+  warmer(region: RegionId, index: number): Node;
   /** The facts of the isolate that the API runs in. */
   facts(): Promise<NodeFacts>;
   /** Secrets that the configuration needs and that are not set. */
@@ -50,6 +51,8 @@ export interface ControlPorts {
   explain(query: ExplainQuery): Promise<Explained>;
   /** Requests a URL in a region, along the path of clients' requests. Never rejects for a network fault. */
   warm(query: WarmQuery): Promise<Warmed>;
+  /** The URLs under which the responses for a URL are stored, and by which purges find them. */
+  readonly purgedUrls: (url: string) => readonly string[];
   /** Probes the platform with objects of their own in a region. Never rejects. */
   probe(region: RegionId, urls: readonly ProbedUrl[]): Promise<ProbeFacts>;
   now(): EpochMillis;

@@ -13,8 +13,9 @@ import { tailLineSchema, tailQuerySchema } from "./observe/tail.ts";
 import { topsSchema } from "./observe/top.ts";
 import { tracedRequestSchema } from "./observe/traced.ts";
 import { prefetchBodySchema } from "./prefetch/body.ts";
-import { prefetchLineSchema } from "./prefetch/lines.ts";
+import { prefetchLineSchema, prefetchResultSchema } from "./prefetch/lines.ts";
 import { purgeBodySchema } from "./purges/purge-body.ts";
+import { refillBodySchema } from "./refill/body.ts";
 import {
   configStateSchema,
   previewBodySchema,
@@ -200,6 +201,18 @@ export const ROUTES = {
     },
     line: prefetchLineSchema,
     problems: ["malformed-body", "host-not-allowed", "body-too-large", "unsupported-media-type", "invalid-body"],
+  },
+  refill: {
+    method: "post",
+    path: "/v1/refills",
+    summary: "Fetch the most requested URLs that earlier purges match",
+    access: ["purge"],
+    body: refillBodySchema,
+    responses: { 200: json(prefetchResultSchema, "What is warm, and each failure") },
+    problems: [
+      ...(["malformed-body", "body-too-large", "unsupported-media-type", "invalid-body"] as const),
+      ...(["no-such-purge", "purge-forgotten", "hub-unreachable"] as const),
+    ],
   },
   regions: {
     method: "get",

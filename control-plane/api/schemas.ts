@@ -8,6 +8,7 @@ import { BREAKER_STATES } from "../../config/runtime/metrics/metric-catalogue.ts
 import { REGION_IDS } from "../../config/runtime/world/regions.ts";
 import { EXAMPLES } from "./examples.ts";
 import { ringSchema } from "./observe/ring-schemas.ts";
+import { prefetchResultSchema } from "./prefetch/lines.ts";
 import { CODES } from "./problems.ts";
 
 const region = z.enum(REGION_IDS);
@@ -93,6 +94,9 @@ export const receiptSchema = z
     missing: z.array(region).meta({ description: "Regions not known to have it yet" }),
     detail: z.string().optional().meta({ description: "Why the requested state is not reached" }),
     warnings: warningsSchema,
+    refill: prefetchResultSchema.optional().meta({
+      description: "The result of the refill, if this request asked for one. The signature does not cover it",
+    }),
     signature: signatureSchema,
   })
   .meta({ id: "Receipt", example: EXAMPLES.receipt });

@@ -8,7 +8,7 @@ import { log } from "../../config/runtime/log.worker.ts";
 import { Tally } from "../../config/runtime/metrics/tally.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { nodeFacts } from "../../config/runtime/node/node-facts.worker.ts";
-import { configOf, nodesOf, ownRegion, writtenConfigOf } from "../../config/runtime/node/nodes.worker.ts";
+import { configOf, nodesOf, ownRegion, warmerOf, writtenConfigOf } from "../../config/runtime/node/nodes.worker.ts";
 import { after, sleep } from "../../config/runtime/node/timers.worker.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
 import { dataCentre } from "../../config/runtime/world/data-centres.ts";
@@ -26,7 +26,7 @@ const checker = new TokenChecker();
 const apps = new WeakMap<Environment, ControlApp>();
 
 /** The edge's functions that the control API uses. */
-export type EdgePorts = Pick<ControlPorts, "explain" | "warm" | "probe">;
+export type EdgePorts = Pick<ControlPorts, "explain" | "warm" | "purgedUrls" | "probe">;
 
 /**
  * Answers a request to the control API. `edge` is kept for later requests of the same environment, so it must not refer
@@ -68,6 +68,7 @@ function build(request: Request, env: Environment, edge: EdgePorts): ControlApp 
     hub: (of) => nodes.hub(of),
     meter: (of) => nodes.meter(of),
     shard: (of, index) => nodes.shard(of, index),
+    warmer: (of, index) => warmerOf(env, of, index),
     facts: () => nodeFacts(env, after),
     // Left out are the API's tokens: without them no request gets this far.
     missingSecrets: secretsNeeded(config).filter((name) => name !== "API_TOKENS" && !Object.hasOwn(env, name)),

@@ -26,6 +26,7 @@ import type {
   RegionList,
 } from "./messages.ts";
 import { bodyOf, listedUrls, PrefetchRun, partsOf } from "./prefetch-run.ts";
+import { failedRefill, faultOfRefill } from "./refill-result.ts";
 import { type ApiCall, type CallAnswer, type CallFailure, callApi, jsonLinesOf } from "./transport.web.ts";
 
 export type * from "./messages.ts";
@@ -55,6 +56,7 @@ const PATHS = {
   purge: "/v1/purges",
   receipt: "/v1/purges/{id}",
   prefetch: "/v1/prefetch",
+  refill: "/v1/refills",
   regions: "/v1/regions",
   explain: "/v1/explain",
 } as const satisfies { readonly [Name in keyof typeof ROUTES]?: (typeof ROUTES)[Name]["path"] };
@@ -71,8 +73,31 @@ export class MeridianClient {
    * Purges by URL, prefix, tag, host or everything. With `wait: "complete"` it returns once no node can serve an older
    * response. If that takes longer than `timeoutSeconds` (30, at most 60), it throws `not-reached` with the receipt,
    * and the purge continues. Without `timeoutSeconds`, it also waits for routes with `edgeLeaseSeconds`.
+   * With `refill`, it then fetches that many of the most requested matching URLs. A refill that fails is no error,
+   * because the purge holds: look at the receipt's `refill.failures`.
    */
-  async purge(request: Omit<PurgeRequest, "dryRun">): Promise<Receipt> {
+  async purge({ refill, ...request }: Omit<PurgeRequest, "dryRun">): Promise<Receipt> {
+    const fault = refill === undefined ? undefined : faultOfRefill(refill);
+    if (fault !== undefined) throw new MeridianError("invalid-body", fault);
+    const receipt = await this.#purge(request);
+    return refill === undefined ? receipt : { ...receipt, refill: await this.refill([receipt.id], refill) };
+  }
+
+  /**
+   * Fetches the `count` most requested URLs that these purges match, in the regions that had requests for them. It never
+   * throws: every failure is in the result.
+   */
+  async refill(purges: readonly string[], count: number): Promise<PrefetchResult> {
+    const call = { path: PATHS.refill, body: { purges, refill: count } };
+    try {
+      const answer = await send(this.#options, { ...call, timeoutMillis: CLIENT_LIMITS.clientRefillMillis });
+      return this.#read<PrefetchResult>(answer, "failures");
+    } catch (error) {
+      return failedRefill(error instanceof Error ? error.message : String(error));
+    }
+  }
+
+  async #purge(request: Omit<PurgeRequest, "dryRun" | "refill">): Promise<Receipt> {
     const { wait = "accepted", timeoutSeconds = 30, idempotencyKey = randomKey() } = request;
     const answer = await send(this.#options, {
       path: PATHS.purge,
@@ -85,7 +110,7 @@ export class MeridianClient {
     if (request.timeoutSeconds === undefined && receipt.edgeLeasesUntil !== undefined) {
       const longer = { ...request, idempotencyKey, timeoutSeconds: CLIENT_LIMITS.clientEdgeLeasesSeconds };
       // The purge is accepted, whatever becomes of this request: the error below says so.
-      const later = await this.purge(longer).catch(() => undefined);
+      const later = await this.#purge(longer).catch(() => undefined);
       if (later !== undefined) return later;
     }
     const { id, state, missing, edgeLeasesUntil } = receipt;

@@ -11,6 +11,8 @@ export const CLIENT_LIMITS = {
   clientAnswerMillis: 15_000,
   /** The same for a prefetch, which the API ends after four minutes. */
   clientPrefetchMillis: 300_000,
+  /** The same for a refill, which the API ends after a minute. */
+  clientRefillMillis: 90_000,
   /** How much longer a purge without a timeout waits for long leases of edges: the most that the API allows. */
   clientEdgeLeasesSeconds: 60,
   /** How long a site's request waits for its purge. A purge is usually complete within 2.5 seconds. */

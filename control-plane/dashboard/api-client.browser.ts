@@ -20,6 +20,7 @@ import {
   type Purge,
   type PurgePage,
   problemOf,
+  type RefillResult,
   type RegionList,
   type Sample,
   type TopLists,
@@ -37,6 +38,7 @@ export interface ControlApi {
   purges(): Promise<PageAnswer<PurgePage>>;
   receipt(id: string): Promise<PageAnswer<Purge>>;
   purge(body: FormBody): Promise<PageAnswer<Purge>>;
+  refill(id: string): Promise<PageAnswer<RefillResult>>;
   dryRun(body: FormBody): Promise<PageAnswer<DryRun>>;
   setDrained(region: RegionId, drained: boolean): Promise<PageAnswer<unknown>>;
   tops(): Promise<PageAnswer<TopLists>>;
@@ -70,6 +72,10 @@ export function controlApi(token?: string): ControlApi {
     purges: () => ask(`/v1/purges?limit=${DASHBOARD_LIMITS.dashboardPurges}`, "purges"),
     receipt: (id) => ask(`/v1/purges/${encodeURIComponent(id)}`, "receipt"),
     purge: (body) => ask("/v1/purges", "receipt", body),
+    refill: (id) => {
+      const body = { purges: [id], refill: DASHBOARD_LIMITS.dashboardRefillUrls };
+      return request(endpoint, "/v1/refills", "refill", body, DASHBOARD_LIMITS.dashboardRefillMillis);
+    },
     dryRun: (body) => ask("/v1/purges", "dryRun", { ...body, dryRun: true }),
     setDrained: (region, drained) => ask(`/v1/regions/${region}/${drained ? "drain" : "undrain"}`, undefined, {}),
     tops: () => ask("/v1/top", "tops"),
@@ -94,9 +100,10 @@ async function request<Value>(
   path: string,
   name?: AnswerName,
   body?: object,
+  timeoutMillis: number = DASHBOARD_LIMITS.dashboardAnswerMillis,
 ): Promise<PageAnswer<Value>> {
   const failed = (problem: PageProblem): PageAnswer<Value> => ({ kind: "problem", problem });
-  const outcome = await callApi(endpoint, { path, body, timeoutMillis: DASHBOARD_LIMITS.dashboardAnswerMillis });
+  const outcome = await callApi(endpoint, { path, body, timeoutMillis });
   if (outcome.kind === "unreachable") return failed(NO_ANSWER);
   const { status } = outcome;
   // The API never redirects: this is Cloudflare Access, which sends the person to its login page.

@@ -4,6 +4,7 @@
 import { render } from "preact";
 import { epochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { failedRefill } from "../client/refill-result.ts";
 import { type ControlApi, controlApi } from "./api-client.browser.ts";
 import type { PageControls } from "./controls.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
@@ -164,10 +165,20 @@ async function purge(): Promise<void> {
   dispatch({ kind: "purge-sent", idempotencyKey: state.form.idempotencyKey ?? crypto.randomUUID() });
   const body = bodyOf(state.form);
   if (!body) return;
+  const wantsRefill = state.form.refill;
   const receipt = valueIn(await api.purge(body), (problem) => dispatch({ kind: "purge-failed", problem }));
   if (!receipt) return;
   dispatch({ kind: "purge-accepted", purge: receipt });
   void follow(receipt.id, DASHBOARD_LIMITS.dashboardReceiptTries);
+  if (wantsRefill) await refill(receipt.id);
+}
+
+async function refill(id: string): Promise<void> {
+  if (!api) return;
+  dispatch({ kind: "refill", refill: { id } });
+  const answer = await api.refill(id);
+  const result = answer.kind === "value" ? answer.value : failedRefill(explainProblem(answer.problem));
+  dispatch({ kind: "refill", refill: { id, result } });
 }
 
 async function dryRun(): Promise<void> {

@@ -13,6 +13,7 @@ import { auditSchema, tokenListSchema } from "../api/access/access-routes.ts";
 import { explanationSchema } from "../api/observe/explanation.ts";
 import { tailLineSchema } from "../api/observe/tail.ts";
 import { topsSchema } from "../api/observe/top.ts";
+import { prefetchResultSchema } from "../api/prefetch/lines.ts";
 import { configStateSchema } from "../api/rollout/schemas.ts";
 import { dryRunSchema, receiptPageSchema, receiptSchema, regionListSchema, statsSchema } from "../api/schemas.ts";
 import type { Shape, Shapes } from "./check.ts";
@@ -83,6 +84,7 @@ export function answerShapes(): Shapes {
     regions: regionListSchema,
     stats: statsSchema,
     purges: receiptPageSchema,
+    refill: prefetchResultSchema,
     receipt: receiptSchema,
     dryRun: dryRunSchema,
     tops: topsSchema,

@@ -24,6 +24,7 @@ export type AnswerName =
   | "stats"
   | "purges"
   | "receipt"
+  | "refill"
   | "dryRun"
   | "tops"
   | "config"

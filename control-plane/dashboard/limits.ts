@@ -21,4 +21,7 @@ export const DASHBOARD_LIMITS = {
   dashboardTailRetryMillis: 2_000,
   /** Rows in each list of what is requested most: on a telephone each takes a quarter of the screen. */
   topRows: 10,
+  /** The URLs that the form's refill fetches, and the timeout for its result: the API ends it after a minute. */
+  dashboardRefillUrls: 200,
+  dashboardRefillMillis: 90_000,
 } as const;

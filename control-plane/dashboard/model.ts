@@ -26,6 +26,7 @@ export type Span = Sample["total"]["series"][number];
 export type PurgePage = z.output<typeof receiptPageSchema>;
 /** A purge's receipt. */
 export type Purge = z.output<typeof receiptSchema>;
+export type RefillResult = NonNullable<Purge["refill"]>;
 export type DryRun = z.output<typeof dryRunSchema>;
 
 /** `GET /v1/top`. */

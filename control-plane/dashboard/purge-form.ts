@@ -1,9 +1,10 @@
 // The purge form as a value: the text for each kind of scope, the resulting request body, and the fields of the API's
 // errors. form-lists.ts reads the texts.
 
+import { NOTHING_TO_REFILL, refillFaults } from "../client/refill-result.ts";
 import { type FormLists, type ListKind, listsOf, USUAL } from "./form-lists.ts";
 import { formatClock, formatMillis, formatPlural } from "./format.ts";
-import { type DryRun, instantOf, type PageProblem, type Purge } from "./model.ts";
+import { type DryRun, instantOf, type PageProblem, type Purge, type RefillResult } from "./model.ts";
 
 /** The kinds that are lists, named as in the request's body. */
 const LIST_KINDS = Object.keys(USUAL) as ListKind[];
@@ -25,6 +26,8 @@ export interface PurgeForm {
   readonly text: Readonly<Record<ListKind, string>>;
   readonly soft: boolean;
   readonly keepImmutable: boolean;
+  /** The refill is a request of its own, which follows the purge. */
+  readonly refill: boolean;
   readonly reason: string;
   /**
    * Identifies the attempt, so that pressing the button again after a lost answer repeats the same purge.
@@ -39,6 +42,7 @@ export const EMPTY_FORM: PurgeForm = {
   text: { urls: "", prefixes: "", tags: "", hosts: "" },
   soft: false,
   keepImmutable: false,
+  refill: false,
   reason: "",
   submission: { kind: "editing" },
 };
@@ -144,4 +148,26 @@ export function outcomeOf(purge: Pick<Purge, "state" | "acceptedAt" | "appliedAt
 export function progressOf(purge: Purge): string {
   const done = purge.regions.filter(({ state }) => state === "applied" || state === "complete").length;
   return `applied in ${done} of ${formatPlural(purge.regions.length, "region")}`;
+}
+
+/** The refill after the purge with this id. It has no result while it runs. */
+export interface FormRefill {
+  readonly id: string;
+  readonly result?: RefillResult;
+}
+
+/** Reasons for an incomplete refill that the form shows. */
+const SHOWN_FAULTS = 5;
+
+/** A refill in words, and the first reasons why it is incomplete. */
+export function refillText({ id, result }: FormRefill): { readonly text: string; readonly faults: readonly string[] } {
+  if (result === undefined) return { text: `Refilling after ${id}.`, faults: [] };
+  const faults = refillFaults(result);
+  const warm = `${formatPlural(result.warm, "response")} warm, for ${formatPlural(result.urls, "URL")}.`;
+  if (faults.length === 0) return { text: result.urls === 0 ? NOTHING_TO_REFILL : `Refill: ${warm}`, faults };
+  const more = faults.length > SHOWN_FAULTS ? [`And ${faults.length - SHOWN_FAULTS} more.`] : [];
+  return {
+    text: `The purge ${id} holds, but its refill is incomplete: ${warm}`,
+    faults: [...faults.slice(0, SHOWN_FAULTS), ...more],
+  };
 }

@@ -19,7 +19,7 @@ import {
   type Sample,
   type ViewAnswers,
 } from "./model.ts";
-import { EMPTY_FORM, type ListKind, type PurgeForm } from "./purge-form.ts";
+import { EMPTY_FORM, type FormRefill, type ListKind, type PurgeForm } from "./purge-form.ts";
 import { addSample, type Rates, type Recent, regionRates } from "./rates.ts";
 import { EMPTY_TAIL, type TailFilters, type TailState, withEvents } from "./tail.ts";
 import type { ViewName } from "./views.ts";
@@ -77,6 +77,8 @@ export interface PageState {
   readonly explain: ExplainForm;
   readonly tail: TailState;
   readonly form: PurgeForm;
+  /** The last refill, which is shown until the next purge. */
+  readonly refill?: FormRefill | undefined;
   readonly question?: OpenQuestion;
   /** Regions with a pending drain or undrain. */
   readonly draining: readonly RegionId[];
@@ -100,7 +102,7 @@ export const SIGNED_OUT: PageState = {
   draining: [],
 };
 
-export type FormEdit = Partial<Pick<PurgeForm, "kind" | "soft" | "keepImmutable" | "reason">> & {
+export type FormEdit = Partial<Pick<PurgeForm, "kind" | "soft" | "keepImmutable" | "refill" | "reason">> & {
   readonly text?: Partial<Record<ListKind, string>>;
 };
 
@@ -127,6 +129,7 @@ export type Action =
   | { readonly kind: "purge-failed"; readonly problem: PageProblem }
   | { readonly kind: "dry-run-done"; readonly found: DryRun }
   | { readonly kind: "purge-accepted"; readonly purge: Purge }
+  | { readonly kind: "refill"; readonly refill: FormRefill }
   | { readonly kind: "receipt"; readonly purge: Purge }
   | { readonly kind: "answered"; readonly answers: ViewAnswers }
   | { readonly kind: "explain-edited"; readonly edit: Partial<Omit<ExplainForm, "answer">> }
@@ -189,8 +192,11 @@ export function reduce(state: PageState, action: Action): PageState {
     case "purge-accepted": {
       // Reset the form, with the same kind of scope, so that a second click does not purge again.
       const kind = state.form.kind === "everything" ? "urls" : state.form.kind;
-      return withReceipt({ ...state, form: { ...EMPTY_FORM, kind, submission: sent(action.purge) } }, action.purge);
+      const form = { ...EMPTY_FORM, kind, submission: sent(action.purge) };
+      return withReceipt({ ...state, form, refill: undefined }, action.purge);
     }
+    case "refill":
+      return { ...state, refill: action.refill };
     case "receipt":
       return withReceipt(state, action.purge);
     case "answered":
@@ -287,7 +293,16 @@ const sent = (receipt: Purge) => ({ kind: "sent", receipt }) as const;
 /** An edit starts a new attempt and clears the previous errors. */
 function edited(form: PurgeForm, edit: FormEdit): PurgeForm {
   const { kind = form.kind, soft = form.soft, keepImmutable = form.keepImmutable, reason = form.reason } = edit;
-  return { kind, soft, keepImmutable, reason, text: { ...form.text, ...edit.text }, submission: { kind: "editing" } };
+  const { refill = form.refill } = edit;
+  return {
+    kind,
+    soft,
+    keepImmutable,
+    refill,
+    reason,
+    text: { ...form.text, ...edit.text },
+    submission: { kind: "editing" },
+  };
 }
 
 function without<Key extends "question" | "failure" | "hubsDifferSince">(state: PageState, key: Key): PageState {

@@ -5,10 +5,12 @@
 //   source a: push 7 -> counted, the answer is lost; push 7 again -> number already reached: answered, not counted
 
 import { LIMITS } from "../../config/limits.ts";
+import type { PopularUrl } from "../../config/runtime/metrics/popular-urls.ts";
 import type { MeterPush, MeterSample, MeterTotals, SeriesKey } from "../../config/runtime/metrics/tally.ts";
 import { halveTops, mergeTops, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { METER_LIMITS } from "./limits.ts";
+import { Popularity, type StoredPopularity } from "./popularity.ts";
 import { addSample, summarise } from "./summary.ts";
 import { addTo, emptyTotals, type Totals } from "./totals.ts";
 
@@ -30,6 +32,8 @@ export interface StoredLedger {
   readonly samples: MeterSample[];
   /** What was requested most, and when the counts were last halved. */
   readonly tops?: { readonly names: Tops; readonly halvedAt: EpochMillis };
+  /** What a refill may fetch. */
+  readonly popular?: StoredPopularity;
   /** The isolate that wrote it. */
   readonly isolate?: string;
   /** Whether a shard has fetched a response with tags. Absent if the ledger began when shards did not report that. */
@@ -48,6 +52,7 @@ export type Added = { readonly kind: "counted" } | { readonly kind: "repeated" }
 /** The sums of one region. */
 export class MeterLedger {
   #state: StoredLedger;
+  readonly #popularity: Popularity;
 
   /**
    * Continues from stored state, or begins at `now`. Gauges describe an isolate's memory and end with it. If another
@@ -55,6 +60,7 @@ export class MeterLedger {
    */
   constructor(stored: StoredLedger | undefined, now: EpochMillis, isolate: string) {
     const state = stored ?? emptyLedger(now);
+    this.#popularity = new Popularity(state.popular ?? { urls: [], at: now });
     const isSameIsolate = state.isolate === isolate;
     this.#state = isSameIsolate ? state : { ...state, totals: { ...state.totals, gauges: {} }, gaugesAt: {}, isolate };
   }
@@ -70,6 +76,7 @@ export class MeterLedger {
     for (const key of Object.keys(push.deltas.gauges)) if (key in totals.gauges) gaugesAt[key] = now;
     this.#sample(push, now);
     if (push.tops !== undefined) this.#addTops(push.tops, now);
+    if (push.popular !== undefined) this.#popularity.add(push.popular, now);
     return { kind: "counted" };
   }
 
@@ -89,6 +96,11 @@ export class MeterLedger {
     return this.#state.tops?.names ?? {};
   }
 
+  /** The URLs that a refill may fetch, with their weights at `now`. */
+  popular(now: EpochMillis): PopularUrl[] {
+    return this.#popularity.at(now);
+  }
+
   /** Whether the region has ever had a response with tags. */
   get tags(): TagsAnswer {
     return { v: 1, tags: this.#state.tags ?? "unknown" };
@@ -101,7 +113,8 @@ export class MeterLedger {
 
   /** The state to store. The next `add` changes it, so store or copy it first. */
   stored(): StoredLedger {
-    return this.#state;
+    const popular = this.#popularity.stored();
+    return popular === undefined ? this.#state : { ...this.#state, popular };
   }
 
   #addTops(added: Tops, now: EpochMillis): void {

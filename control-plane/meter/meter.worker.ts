@@ -1,5 +1,5 @@
 // A region's meter: the Durable Object around the ledger. It answers POST /add (a push from an isolate), GET /totals,
-// GET /tops, /tags and POST /trace (edges' responses by id), and passes on requests as they happen (/lines, /tail).
+// GET /tops, /popular, /tags and POST /trace (edges' responses by id), and passes on live requests (/lines, /tail).
 // A shard pushes once; then the meter collects its counts every few seconds, until there are none. So shards need no
 // timers. Counts are written then, and reported only after they are written: so a scraped counter never decreases, and
 // a crash loses only counts that were never reported. The alarm is set only while there are new counts, so an idle
@@ -25,8 +25,8 @@ import { MetricExport } from "./metric-export.worker.ts";
 import { decodePush } from "./push.ts";
 import { TailBuffer } from "./tail-buffer.ts";
 
-/** A push to a meter: 1,024 series of usual length. */
-const METER_PUSH_BYTES = 256 * KiB;
+/** A push to a meter: 1,024 series of usual length, and a tally's popular URLs. */
+const METER_PUSH_BYTES = 384 * KiB;
 /** Responses of edges that a meter remembers, of each kind (5xx, 4xx, others): about 700 bytes each. */
 const EDGE_RESPONSES = 128;
 /** Timeout for telling a shard. One that misses it hears of the listeners the next time. */
@@ -61,6 +61,9 @@ export class Meter extends NodeObject {
     if (request.method === "GET" && pathname === "/totals") return this.#totals();
     if (pathname === "/tags") return this.#tags(request);
     if (request.method === "GET" && pathname === "/tops") return Response.json((await this.#load()).tops);
+    if (request.method === "GET" && pathname === "/popular") {
+      return Response.json((await this.#load()).popular(epochMillis(Date.now())));
+    }
     if (request.method === "POST" && pathname === "/lines") {
       return Response.json(this.#tail.add(await request.json(), epochMillis(Date.now())));
     }

@@ -13,6 +13,15 @@ const values = z.record(z.string(), z.number());
 const topCounts = z.object({ requests: z.number().min(0), causes: values, before: z.number().min(0) });
 const topNames = z.record(z.string(), topCounts).exactOptional();
 
+const popularUrl = z.object({
+  url: z.string(),
+  country: z.string().optional(),
+  requests: z.number().min(0),
+  tags: z.string().optional(),
+  type: z.string().optional(),
+  isImmutable: z.literal(true).optional(),
+});
+
 const timing = z.number().transform(millis).exactOptional();
 
 const edgeResponse = z.object({
@@ -52,6 +61,7 @@ const pushSchema = z.object({
     })
     .exactOptional(),
   responses: z.array(edgeResponse).exactOptional(),
+  popular: z.array(popularUrl).exactOptional(),
 });
 
 /** A decoded push, or why it is invalid. */

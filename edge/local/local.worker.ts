@@ -12,7 +12,7 @@ import { countryReader } from "../route/geo/database.worker.ts";
 import { explain } from "../serve/explain/explain.worker.ts";
 import { answerOwnRequest, isOwnRequest } from "../serve/own-requests.worker.ts";
 import { serve } from "../serve/serve.worker.ts";
-import { warm } from "../serve/warm.worker.ts";
+import { purgedUrls, warm } from "../serve/warm.worker.ts";
 import { edgeFor } from "./data-centres.worker.ts";
 import { setClock } from "./local-clock.worker.ts";
 
@@ -44,6 +44,7 @@ export class Control extends WorkerEntrypoint<Environment> {
     return controlFetch(request, this.env, this.ctx, {
       explain: (query) => explain(this.env, query, countryOf),
       warm: (query) => warm(this.env, query, countryOf),
+      purgedUrls: (url) => purgedUrls(this.env, url),
       probe: async (region, urls) => (await import("../serve/probe.worker.ts")).probe(this.env, region, urls),
     });
   }

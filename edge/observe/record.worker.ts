@@ -14,6 +14,7 @@ import { type Background, BatchTimer } from "./background.worker.ts";
 import { countTop, WithheldFields } from "./count.ts";
 import { logExporter, traceExporter } from "./exporter.worker.ts";
 import { logEntry } from "./log-entry.ts";
+import { popularUrlOf } from "./popular-url.ts";
 import { checkPurges } from "./purge-check.worker.ts";
 import { type RecordedRequest, type RecordedResponse, RequestRecord } from "./record.ts";
 import { Sampler } from "./sampler.ts";
@@ -28,6 +29,7 @@ export const RECORDED_TOGETHER = 1_000;
 
 const timer = new BatchTimer(RECORD_MILLIS);
 const sampler = new Sampler();
+const popularSampler = new Sampler();
 const withheldFields = new WithheldFields();
 let waiting: RequestRecord[] = [];
 
@@ -81,6 +83,9 @@ function count(one: RequestRecord, region: RegionId): void {
   const tally = edgeTally(region);
   countRequest(region, one);
   countTop(tally.tops, one, sampler);
+  const requests = popularSampler.weigh(one);
+  const popular = requests > 0 ? popularUrlOf(one, requests) : undefined;
+  if (popular !== undefined) tally.popular.add(popular);
   const report = one.reportFor(region);
   if (report !== undefined) tally.responses.add(report);
   const { route, given } = one.response;

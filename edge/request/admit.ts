@@ -71,7 +71,7 @@ export interface AdmittedRequest {
   /** See `TierRequest`. */
   readonly content?: Uint8Array;
   /** See `RequestContext`. */
-  readonly sharing?: Pick<RequestContext, "fill" | "referable" | "cacheable" | "logins">;
+  readonly sharing?: Pick<RequestContext, "fill" | "referable" | "cacheable" | "logins" | "isPrefetch">;
   /** See `RequestContext`. */
   readonly replaced?: number;
   readonly requestId: string;

@@ -13,6 +13,7 @@ import type { Chunks, Warmed, WarmQuery } from "../../config/runtime/warming.ts"
 import type { Body } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
 import { type Admitted, admit } from "../request/admit.ts";
+import { canonicalUrls } from "../request/cache-key.ts";
 import { withoutRemoved } from "../request/field-rules.ts";
 import { newRequestId } from "../request/request-id.worker.ts";
 import { EdgeRequest } from "./edge-request.ts";
@@ -51,6 +52,10 @@ export async function warm(
   return { ...all, onlyLanguage: first.others.onlyLanguage };
 }
 
+/** The URLs under which the responses for a URL are stored, and by which purges find them. */
+export const purgedUrls = (env: Environment, url: string): readonly string[] =>
+  canonicalUrls(new WorkerPorts(env).config().routes)(url);
+
 type VariantQuery = WarmQuery & { readonly variant: VariantFields };
 type AnsweredVariant = Extract<Warmed, { kind: "answered" }> & { readonly others: BrowserVariants };
 
@@ -71,6 +76,7 @@ async function warmVariant(
   }
   if (asked.handling !== "lookup" && query.keep === undefined) return { kind: "passed-over", reason: "not-cached" };
   const removed = asked.route.actions?.request?.remove ?? [];
+  const like = query.like && { status: 200, type: query.like.type, allowsOrigins: false, vary: [] };
   const served = await EdgeRequest.ask(
     ports.edge,
     ports,
@@ -81,7 +87,7 @@ async function warmVariant(
         Fields.from(Object.entries(query.variant)),
         removed.map((name) => name.toLowerCase()),
       ),
-      sharing: { fill: { cookies: [] } },
+      sharing: { fill: { cookies: [], like }, isPrefetch: true },
       requestId: newRequestId(),
       arrivedAt,
     },

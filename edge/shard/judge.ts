@@ -157,8 +157,9 @@ export class Judge {
   /** Whether and how a stored response may answer a request now. */
   reuse(shardRequest: ShardRequest, entry: Entry, verdict: Verdict): Reuse {
     const { request, policy } = shardRequest;
+    const { tier, askedAs, isPrefetch } = request.context;
     // mutant: stale-from-the-shield
-    const mayServeStale = request.context.tier === "shard" && request.context.askedAs !== "earlier-owner";
+    const mayServeStale = tier === "shard" && askedAs !== "earlier-owner" && !isPrefetch;
     const reuse = decideReuse(entry.response, request, this.#ports.now(), { verdict, mayServeStale, policy });
     // While cut off, the route may require that everything stored is revalidated.
     if (this.trust(shardRequest) !== "ask" || reuse.kind === "revalidate" || reuse.kind === "unusable") return reuse;

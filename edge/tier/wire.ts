@@ -89,6 +89,8 @@ export interface RequestContext {
    * form last gave the value a new meaning.
    */
   readonly logins?: readonly { readonly name: string; readonly since?: EpochMillis }[];
+  /** It is sent so that its response is stored for later visitors. It takes no stale one, and reaches the shelf. */
+  readonly isPrefetch?: true;
   /** The edge sends a private request to the origin itself, if the shard refers it there. */
   readonly referable?: true;
   /** The edge needs no response. It reports that the origin's response to this referred request was cacheable. */

@@ -2,7 +2,7 @@
 // that is unsigned, old, repeated or for an unknown node is refused before any node sees it.
 
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { NODE_FIELD, nodesOf, ownRegion } from "../../config/runtime/node/nodes.worker.ts";
+import { NODE_FIELD, nodesOf, ownRegion, warmerOf } from "../../config/runtime/node/nodes.worker.ts";
 import { verifyPeer } from "../../config/runtime/node/peer-signature.worker.ts";
 import type { Node } from "../../config/runtime/node/ports.worker.ts";
 import { STORAGE_FAILED_STATUS, storageFault, storageRefusal } from "../../config/runtime/storage-fault.ts";
@@ -40,9 +40,10 @@ export async function answerPeer(request: Request, env: Environment): Promise<Re
 }
 
 function nodeNamed(env: Environment, region: RegionId, name: string | null): Node | undefined {
-  const match = /^(?:shard\/(\d{1,3})|(hub)|(meter))$/.exec(name ?? "");
+  const match = /^(?:shard\/(\d{1,3})|(hub)|meter|warmer\/(\d))$/.exec(name ?? "");
   if (match === null) return undefined;
   const nodes = nodesOf(env);
   if (match[1] !== undefined) return nodes.shard(region, Number(match[1]));
+  if (match[3] !== undefined) return warmerOf(env, region, Number(match[3]));
   return match[2] === undefined ? nodes.meter(region) : nodes.hub(region);
 }

@@ -11,6 +11,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
   idle        the first hit and miss after pauses of 12, 50 and 85 s, at emulated distances
   purges      lone purges from each of nine regions: applied and complete, in multiples of the distance
   large       large bodies over a distance: whole and as ranges, cold and warm, beside a plain fetch
+  refill      a purge of everything with a refill of 200 pages, in five regions at their distances
   recording   what metrics, top lists, self-checks, the request log and traces add to a hit
   uncached    requests that no cache can answer: uploads and bypassed ones, from three regions at their distances
   overload    responses in time while a shard gets up to four times as many requests as it can process; --local: the
@@ -47,6 +48,7 @@ const PARTS: Readonly<Record<string, readonly [script: string, ...options: strin
   uncached: ["./uncached.node.ts"],
   memory: ["./memory.node.ts"],
   overload: ["./overload.node.ts"],
+  refill: ["./refill.node.ts"],
   "slow-origin": ["./slow-origin.node.ts"],
   "start-up": ["./start-up.node.ts"],
   traces: ["./traces.node.ts"],

@@ -2,6 +2,7 @@
 // difference to a message's type, change the format here. Then `releases.test.ts` tells whether nodes of the previous
 // release can still read it.
 
+import type { PopularUrl } from "../../config/runtime/metrics/popular-urls.ts";
 import type { TailAnswer, TailPace, TailReport, TailRequest, TailWatch } from "../../config/runtime/metrics/tail.ts";
 import type { MeterAcknowledgement, MeterPush, MeterTotals, PushId } from "../../config/runtime/metrics/tally.ts";
 import type { Tops } from "../../config/runtime/metrics/tops.ts";
@@ -47,7 +48,7 @@ import type {
 } from "../../edge/tier/wire.ts";
 import { ACCESS_FORMATS, type AccessMessages, grant, request, requested } from "./access-formats.ts";
 import type { Format } from "./format.ts";
-import { measurements, position, sample, tailFilter, tailLine, tops, watch } from "./meter-formats.ts";
+import { measurements, popularUrl, position, sample, tailFilter, tailLine, tops, watch } from "./meter-formats.ts";
 import * as rollout from "./rollout-formats.ts";
 
 /** By path; an answer has the name of its request. */
@@ -103,6 +104,7 @@ interface Messages extends AccessMessages, rollout.RolloutMessages {
   "/tail answer": TailAnswer;
   "/totals answer": MeterTotals;
   "/tops answer": Tops;
+  "/popular answer": PopularUrl[];
   "/tags answer": TagsAnswer;
   "stored by a meter": StoredLedger;
 }
@@ -271,6 +273,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "privateBy?": text,
     "fill?": { cookies: [text], "like?": outline },
     "logins?": [{ name: text, "since?": "instant" }],
+    "isPrefetch?": true,
     "referable?": true,
     "cacheable?": outline,
     ring: text,
@@ -547,6 +550,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     deltas: measurements,
     "shard?": "number",
     "tops?": tops,
+    "popular?": [popularUrl],
     "responses?": [tracedResponse],
   },
   "/add answer": { v: 1, sequence: "number", "watch?": watch },
@@ -557,6 +561,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
   "/tail answer": { v: 1, lines: [tailLine], omitted: "number", next: position },
   "/totals answer": { v: 1, since: "instant", totals: measurements, samples: [sample] },
   "/tops answer": tops,
+  "/popular answer": [popularUrl],
   "/tags answer": { v: 1, tags: { none: "", seen: "", unknown: "" } },
   "stored by a meter": {
     v: 1,
@@ -566,6 +571,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     sources: { "[text]": { sequence: "number", at: "instant" } },
     samples: [sample],
     "tops?": { names: tops, halvedAt: "instant" },
+    "popular?": { urls: [popularUrl], at: "instant" },
     "isolate?": text,
     "tags?": { none: "", seen: "" },
   },

@@ -41,6 +41,14 @@ export const tops = {
   "tags?": names,
   "routes?": names,
 } as const;
+export const popularUrl = {
+  url: text,
+  "country?": text,
+  requests: "number",
+  "tags?": text,
+  "type?": text,
+  "isImmutable?": true,
+} as const;
 export const sample = {
   at: "instant",
   requests: "number",

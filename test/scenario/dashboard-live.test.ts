@@ -100,6 +100,14 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
     expect(cacheStatusOf(await cdn.visit("/products/1", "JP"))).not.toMatch(HIT);
   });
 
+  it("refills after a purge, and shows the result", async () => {
+    const { page } = watched;
+    await page.getByRole("textbox", { name: "URLs" }).fill(`${cdn.cluster.frontDoor}/products/1`);
+    await page.getByRole("checkbox", { name: "Refill" }).check();
+    await page.getByRole("button", { name: "Purge 1 URL" }).click();
+    await page.getByText("Refill: 1 response warm, for 1 URL.").waitFor();
+  });
+
   it("shows the error for a URL at its line, and sends nothing", async () => {
     const { page } = watched;
     await page.getByRole("textbox", { name: "URLs" }).fill(`${cdn.cluster.frontDoor}/\n${cdn.cluster.frontDoor}/*.css`);

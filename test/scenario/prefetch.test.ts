@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE } from "../../config/runtime/browser-fields.ts";
-import { type PrefetchLine, prefetchLineSchema } from "../../control-plane/api/prefetch/lines.ts";
+import { type PrefetchLine, type PrefetchResult, prefetchLineSchema } from "../../control-plane/api/prefetch/lines.ts";
 import { PREFETCH_CONCURRENCY } from "../../control-plane/api/prefetch.worker.ts";
 import { cacheStatusOf, HIT, opaqueTagOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
@@ -75,6 +75,35 @@ const CLIENTS = [
 ] as const;
 /** As browsers request it, because a prefetch does the same. */
 const BROWSER = { headers: { "accept-encoding": "gzip, br" } };
+
+describe("a refill", () => {
+  const refill = async (body: object) => {
+    const { json } = await cdn.api("/v1/purges", { ...body, refill: 9, wait: "complete" });
+    return (json as { refill: PrefetchResult }).refill;
+  };
+
+  test.each([false, true])("by tag fetches a page once for the regions that had it (soft: %s)", async (soft) => {
+    const path = `/site/refilled?surrogate-key=t${soft}&cache-control=max-age=600,stale-while-revalidate=600`;
+    const secret = `/site/secret?surrogate-key=t${soft}&cache-control=private`;
+    sitemaps = { [path]: "old" };
+    for (const from of ["US", "JP"]) for (const one of [path, secret]) await cdn.prime(one, from);
+    sitemaps = { [path]: "new" };
+    asked.length = 0;
+    expect(await refill({ tags: [`t${soft}`], soft })).toMatchObject({ urls: 1, regions: 2, warm: 2, failures: [] });
+    for (const from of ["US", "JP"]) {
+      const answer = await cdn.visit(path, from);
+      expect([answer.text, cacheStatusOf(answer)]).toEqual(["new", expect.stringMatching(HIT)]);
+    }
+    expect(asked).toEqual([path]);
+  });
+
+  test("stores no response of another type than visitors got", async () => {
+    sitemaps = {};
+    await cdn.prime("/site/retyped", "JP");
+    sitemaps = { "/site/retyped": "<for-robots/>" };
+    expect(await refill({ urls: [url("/site/retyped")] })).toMatchObject({ warm: 0, unstored: 1 });
+  });
+});
 
 describe("a prefetch", () => {
   test("makes the first client's request in each region a hit, and costs the origin one request", async () => {

@@ -114,6 +114,7 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
   ["one token's burst of scopes fits into a purge set", API_SCOPE_BURST, PURGE_RECORDS],
   ["the client cuts tags to a length that the API accepts", CLIENT_LIMITS.nextTagCharacters, LIMITS.tagCharacters],
   ["the client waits for a whole prefetch", PREFETCH_MILLIS, CLIENT_LIMITS.clientPrefetchMillis],
+  ["the client waits for a whole refill", LIMITS.refillMillis, CLIENT_LIMITS.clientRefillMillis],
 ];
 
 test.each(RELATIONS)("%s", (_why, needed, limit) => {

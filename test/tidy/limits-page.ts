@@ -3,6 +3,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { TOKEN_LIMITS } from "../../config/runtime/json-web-token.worker.ts";
+import { POPULAR_TAGS, POPULAR_URL_CHARACTERS } from "../../config/runtime/metrics/popular-urls.ts";
 import { TEXT_FILE_BYTES } from "../../config/runtime/read-text.node.ts";
 import { KiB, MiB } from "../../config/runtime/units.ts";
 import { ACTION_VALUE_CHARACTERS, ERROR_PAGE_CHARACTERS, REDIRECT_PATHS } from "../../config/schema/action-schema.ts";
@@ -38,6 +39,7 @@ import { OWED_BURST, OWED_PER_SECOND } from "../../control-plane/hub/owed-change
 import { ROLLOUT_LIMITS } from "../../control-plane/hub/rollout/limits.ts";
 import { LIST_LIMITS } from "../../control-plane/lists/limits.ts";
 import { VERSIONS_KEPT, VERSIONS_KEPT_CHARACTERS } from "../../control-plane/membership/membership-state.ts";
+import { POPULAR_URLS } from "../../control-plane/meter/popularity.ts";
 import { TAIL_LINES_PER_SECOND } from "../../control-plane/meter/tail-buffer.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { SCOPE_DEPTH } from "../../control-plane/purge/purge-target.ts";
@@ -239,6 +241,11 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       "It is reported, and not read.",
     ],
     ["Redirects from one URL", count(PREFETCH_REDIRECTS), "They are not followed."],
+    ["URLs of a refill", count(LIMITS.refillUrls), "The purge is refused."],
+    ["Time of a refill", duration(LIMITS.refillMillis), "The remaining URLs are reported as failed."],
+    ["URLs that a region remembers for refills", count(POPULAR_URLS), "The least requested ones are forgotten."],
+    ["Characters of such a URL", count(POPULAR_URL_CHARACTERS), "It is not refilled."],
+    ["Tags of such a URL", count(POPULAR_TAGS), "A purge of a further tag does not refill it."],
   ],
   "The control API and its tokens": [
     ["Request body", size(API_BODY_BYTES), "413"],

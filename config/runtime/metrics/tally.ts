@@ -6,7 +6,7 @@
 import { LIMITS } from "../../limits.ts";
 import { setLatest } from "../set-latest.ts";
 import { RecentResponses, type TracedResponse } from "../traced-response.ts";
-import type { EpochMillis } from "../units.ts";
+import { type EpochMillis, KiB } from "../units.ts";
 import type { RegionId } from "../world/regions.ts";
 import {
   type CounterName,
@@ -20,6 +20,7 @@ import {
   metricOf,
   TIME_BUCKETS,
 } from "./metric-catalogue.ts";
+import { type PopularUrl, PopularUrls } from "./popular-urls.ts";
 import type { TailWatch } from "./tail.ts";
 import { mergeTops, type Tops, takeTops } from "./tops.ts";
 
@@ -31,6 +32,10 @@ export const METRIC_LABEL_CHARACTERS = 64;
 export const TALLY_SERIES = 1_024;
 /** Edges whose last push a shard's isolate remembers; the least recent is forgotten first. */
 const TALLY_SOURCES = 4_096;
+/** Popular URLs that wait for a push. One push to a meter takes all of them. */
+const TALLIED_POPULAR = { urls: 1_000, characters: 96 * KiB };
+/** Characters of popular URLs in a push, for each series that it may have. Twelve series leave room for the longest. */
+const POPULAR_CHARACTERS_PER_SERIES = 160;
 
 /** One metric with one set of label values: the name, then the values in the catalogue's order, separated by `|`. */
 export type SeriesKey = string;
@@ -58,6 +63,8 @@ export interface MeterPush extends PushId {
   readonly deltas: Measurements;
   /** What was requested most. */
   readonly tops?: Tops;
+  /** What a refill may fetch. */
+  readonly popular?: readonly PopularUrl[];
   /** Responses of edges in which no shard took part. */
   readonly responses?: readonly TracedResponse[];
   /** The shard that sends it. The meter collects the shard's further counts. */
@@ -145,6 +152,7 @@ export class Tally {
   readonly #region: RegionId;
   /** What was requested most since the last push. */
   readonly tops: Tops = {};
+  readonly popular = new PopularUrls(TALLIED_POPULAR);
   /** Responses of edges that wait for a push. They cause none of their own. */
   readonly responses = RecentResponses.byStatus(TALLIED_RESPONSES);
   readonly #counters = new Map<SeriesKey, number>();
@@ -192,7 +200,8 @@ export class Tally {
 
   /** Whether a push is due. */
   get dirty(): boolean {
-    return this.#unacknowledged !== undefined || this.#counters.size + this.#distributions.size + this.#gauges.size > 0;
+    const series = this.#counters.size + this.#distributions.size + this.#gauges.size;
+    return this.#unacknowledged !== undefined || series > 0 || !this.popular.isEmpty;
   }
 
   /**
@@ -210,6 +219,7 @@ export class Tally {
     const gauges = taken(this.#gauges, most - counters.length - distributions.length);
     const tops = takeTops(this.tops, Math.ceil(most / 3));
     const responses = this.responses.take(Math.ceil(most / 3));
+    const popular = this.popular.take(most * POPULAR_CHARACTERS_PER_SERIES);
     const push: MeterPush = {
       v: 1,
       region: this.#region,
@@ -221,6 +231,7 @@ export class Tally {
         gauges: Object.fromEntries(gauges),
       },
       ...(tops && { tops }),
+      ...(popular.length > 0 && { popular }),
       ...(responses.length > 0 && { responses }),
     };
     this.#unacknowledged = { push, to };
@@ -243,10 +254,11 @@ export class Tally {
    * Adds an edge's push, unless it was added before. What is remembered of that ends with the isolate, like the counts
    * themselves.
    */
-  add({ source, sequence, deltas, tops = {}, responses = [] }: MeterPush): void {
+  add({ source, sequence, deltas, tops = {}, popular = [], responses = [] }: MeterPush): void {
     if (sequence <= (this.#added.get(source) ?? 0)) return;
     setLatest(this.#added, source, sequence, TALLY_SOURCES);
     mergeTops(this.tops, tops, LIMITS.topNames);
+    for (const url of popular) this.popular.add(url);
     for (const response of responses) this.responses.add(response);
     for (const [key, by] of Object.entries(deltas.counters)) {
       const before = this.#counters.get(key);

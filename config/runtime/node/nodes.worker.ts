@@ -80,6 +80,17 @@ export const probeObject = (env: Environment, region: RegionId, index: number, r
   fetch: callerOf(env, "meter", region, () => `${PROBE}${region}:${index}:${run}`),
 });
 
+const WARMER = "warmer";
+
+/** Whether an object of the meters' class is a warmer (edge/serve/warmer.worker.ts). */
+export const isWarmerName = (name: string | undefined): boolean => name?.startsWith(`${WARMER}:`) === true;
+
+/** One of a region's warmers, placed like its nodes. Calls to it are not repeated. */
+export function warmerOf(env: Environment, region: RegionId, index: number): Node {
+  if ((ownRegion(env) ?? region) !== region) return peer(env, WARMER, region, index);
+  return { fetch: callerOf(env, "meter", region, () => `${WARMER}:${region}:${index}`) };
+}
+
 function callerOf(
   env: Environment,
   kind: Kind,
@@ -130,7 +141,7 @@ function within(namespace: DurableObjectNamespace, jurisdiction: DurableObjectJu
 }
 
 /** A node in another local process: every request is signed, and addressed to one node. */
-function peer(env: Environment, kind: Kind, region: RegionId, index?: number): Node {
+function peer(env: Environment, kind: Kind | typeof WARMER, region: RegionId, index?: number): Node {
   const binding = env[`PEER_${region.toUpperCase()}`];
   return {
     async fetch(url, init = {}) {

@@ -103,6 +103,12 @@ export const prefetchResultSchema = z
     omitted: count.meta({ description: "URLs and sitemaps beyond the limit of one prefetch" }),
     failures: z.array(z.strictObject({ url: z.string(), region: z.string().optional(), detail: z.string() })),
   })
-  .meta({ id: "PrefetchResult" });
+  .meta({
+    id: "PrefetchResult",
+    example: {
+      ...{ urls: 2, regions: 3, warm: 6, alreadyWarm: 1, unstored: 0, passedOver: 0, failed: 0 },
+      ...{ bytes: 30_720, omitted: 0, failures: [] },
+    },
+  });
 
 export type PrefetchResult = z.output<typeof prefetchResultSchema>;

@@ -66,7 +66,8 @@ interface Visit {
   readonly region: RegionId | undefined;
 }
 
-function lineOf({ url, region }: Visit, warmed: Warmed): PrefetchLine {
+/** The line that reports a visit. */
+export function lineOf({ url, region }: Visit, warmed: Warmed): PrefetchLine {
   switch (warmed.kind) {
     case "answered": {
       const { status, outcome, stored, bytes, took } = warmed;
@@ -92,7 +93,8 @@ function whyNotWarm({ stored, cause, onlyLanguage }: Extract<Warmed, { kind: "an
   return onlyLanguage && `it varies by Accept-Language, and is warm only for browsers that send ${onlyLanguage}`;
 }
 
-function countIn(
+/** Adds a visit's line to the counts. */
+export function countIn(
   ended: { warm: number; unstored: number; passedOver: number; failed: number; bytes: number },
   line: PrefetchLine,
 ): void {

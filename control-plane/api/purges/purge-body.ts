@@ -23,6 +23,7 @@ import { maySpare } from "../../purge/sparing.ts";
 import { EXAMPLES } from "../examples.ts";
 import { faultsOf, invalidBody, readJson } from "../json-body.ts";
 import { type BodyError, problem, type RefusedCall, refusedFor } from "../problems.ts";
+import { refillCountSchema } from "../refill/body.ts";
 
 /** The entity tag of an old version that a purge names. */
 const ETAG_CHARACTERS = 256;
@@ -68,6 +69,10 @@ export const purgeBodySchema = z
     keepImmutable: z.boolean().optional().meta({
       description:
         "Spare files whose Cache-Control has `immutable`, so that open pages can still load them after a deployment. HTML, redirects and errors are purged anyway. Only with prefixes, hosts or everything",
+    }),
+    refill: refillCountSchema.optional().meta({
+      description:
+        "Afterwards fetch this many of the most requested matching URLs, in the regions that had requests for them. The answer waits for that, up to a minute. A dry run fetches nothing",
     }),
     // It appears on other users' terminals, which must not interpret control sequences in it.
     reason: z.string().max(REASON_CHARACTERS).refine(isPlain, "must be one line without control characters").optional(),
@@ -121,6 +126,8 @@ export interface PurgeRequest {
   /** Distinct scopes, each with its JSON pointer. */
   readonly scopes: readonly { readonly scope: Scope; readonly pointer: string }[];
   readonly dryRun: boolean;
+  /** How many URLs are fetched afterwards. Hubs do not learn of it. */
+  readonly refill?: number | undefined;
   readonly command: Omit<PurgeCommand, "by" | "scopes">;
 }
 
@@ -203,7 +210,10 @@ function readScopes(body: z.output<typeof purgeBodySchema>, aliases: Config["ali
     settleSeconds: body.settleSeconds,
     minVersion,
   };
-  return { kind: "purge", request: { scopes: [...scopes.values()], dryRun: body.dryRun, command } };
+  return {
+    kind: "purge",
+    request: { scopes: [...scopes.values()], dryRun: body.dryRun, refill: body.refill, command },
+  };
 }
 
 type MinVersionBody = NonNullable<z.output<typeof purgeBodySchema>["minVersion"]>;

@@ -1,7 +1,8 @@
-// POST and GET /v1/purges, and the keys that sign receipts. The guarantee is the hub's: this file only signs a hub's
-// receipts, and a purge that no hub accepted is a 503, never a receipt. A dry run queries every region and purges
-// nothing.
+// POST and GET /v1/purges, POST /v1/refills, and the keys that sign receipts. The guarantee is the hub's: this file only
+// signs a hub's receipts, and a purge that no hub accepted is a 503, never a receipt. A dry run queries every region and
+// purges nothing.
 
+import { readShape } from "../../../config/runtime/read-shape.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
@@ -9,13 +10,18 @@ import type { Receipt, ReceiptPage, Refusal } from "../../hub/commands.ts";
 import { parseDot } from "../../purge/vector.ts";
 import type { DryRunRequest, DryRunResponse } from "../../purge/wire.ts";
 import type { TokenRecord } from "../access/access.ts";
+import { noteStart } from "../access/audit.worker.ts";
 import { addLimit } from "../access/request-facts.worker.ts";
 import { maySee } from "../access/token-limits.ts";
 import { readBody } from "../body.worker.ts";
+import { faultsOf, invalidBody, readJson } from "../json-body.ts";
 import { API_LIMITS } from "../limits.ts";
 import { answersIn, ask, askAll, askHubs, type NodeAnswer, problemOf, reasonOf } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
-import { problem } from "../problems.ts";
+import { prefetchResultSchema } from "../prefetch/lines.ts";
+import { problem, type Result, refusedFor } from "../problems.ts";
+import { refillBodySchema } from "../refill/body.ts";
+import { refill } from "../refill/refill.worker.ts";
 import { type Call, jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
 import { dryRunSchema, keySetSchema, receiptPageSchema, receiptSchema } from "../schemas.ts";
@@ -45,7 +51,12 @@ export function mountPurges(on: Mount): void {
       cursor,
     });
   });
-  mount(on, ROUTES.receipt, ({ context, token }) => receiptOf(ports, context.req.param("id") ?? "", token));
+  mount(on, ROUTES.receipt, async ({ context, token }) => {
+    const found = await receiptOf(ports, context.req.param("id") ?? "", token);
+    if (found.kind === "problem") return problemResponse(found.problem);
+    return jsonResponse(receiptSchema, await ports.signer.sign(receiptAnswer(found.value)));
+  });
+  mount(on, ROUTES.refill, (call) => refillEarlier(on, call));
   mount(on, ROUTES.keys, async () => jsonResponse(keySetSchema, await ports.signer.keys()));
 }
 
@@ -71,7 +82,26 @@ async function purge(on: Mount, call: Call<unknown>, via: RegionId | undefined):
   const { wait } = request.command;
   const location = { location: `/v1/purges/${receipt.id}` };
   const signed = await ports.signer.sign({ ...receiptAnswer(receipt, wait), warnings });
-  return jsonResponse(receiptSchema, signed, receiptStatus(receipt.state, wait), location);
+  const refilled =
+    request.refill === undefined ? undefined : await refill(ports, call.token, [receipt], request.refill);
+  return jsonResponse(receiptSchema, { ...signed, refill: refilled }, receiptStatus(receipt.state, wait), location);
+}
+
+async function refillEarlier(on: Mount, { context, token }: Call<unknown>): Promise<Response> {
+  const text = await readBody(context.req.raw);
+  const json = text.kind === "problem" ? text : readJson(text.value);
+  if (json.kind === "problem") return problemResponse(json.problem);
+  const body = readShape(refillBodySchema, json.value);
+  if (!body.success) return problemResponse(invalidBody(body.error.issues.flatMap(faultsOf)).problem);
+  const purges: Receipt[] = [];
+  for (const id of new Set(body.data.purges)) {
+    const found = await receiptOf(on.ports, id, token);
+    if (found.kind === "problem") return problemResponse(found.problem);
+    purges.push(found.value);
+  }
+  const unlogged = await noteStart(on, context, "prefetch");
+  if (unlogged !== undefined) return problemResponse(unlogged);
+  return jsonResponse(prefetchResultSchema, await refill(on.ports, token, purges, body.data.refill));
 }
 
 async function dryRun({ ports, tagWarning }: Mount, request: PurgeRequest): Promise<Response> {
@@ -103,10 +133,10 @@ async function dryRun({ ports, tagWarning }: Mount, request: PurgeRequest): Prom
  * A receipt from any hub. The own region's hub may lack the purge, or have dropped it from its log, so the accepting
  * hub is queried next. The purge is reported as unknown or forgotten only if that hub lacks it too.
  */
-async function receiptOf(ports: ControlPorts, id: string, token: TokenRecord): Promise<Response> {
+async function receiptOf(ports: ControlPorts, id: string, token: TokenRecord): Promise<Result<Receipt>> {
   const dot = parseDot(id);
   const unknown = problem("no-such-purge", "no hub has a purge with this id");
-  if (dot === undefined) return problemResponse(unknown);
+  if (dot === undefined) return refusedFor(unknown);
   const question = { path: `/purges/${id}` };
   let answer = await askHubs<Receipt>(ports, ports.ownRegion, question);
   const accepting = regionsOf(ports.config).find((region) => dot.hub.startsWith(`${region}.`));
@@ -122,9 +152,9 @@ async function receiptOf(ports: ControlPorts, id: string, token: TokenRecord): P
     if (next.kind === "answer" || !isRefused(answer, "purge-forgotten")) answer = next;
   }
   // Ids are easy to guess: a purge that the token may not see is reported as unknown.
-  if (answer.kind === "answer" && !maySee(token, answer.body)) return problemResponse(unknown);
-  if (answer.kind === "answer") return jsonResponse(receiptSchema, await ports.signer.sign(receiptAnswer(answer.body)));
-  return problemResponse(isRefused(answer, "no-such-purge") ? unknown : problemOf(answer));
+  if (answer.kind === "answer" && !maySee(token, answer.body)) return refusedFor(unknown);
+  if (answer.kind === "answer") return { kind: "value", value: answer.body };
+  return refusedFor(isRefused(answer, "no-such-purge") ? unknown : problemOf(answer));
 }
 
 const isRefused = (answer: NodeAnswer<unknown>, code: Refusal["code"]): boolean =>

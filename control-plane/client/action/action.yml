@@ -23,6 +23,8 @@ inputs:
   keep-immutable:
     description: true spares files marked immutable, which open tabs still need. Only with prefixes
     default: "false"
+  refill:
+    description: How many of the most requested purged URLs are fetched again, in the regions that had requests for them. At most 1000
   reason:
     description: Why, for the purge's receipt
     default: ${{ github.repository }}@${{ github.sha }}
@@ -42,7 +44,7 @@ outputs:
   state:
     description: The purge's state
   warm:
-    description: How many responses are in regions' caches after the prefetch
+    description: How many responses are in regions' caches after the refill and the prefetch
 
 runs:
   using: node24

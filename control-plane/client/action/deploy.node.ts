@@ -10,6 +10,7 @@ import { batchesOf, fieldsOf } from "../../lists/batches.ts";
 import { type Listed, type ReadList, urlsOf } from "../../lists/scopes.ts";
 import { maySpare } from "../../purge/sparing.ts";
 import { MeridianClient, MeridianError, type PurgeRequest, type Receipt } from "../client.web.ts";
+import { faultOfRefill, NOTHING_TO_REFILL, refillFaults } from "../refill-result.ts";
 import { readInput } from "./read-input.node.ts";
 
 const input = (name: string): string => (process.env[`INPUT_${name.toUpperCase()}`] ?? "").trim();
@@ -55,27 +56,42 @@ async function deploy(): Promise<void> {
     fieldsOf(listed("prefetch", (text) => urlsOf(readInput(text)))),
     input("sitemap") || undefined,
   ];
-  const receipt = await purgeAll(client, scopes);
-  if (urls.length === 0 && sitemap === undefined) return;
-  const { warm, failures, omitted } = await client.prefetch({ urls, sitemap, after: receipt?.id });
-  output("warm", warm);
+  const count = input("refill") === "" ? undefined : Number(input("refill"));
+  const fault = count === undefined ? undefined : faultOfRefill(count);
+  if (fault !== undefined) throw new Error(fault);
+  const purges = await purgeAll(client, scopes);
+  const refilled = count === undefined || purges.length === 0 ? undefined : await refill(client, purges, count);
+  if (urls.length === 0 && sitemap === undefined) return refilled === undefined ? undefined : output("warm", refilled);
+  const { warm, failures, omitted } = await client.prefetch({ urls, sitemap, after: purges.at(-1) });
+  output("warm", warm + (refilled ?? 0));
   for (const { url, detail } of failures) annotate("warning", `${url} was not warmed: ${detail}`);
   if (omitted > 0) annotate("warning", `At least ${omitted} URLs of the sitemap were not warmed: it has too many`);
 }
 
-/** The last batch's receipt. Undefined if nothing is listed: a step that lists what a commit changed may find nothing. */
-async function purgeAll(client: MeridianClient, scopes: readonly Listed[]): Promise<Receipt | undefined> {
+/** Refills, and returns how many responses are warm. */
+async function refill(client: MeridianClient, purges: readonly string[], count: number): Promise<number> {
+  const result = await client.refill(purges, count);
+  const faults = refillFaults(result);
+  for (const fault of faults) annotate("warning", `The purge holds, but the refill is incomplete: ${fault}`);
+  if (result.urls === 0 && faults.length === 0) console.log(NOTHING_TO_REFILL);
+  return result.warm;
+}
+
+/** The ids of the batches' purges. None if nothing is listed: a step that lists what a commit changed may find nothing. */
+async function purgeAll(client: MeridianClient, scopes: readonly Listed[]): Promise<string[]> {
+  const ids: string[] = [];
   let receipt: Receipt | undefined;
   const keepImmutable = keepsImmutable(scopes);
   for (const batch of scopes.length === 0 ? [] : batchesOf(scopes)) {
     receipt = await purge(client, { ...fieldsOf(batch), keepImmutable });
+    ids.push(receipt.id);
   }
   if (receipt === undefined) annotate("warning", "Nothing was purged: urls, prefixes and tags are empty");
   else {
     output("receipt", receipt.id);
     output("state", receipt.state);
   }
-  return receipt;
+  return ids;
 }
 
 async function purge(client: MeridianClient, what: PurgeRequest): Promise<Receipt> {

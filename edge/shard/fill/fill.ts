@@ -169,7 +169,8 @@ async function mergeConfirmation(
     return relay(ports, fill, { answer: { ...whole, body }, seen }, { reason: decision.reason, isShareable: false });
   }
   const response = { status: confirm.response.status, fields, terms: decision.terms };
-  const isShelved = confirm.isShelved && staysCurrent(confirm.response, response);
+  // The row has the old age and stamp, and a prefetched response must be fresh after a restart too.
+  const isShelved = confirm.isShelved && !fill.request.context.isPrefetch && staysCurrent(confirm.response, response);
   const { entry, store, ...listed } = listing(ports, fill, { answer, seen }, response, { ...confirm, isShelved });
   store(confirm.body);
   ports.finished(fill.flight);

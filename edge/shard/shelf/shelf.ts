@@ -174,6 +174,14 @@ export class Shelf {
     return { place, entry: { ...entry, seen: join(entry.seen, purges.vector) } };
   }
 
+  /**
+   * Counts the visitor whom a prefetch expects as a use, so that the response is written when it is stored. A quiet
+   * region would otherwise lose it with its isolate before that visitor arrives.
+   */
+  expect(place: Pick<CacheKey, "key" | "url">): void {
+    this.#count(place, undefined);
+  }
+
   /** Whether `find` would find a segment. Does not read its body. */
   has(segment: Sought & { readonly target: PurgeTarget }, { purges }: Pick<Knowledge, "purges">): boolean {
     const row = this.#try(() => this.#rowFor(segment));

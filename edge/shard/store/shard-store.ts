@@ -19,7 +19,9 @@ export const SHELF_USE_NOTED = 16;
 
 /** A request for a response. */
 interface Asked extends Pick<Sought, "key" | "url" | "policy"> {
-  readonly request: Pick<Sought, "fields"> & { readonly context?: Pick<RequestContext, "tier" | "requestId"> };
+  readonly request: Pick<Sought, "fields"> & {
+    readonly context?: Pick<RequestContext, "tier" | "requestId" | "isPrefetch">;
+  };
 }
 
 /** A shield gets a client's scout, and then the fills that follow it. These do not show that a page is requested again. */
@@ -68,9 +70,10 @@ export class ShardStore {
 
   /** The response for a request, which counts as a use. One from the disk is put into memory. */
   lookUp(asked: Asked): (Hit & { readonly verdict: Verdict }) | Miss {
+    const { key, url, policy, request } = asked;
+    if (request.context?.isPrefetch) this.#shelf?.expect({ key, url });
     const found = this.#lookInMemory(asked, "memory");
     if (found.kind === "entry") return found;
-    const { key, url, policy, request } = asked;
     const shelved = this.#shelf?.find(
       { key, url, policy, fields: request.fields, by: userOf(request) },
       this.#knowledge,

@@ -4,13 +4,14 @@
 
 import { sha256 } from "../../../config/runtime/digest.worker.ts";
 import type { Explained, ExplainQuery } from "../../../config/runtime/explanation.ts";
+import type { PopularUrl } from "../../../config/runtime/metrics/popular-urls.ts";
 import { type Measurements, type MeterPush, Tally } from "../../../config/runtime/metrics/tally.ts";
 import type { Tops } from "../../../config/runtime/metrics/tops.ts";
 import type { NodeFacts, NodeTime } from "../../../config/runtime/node/node-facts.ts";
 import type { Node } from "../../../config/runtime/node/ports.worker.ts";
 import type { TracedResponse } from "../../../config/runtime/traced-response.ts";
 import { bytes, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
-import type { Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
+import type { Warmed, WarmOrder, WarmQuery } from "../../../config/runtime/warming.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { ACCESS_SCOPES } from "../../../config/schema/control-access.ts";
 import { validate } from "../../../config/schema/validate.ts";
@@ -29,6 +30,7 @@ import type {
 import type { RingState } from "../../../control-plane/hub/region-ring.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";
 import { TailBuffer } from "../../../control-plane/meter/tail-buffer.ts";
+import { canonicalUrls } from "../../../edge/request/cache-key.ts";
 import { FakeRollout } from "./fake-rollout.ts";
 import { SharedRegistry } from "./shared-registry.ts";
 
@@ -114,6 +116,7 @@ export class FakeHub implements Node {
       severity: command.severity,
       scopes: command.scopes,
       by: command.by,
+      ...(command.keepImmutable && { keepImmutable: true }),
       ...(command.reason === undefined ? {} : { reason: command.reason }),
       acceptedAt: at,
       ...applied,
@@ -174,6 +177,7 @@ export class FakeMeter implements Node {
     if (pathname === "/trace")
       return Response.json(this.traced.filter(({ requestId }) => requestId === JSON.parse(init.body as string)));
     if (pathname === "/tags") return Response.json(this.ledger.tags);
+    if (pathname === "/popular") return Response.json(this.ledger.popular(this.#world.time));
     if (pathname === "/tops") return Response.json(this.ledger.tops);
     if (pathname === "/totals") return Response.json(this.ledger.totals(this.#world.time));
     if (pathname === "/tail") return Response.json(this.tail.read(JSON.parse(init.body as string), this.#world.time));
@@ -219,6 +223,8 @@ export class Deployment {
     bytes: bytes(100),
     took: millis(5),
   });
+  /** What warmers were told. */
+  readonly orders: WarmOrder[] = [];
   /** Tokens created at run time and the audit log, which all hubs share. */
   readonly registry: SharedRegistry;
   readonly #deadlines = new Map<AbortSignal, { readonly end: AbortController; readonly after: number }>();
@@ -250,6 +256,8 @@ export class Deployment {
       hub: (region) => this.hubs.get(region) as FakeHub,
       meter: (region) => this.meters.get(region) as FakeMeter,
       shard: (region) => this.meters.get(region) as FakeMeter,
+      warmer: () => ({ fetch: async (_url, init) => this.#warmAll(JSON.parse(init?.body as string)) }),
+      purgedUrls: canonicalUrls(result.config.routes),
       facts: () => Promise.resolve(FACTS),
       missingSecrets: ["SHOP_KEY"],
       explain: (query) => this.#explain(query),
@@ -307,6 +315,21 @@ export class Deployment {
   measure(region: RegionId, deltas: Partial<Measurements>, tops: Tops = {}): void {
     const push = { counters: {}, distributions: {}, gauges: {}, ...deltas };
     this.meter(region).ledger.add({ v: 1, region, source: "isolate1", sequence: 1, deltas: push, tops }, this.time);
+  }
+
+  /** Counts requests for a refill in a region. */
+  requested(region: RegionId, popular: readonly PopularUrl[]): void {
+    const deltas = { counters: {}, distributions: {}, gauges: {} };
+    this.meter(region).ledger.add(
+      { v: 1, region, source: crypto.randomUUID(), sequence: 1, deltas, popular },
+      this.time,
+    );
+  }
+
+  #warmAll(order: WarmOrder): Response {
+    this.orders.push(order);
+    this.warmed.push(...order.queries);
+    return Response.json(order.queries.map(this.warming));
   }
 
   /** A client's request. With a token's name, it has that bearer token. */

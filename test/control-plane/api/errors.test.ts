@@ -20,6 +20,7 @@ const JSON_TYPE = { "content-type": "application/json" };
 const GUARDED = [
   ["POST", "/v1/purges", ["purge", "admin"]],
   ["POST", "/v1/prefetch", ["prefetch", "purge", "admin"]],
+  ["POST", "/v1/refills", ["purge", "admin"]],
   ["GET", "/v1/purges", ["read", "purge", "admin"]],
   ["GET", "/v1/purges/weur.abcd12.1", ["read", "purge", "admin"]],
   ["GET", "/v1/regions", ["read", "admin"]],

@@ -46,6 +46,7 @@ interface Case {
 
 const purge = { method: "post", path: "/v1/purges", ask: "/v1/purges", as: "purge" } as const;
 const prefetch = { method: "post", path: "/v1/prefetch", ask: "/v1/prefetch", as: "prefetch" } as const;
+const refill = { method: "post", path: "/v1/refills", ask: "/v1/refills", as: "purge" } as const;
 const probes = { method: "post", path: "/v1/diagnosis/probes", ask: "/v1/diagnosis/probes" } as const;
 const shards = {
   method: "post",
@@ -121,6 +122,14 @@ const CASES: readonly Case[] = [
   { ...purge, status: 422, body: { tags: ["a b"] } },
   { ...purge, status: 503, body: { tags: ["a"] }, before: noHub },
   { ...prefetch, status: 200, body: { urls: ["https://a.example/"] } },
+  {
+    ...refill,
+    status: 200,
+    body: { purges: ["weur.abcd12.1"], refill: 9 },
+    before: (world) => world.purge({ tags: ["a"] }),
+  },
+  { ...refill, status: 404, body: { purges: ["weur.abcd12.9"], refill: 9 } },
+  { ...refill, status: 422, body: { purges: [], refill: 9 } },
   { ...prefetch, status: 415 },
   { ...prefetch, status: 403, as: "shop", body: { urls: ["https://a.example/"] } },
   { ...prefetch, status: 422, body: {} },
@@ -319,6 +328,7 @@ describe("the document", () => {
       "POST /v1/diagnosis/probes",
       "POST /v1/prefetch",
       "POST /v1/purges",
+      "POST /v1/refills",
       "POST /v1/regions/{id}/drain",
       "POST /v1/regions/{id}/shards",
       "POST /v1/regions/{id}/undrain",
@@ -357,6 +367,7 @@ describe("the document", () => {
       "NewVersion",
       "PrefetchLine",
       "PrefetchRequest",
+      "PrefetchResult",
       "Preview",
       "PreviewRequest",
       "Probes",
@@ -365,6 +376,7 @@ describe("the document", () => {
       "PurgeRequest",
       "Receipt",
       "ReceiptPage",
+      "RefillRequest",
       "Region",
       "RegionList",
       "Revocation",

@@ -171,3 +171,17 @@ test("behind Cloudflare Access, the step passes with a service token, and else n
   const access = { "access-client-id": SERVICE_TOKEN.clientId, "access-client-secret": SERVICE_TOKEN.clientSecret };
   expect(await deploy(answering, { tags: "blog", ...access })).toMatchObject({ exit: 0, faults: "" });
 });
+
+test("a refill follows the purge, and its failures are warnings", async () => {
+  const result = { urls: 2, warm: 4, failures: [{ url: "https://h/b", detail: "weur answered with status 404" }] };
+  const answering = () => ({ status: 200, body: api.asked.length > 1 ? result : RECEIPT });
+  const { said, exit, outputs } = await deploy(answering, { prefixes: "https://h/", refill: "200" });
+  expect(api.asked[1]?.body).toEqual({ purges: [RECEIPT.id], refill: 200 });
+  expect(said).toContain("::warning::The purge holds, but the refill is incomplete: https://h/b");
+  expect([exit, outputs]).toEqual([0, expect.stringContaining("warm=4\n")]);
+});
+
+test("a refill that is no number purges nothing", async () => {
+  const { said, exit } = await deploy(() => ({ status: 200, body: RECEIPT }), { tags: "blog", refill: "true" });
+  expect([exit, api.asked, said]).toEqual([1, [], expect.stringContaining("refill must be a whole number")]);
+});

@@ -21,6 +21,7 @@ import { MemoryRows } from "../../fixtures/memory-rows.ts";
 import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=600" };
+const PREFETCH = { fill: { cookies: [] }, isPrefetch: true } as const;
 
 /** Fetches a page that the origin answers with `body`. */
 async function fetched(world: ShardWorld, path: string, body: string, fields = {}, asked = {}): Promise<TierResponse> {
@@ -74,6 +75,30 @@ describe("after a restart", () => {
     ]);
     // From there on it is in memory.
     expect((await again.send("/a")).facts.cacheStatus.at(-1)).toBe("meridian-shard;hit;ttl=599");
+  });
+
+  test("a prefetched page answers, although no visitor had requested it", async () => {
+    const world = new ShardWorld();
+    const answer = world.send("/a", {}, PREFETCH);
+    (await world.only()).answer(200, FRESH, "one");
+    await answer;
+    await world.pass(1_000);
+    expect(await stored(restarted(world), "/a")).toBe("one");
+  });
+
+  test.each([
+    [200, "two"],
+    [304, "one"],
+  ])("a page is fresh that a prefetch has renewed after a soft purge, with status %i", async (status, text) => {
+    const world = new ShardWorld();
+    const fields = { "cache-control": "max-age=600, stale-while-revalidate=600", etag: '"1"' };
+    await written(world, "/a", "one", fields);
+    await world.pass(1_000);
+    const answer = world.send("/a", {}, { ...PREFETCH, vector: world.purge({ kind: "everything" }, "soft") });
+    (await world.only()).answer(status, fields, status === 200 ? text : undefined);
+    expect((await answer).facts.answered.outcome).not.toBe("stale");
+    await world.pass(1_000);
+    expect(await stored(restarted(world), "/a")).toBe(text);
   });
 
   test("a page that was requested once was not worth a write", async () => {

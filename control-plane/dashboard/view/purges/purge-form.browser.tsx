@@ -5,15 +5,18 @@
 import type { JSX } from "preact";
 import type { PageControls } from "../../controls.ts";
 import { formatBytes, formatPlural } from "../../format.ts";
+import { DASHBOARD_LIMITS } from "../../limits.ts";
 import type { Purge } from "../../model.ts";
 import {
   bodyOf,
   countLines,
   type FieldError,
+  type FormRefill,
   fieldErrors,
   listProblem,
   type PurgeForm,
   progressOf,
+  refillText,
   type ScopeKind,
   summaryOf,
 } from "../../purge-form.ts";
@@ -22,7 +25,7 @@ import { explain } from "../problem.browser.ts";
 import { regionDots } from "./purge-list.browser.tsx";
 
 /** The panel with the form. */
-export function purgeFormPanel({ form }: PageState, controls: PageControls): JSX.Element {
+export function purgeFormPanel({ form, refill }: PageState, controls: PageControls): JSX.Element {
   const ready = (bodyOf(form) ?? listProblem(form)) !== undefined && form.submission.kind !== "sending";
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
@@ -40,9 +43,11 @@ export function purgeFormPanel({ form }: PageState, controls: PageControls): JSX
         {reasonField(form, errors, controls)}
         {choice(form, "soft", controls)}
         {choice(form, "keepImmutable", controls)}
+        {choice(form, "refill", controls)}
         {buttons(form, ready, controls)}
         <div class="result" role="status">
           {result(form, errors)}
+          {refill && refillResult(refill)}
           {warningsOf(form).map(({ code, detail }) => (
             <p key={code} class="error">
               {detail}
@@ -108,6 +113,22 @@ function result({ submission }: PurgeForm, errors: readonly FieldError[]): JSX.E
         </div>
       );
   }
+}
+
+function refillResult(refill: FormRefill): JSX.Element {
+  const { text, faults } = refillText(refill);
+  return (
+    <div>
+      <p class={faults.length > 0 ? "error" : ""}>{text}</p>
+      {faults.length > 0 && (
+        <ul class="errors">
+          {faults.map((fault) => (
+            <li key={fault}>{fault}</li>
+          ))}
+        </ul>
+      )}
+    </div>
+  );
 }
 
 function warningsOf({ submission }: PurgeForm): NonNullable<Purge["warnings"]> {
@@ -216,6 +237,7 @@ function reasonField(form: PurgeForm, errors: readonly FieldError[], controls: P
 const CHOICES = {
   soft: { name: "Soft", hint: "mark as stale and revalidate" },
   keepImmutable: { name: "Keep immutable files", hint: "for open tabs; not with URLs or tags" },
+  refill: { name: "Refill", hint: `fetch the ${DASHBOARD_LIMITS.dashboardRefillUrls} most requested URLs again` },
 } as const;
 
 /** A checkbox for an option of the purge. */

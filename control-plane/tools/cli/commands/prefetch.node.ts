@@ -4,13 +4,11 @@
 
 import type { Command } from "commander";
 import { LIMITS } from "../../../../config/limits.ts";
-import { bytes } from "../../../../config/runtime/units.ts";
 import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import type { PrefetchResult } from "../../../api/prefetch/lines.ts";
 import type { Given } from "../../../api/route.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { bodyOf, type PrefetchPart, PrefetchRun, partsOf } from "../../../client/prefetch-run.ts";
-import { LIST_LIMITS } from "../../../lists/limits.ts";
 import { type Listed, readUrls } from "../../../lists/read-list.ts";
 import type { ApiClient } from "../client.node.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
@@ -21,7 +19,7 @@ import { faultyLines, readListFile } from "../list-file.node.ts";
 import { siteUrl } from "../local-run.node.ts";
 import { scopesOfArguments } from "../purge/purge-scopes.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
-import { formatBytes } from "../text/measures.ts";
+import { extentOf, resultLines } from "../text/prefetch-text.ts";
 import { progressBar } from "../text/progress-bar.node.ts";
 
 interface PrefetchOptions extends CommonOptions {
@@ -167,9 +165,6 @@ const interrupted = (api: string): CommandFailure => ({
     "the response ended before the prefetch finished; warm URLs stay warm, and a repeated request continues from there",
 });
 
-const extentOf = (urls: number, regions: number): string =>
-  `${urls} ${urls === 1 ? "URL" : "URLs"} in ${regions} ${regions === 1 ? "region" : "regions each"}`;
-
 function show(report: PrefetchReport, options: PrefetchOptions, terminal: Terminal): void {
   const { result, publicHosts, deferred, unread } = report;
   const { urls, regions, warm, failed, unstored, omitted, failures } = result;
@@ -193,20 +188,4 @@ function show(report: PrefetchReport, options: PrefetchOptions, terminal: Termin
   const missing = failed + unstored + omitted + failures.length + (options.wait ? 0 : deferred + unread.length);
   if ((options.wait ? warm : urls) === 0) terminal.exit(EXIT.failed);
   else terminal.exit(missing > 0 ? EXIT.partial : EXIT.done);
-}
-
-function resultLines(result: PrefetchResult): string[] {
-  const { urls, regions, warm, alreadyWarm, unstored, passedOver, failed, omitted } = result;
-  const read = formatBytes(bytes(result.bytes));
-  const lines = [`${warm} warm (${alreadyWarm} already were), ${read} read; ${extentOf(urls, regions)}.`];
-  if (unstored > 0) lines.push(`${unstored} answered but not stored: the origin or the route forbids it.`);
-  if (passedOver > 0) lines.push(`${passedOver} skipped: the route stores nothing, or is restricted to other regions.`);
-  if (failed > 0) lines.push(`${failed} failed.`);
-  if (omitted > 0) {
-    const most = LIST_LIMITS.listItems;
-    lines.push(
-      `At least ${omitted} left out: one prefetch takes about ${most} URLs. Give an index's sitemaps one by one.`,
-    );
-  }
-  return lines;
 }

@@ -1,5 +1,5 @@
 // `meridian purge`: invalidates cached responses by URL, prefix, tag, host or everything. It reads options, calls the
-// API and prints the receipt. Exit 3: the state given by --wait was not reached everywhere.
+// API and prints the receipt. Exit 3: the state given by --wait was not reached everywhere, or the refill is incomplete.
 
 import { randomUUID } from "node:crypto";
 import { type Command, InvalidArgumentError, Option } from "commander";
@@ -15,6 +15,7 @@ import { CLI_LIMITS } from "../limits.ts";
 import { faultyLines, readListFile } from "../list-file.node.ts";
 import { siteUrl } from "../local-run.node.ts";
 import { describeScopes, gatherScopes, type ScopeOptions } from "../purge/purge-scopes.ts";
+import { sendRefill, showRefill } from "../purge/refill.node.ts";
 import { type ApiDryRun, type PurgeCall, type Sent, sendDryRun, sendPurge } from "../purge/send-purge.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount } from "../text/measures.ts";
@@ -26,6 +27,7 @@ interface PurgeOptions extends CommonOptions, ScopeOptions {
   readonly file?: readonly string[];
   readonly soft?: boolean;
   readonly keepImmutable?: boolean;
+  readonly refill?: number;
   readonly reason?: string;
   readonly wait: "accepted" | "applied" | "complete";
   readonly timeout?: number;
@@ -65,6 +67,11 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       "--keep-immutable",
       "with --prefix, --host or --everything: spare files marked immutable, which open tabs still need after a deployment",
     )
+    .option(
+      "--refill <count>",
+      "then fetch this many of the most requested matching URLs, in the regions that had requests for them",
+      wholeNumber(1, LIMITS.refillUrls),
+    )
     .option("--reason <text>", "why, for the log")
     .addOption(
       new Option("--wait <state>", "the state to wait for")
@@ -98,7 +105,7 @@ Examples:
   npx meridian purge --tag product-7 --settle 30 --not-etag v41
   git diff --name-only --no-renames HEAD~1 | sed 's|^|https://shop.example/|' | npx meridian purge --file -
 
-Exit codes: 0 done, 1 failed, 2 bad usage, 3 accepted, but not in the state that was waited for.`,
+Exit codes: 0 done, 1 failed, 2 bad usage, 3 accepted, but not in the state that was waited for, or not all refilled.`,
     )
     .action((urls: string[], _options: unknown, command: Command) => ask(urls, command, terminal));
   addCommonOptions(purge);
@@ -175,11 +182,14 @@ async function purge(call: PurgeCall, options: PurgeOptions, terminal: Terminal)
   }
   const [only] = receipts.length === 1 ? receipts : [];
   const summary = summaryOf(receipts);
-  if (options.json) terminal.out(JSON.stringify(only ?? summary));
-  else terminal.out(only ? receiptText(only, terminal) : summaryText(summary, terminal));
+  if (!options.json) terminal.out(only ? receiptText(only, terminal) : summaryText(summary, terminal));
   warn(receipts, terminal);
+  const refill = options.refill === undefined ? undefined : await sendRefill(call.client, receipts, options.refill);
+  if (options.json) terminal.out(JSON.stringify({ ...(only ?? summary), refill }));
+  if (refill !== undefined) showRefill(refill, options, terminal);
   // 202: the requested state is not reached (yet).
-  terminal.exit(sent.answers.every(({ status }) => status === 200) ? EXIT.done : EXIT.partial);
+  const isReached = sent.answers.every(({ status }) => status === 200);
+  terminal.exit(isReached && !refill?.failures.length ? EXIT.done : EXIT.partial);
 }
 
 /** Reports the failure of a batch, if there was one. */

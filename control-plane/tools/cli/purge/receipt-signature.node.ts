@@ -16,7 +16,7 @@ export function checkSignature(
   receipt: z.output<typeof receiptSchema>,
   { keys }: z.output<typeof keySetSchema>,
 ): SignatureCheck {
-  const { signature, ...signed } = receipt;
+  const { signature, refill: _unsigned, ...signed } = receipt;
   const { kid } = signature;
   const jwk = keys.find((key) => key.kid === kid);
   if (jwk === undefined) {

@@ -1,0 +1,106 @@
+// The most requested URLs that a cache may share, with what a refill needs to know of each. The lists of tops.ts do not
+// suffice for that: they are short, cut long URLs, have no tags, and include private pages, which must never be fetched
+// without their visitor. Both travel the same way, from edges through shards to meters (tally.ts).
+// Invariant: a table stays within its limits. A full one drops its least requested URLs, of equal ones the oldest.
+
+import { hash32 } from "../hash.ts";
+
+/** Longer URLs are not counted, because counts travel in a header field. */
+export const POPULAR_URL_CHARACTERS = 1_024;
+/** Tags of one response that are remembered. */
+export const POPULAR_TAGS = 128;
+const TAG_DIGITS = 5;
+/** Characters that a URL's JSON has besides its texts. */
+const JSON_CHARACTERS = 64;
+/** A full table shrinks to this share of its limits, so that it is rarely sorted. */
+const KEPT_SHARE = 0.8;
+
+/** A URL, and its latest response. */
+export interface PopularUrl {
+  /** As the origin gets it with a shared fill. */
+  readonly url: string;
+  /** The visitors' country, if that is in the cache key. */
+  readonly country?: string | undefined;
+  readonly requests: number;
+  /** The `tagCode` of each tag, joined. */
+  readonly tags?: string | undefined;
+  /** The media type, if all visitors get the same. */
+  readonly type?: string | undefined;
+  readonly isImmutable?: true | undefined;
+}
+
+export interface PopularLimits {
+  readonly urls: number;
+  /** Of the URLs as JSON. */
+  readonly characters: number;
+}
+
+/** A short name for a tag in any case. Two tags rarely have the same one, which costs a refill one needless URL. */
+export const tagCode = (tag: string): string =>
+  (hash32(tag.toLowerCase()) % 36 ** TAG_DIGITS).toString(36).padStart(TAG_DIGITS, "0");
+
+/** The codes in `PopularUrl.tags`. */
+export const tagCodesOf = ({ tags = "" }: PopularUrl): string[] =>
+  Array.from({ length: Math.floor(tags.length / TAG_DIGITS) }, (_, index) =>
+    tags.slice(index * TAG_DIGITS, (index + 1) * TAG_DIGITS),
+  );
+
+const keyOf = ({ url, country }: PopularUrl): string => (country === undefined ? url : `${url} ${country}`);
+const sizeOf = ({ url, tags = "", type = "" }: PopularUrl): number =>
+  url.length + tags.length + type.length + JSON_CHARACTERS;
+
+/** Requests by URL. */
+export class PopularUrls {
+  readonly #limits: PopularLimits;
+  /** The least recently requested one first. */
+  readonly #urls = new Map<string, PopularUrl>();
+  #characters = 0;
+
+  constructor(limits: PopularLimits, urls: readonly PopularUrl[] = []) {
+    this.#limits = limits;
+    for (const one of urls) this.add(one);
+  }
+
+  get isEmpty(): boolean {
+    return this.#urls.size === 0;
+  }
+
+  /** In the order in which they were last requested. */
+  get all(): PopularUrl[] {
+    return [...this.#urls.values()];
+  }
+
+  /** Adds requests to a URL, and replaces what is known of its response. A 304 has no tags, so the known ones stay. */
+  add(more: PopularUrl): void {
+    const known = this.#urls.get(keyOf(more));
+    if (known !== undefined) this.#delete(known);
+    const sum = { ...more, tags: more.tags ?? known?.tags, requests: more.requests + (known?.requests ?? 0) };
+    this.#urls.set(keyOf(sum), sum);
+    this.#characters += sizeOf(sum);
+    const { urls, characters } = this.#limits;
+    if (this.#urls.size <= urls && this.#characters <= characters) return;
+    const kept = new Set(this.#first({ urls: urls * KEPT_SHARE, characters: characters * KEPT_SHARE }));
+    for (const one of this.#urls.values()) if (!kept.has(one)) this.#delete(one);
+  }
+
+  /** Removes the most requested URLs, as many as fit into these characters, and returns them. */
+  take(characters: number): PopularUrl[] {
+    const taken = this.#first({ urls: this.#limits.urls, characters });
+    for (const one of taken) this.#delete(one);
+    return taken;
+  }
+
+  #first({ urls, characters }: PopularLimits): PopularUrl[] {
+    const ranked = this.all.reverse().sort((a, b) => b.requests - a.requests);
+    let left = characters;
+    return ranked.slice(0, urls).filter((one) => {
+      left -= sizeOf(one);
+      return left >= 0;
+    });
+  }
+
+  #delete(one: PopularUrl): void {
+    this.#urls.delete(keyOf(one));
+    this.#characters -= sizeOf(one);
+  }
+}

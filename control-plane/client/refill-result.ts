@@ -1,0 +1,27 @@
+// What the client, the command line, the Action and the dashboard make of a refill's result. They request a refill after
+// they have the purge's receipt, so a refill that fails cannot hide the purge.
+
+import { LIMITS } from "../../config/limits.ts";
+import type { PrefetchResult } from "../api/prefetch/lines.ts";
+import { PrefetchRun } from "./prefetch-run.ts";
+
+/** Why this is no number of URLs for a refill. Check it before the purge, so that bad input changes nothing. */
+export const faultOfRefill = (count: number): string | undefined =>
+  Number.isInteger(count) && count >= 1 && count <= LIMITS.refillUrls
+    ? undefined
+    : `refill must be a whole number from 1 to ${LIMITS.refillUrls}`;
+
+/** The result of a refill whose request failed. `*` stands for all its URLs, which are unknown. */
+export const failedRefill = (reason: string): PrefetchResult => ({
+  ...new PrefetchRun([]).result,
+  failed: 1,
+  failures: [{ url: "*", detail: `the refill got no result: ${reason}` }],
+});
+
+/** Each reason once why a URL or a region is not warm. */
+export const refillFaults = ({ failures }: Pick<PrefetchResult, "failures">): string[] => [
+  ...new Set(failures.map(({ url, detail }) => (url === "*" ? detail : `${url}: ${detail}`))),
+];
+
+/** Says why a refill without failures has fetched nothing. */
+export const NOTHING_TO_REFILL = "Nothing was refilled: no matching URL is among those that visitors have requested.";

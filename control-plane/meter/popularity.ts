@@ -1,0 +1,53 @@
+// The popular URLs of a region over the last day, from which refills choose. Requests lose half their weight every hour,
+// so a busy site's present pages lead, and a quiet site's pages are known although each had a single request.
+
+import { type PopularUrl, PopularUrls } from "../../config/runtime/metrics/popular-urls.ts";
+import { type EpochMillis, KiB } from "../../config/runtime/units.ts";
+
+/** The URLs that a region remembers for refills, and their characters, which are written with its counts. */
+export const POPULAR_URLS = 2_500;
+const POPULAR_CHARACTERS = 512 * KiB;
+const HALF_LIFE_MILLIS = 3_600_000;
+/** Weights are recomputed this often, because that visits every URL. */
+const AGEING_MILLIS = 60_000;
+/** The weight of one request after a day. A URL with less is forgotten. */
+const LEAST_REQUESTS = 2 ** -24;
+
+/** Popular URLs as they are stored: their requests have the weight of the instant `at`. */
+export interface StoredPopularity {
+  readonly urls: readonly PopularUrl[];
+  readonly at: EpochMillis;
+}
+
+/** Popular URLs whose requests lose weight. */
+export class Popularity {
+  #urls: PopularUrls;
+  #agedAt: EpochMillis;
+
+  constructor({ urls, at }: StoredPopularity) {
+    this.#urls = tableOf(urls);
+    this.#agedAt = at;
+  }
+
+  /** Adds requests that have arrived at `now`. */
+  add(more: readonly PopularUrl[], now: EpochMillis): void {
+    if (Math.abs(now - this.#agedAt) >= AGEING_MILLIS) [this.#urls, this.#agedAt] = [tableOf(this.at(now)), now];
+    for (const one of more) this.#urls.add(one);
+  }
+
+  /** The URLs with their weights at `now`. */
+  at(now: EpochMillis): PopularUrl[] {
+    const share = 2 ** (-Math.max(0, now - this.#agedAt) / HALF_LIFE_MILLIS);
+    return this.#urls.all
+      .map((one) => ({ ...one, requests: one.requests * share }))
+      .filter(({ requests }) => requests >= LEAST_REQUESTS);
+  }
+
+  /** Undefined if there are no URLs. */
+  stored(): StoredPopularity | undefined {
+    return this.#urls.isEmpty ? undefined : { urls: this.#urls.all, at: this.#agedAt };
+  }
+}
+
+const tableOf = (urls: readonly PopularUrl[]): PopularUrls =>
+  new PopularUrls({ urls: POPULAR_URLS, characters: POPULAR_CHARACTERS }, urls);

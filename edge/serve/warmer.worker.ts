@@ -1,0 +1,58 @@
+// An object in a region that warms a list of URLs there, for a refill. The control API could not do that quickly enough
+// itself: an invocation waits for six answers at a time, and each would travel to the region and back.
+// It stores nothing, and belongs to the meters' class, because another class would need a migration in every
+// wrangler.toml. Invariant: it works on one order at a time, so simultaneous refills do not add up at the origin.
+
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { after, now } from "../../config/runtime/node/timers.worker.ts";
+import type { Warmed, WarmOrder } from "../../config/runtime/warming.ts";
+import { WorkerPorts } from "./ports.worker.ts";
+import { warm } from "./warm.worker.ts";
+
+/** Answers a `WarmOrder` with a result for each query, or null if it has none in time. */
+export class Warmer {
+  readonly #env: Environment;
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(_ctx: DurableObjectState, env: Environment) {
+    this.#env = env;
+  }
+
+  /** The response's header is sent at once, so that the caller's connection is free for other warmers. */
+  async fetch(request: Request): Promise<Response> {
+    const order = await request.json<WarmOrder>();
+    const giveUpAt = now() + order.withinMillis;
+    const results: Warmed[] = [];
+    const over = Promise.withResolvers<void>();
+    const cancelTimer = after(order.withinMillis, over.resolve);
+    void this.#last.then(() => this.#warm(order, giveUpAt, results)).then(over.resolve);
+    this.#last = over.promise;
+    const body = new ReadableStream<Uint8Array>({
+      async start(controller) {
+        await over.promise;
+        cancelTimer();
+        controller.enqueue(new TextEncoder().encode(JSON.stringify(results)));
+        controller.close();
+      },
+    });
+    return new Response(body, { headers: { "content-type": "application/json" } });
+  }
+
+  /** Puts each result at its query's index. Never rejects. */
+  async #warm({ queries, concurrency }: WarmOrder, giveUpAt: number, results: Warmed[]): Promise<void> {
+    const failed = (fault: unknown): Warmed => ({ kind: "failed", detail: String(fault).slice(0, 200) });
+    // The isolate may have served no client yet, and then knows only the compiled configuration.
+    const ports = new WorkerPorts(this.#env);
+    const renewed = ports.edge.version.renew(ports);
+    const waiting = queries.entries();
+    const work = async (): Promise<void> => {
+      for (const [index, query] of waiting) {
+        if (now() >= giveUpAt) return;
+        results[index] = await Promise.resolve(renewed)
+          .then(() => warm(this.#env, query, () => undefined))
+          .catch(failed);
+      }
+    };
+    await Promise.all(Array.from({ length: concurrency }, work));
+  }
+}
