@@ -49,6 +49,16 @@ it("every node of a run reports itself, from where it is", async () => {
   expect(new Set(diagnosis?.nodes.map(({ region, facts }) => `${region} ${facts?.isolate}`)).size).toBe(3);
 });
 
+it("a BAN at the site's address becomes a warning that names the relay", async () => {
+  expect((await fetch(cdn.cluster.frontDoor, { method: "BAN" })).status).toBe(405);
+  await expect.poll(async () => (await cdn.api("/v1/top")).json, { timeout: 30_000 }).toHaveProperty("refusedPurges");
+  expect((await doctor()).results.find(({ check }) => check === "purges")).toMatchObject({
+    severity: "warning",
+    detail: expect.stringContaining("BAN"),
+    advice: expect.stringContaining("meridian relay"),
+  });
+});
+
 it("a region that was stopped is a problem, and the exit code says so", async () => {
   await cdn.cluster.stopRegion("apac");
   const { exit, results } = await doctor();

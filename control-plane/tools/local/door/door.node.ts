@@ -16,7 +16,7 @@ import { KiB } from "../../../../config/runtime/units.ts";
 import { lingerAfterAnswer } from "../link/early-answer.node.ts";
 import { PortInUse } from "../prepare/free-ports.node.ts";
 import { type Handed, hand, handUpgrade, type ProxyPassage } from "./proxy.node.ts";
-import { purgeIn, type UnparsedPurge } from "./refused-purges.node.ts";
+import { abandonedPurge, purgeIn, type UnseenPurge } from "./refused-purges.node.ts";
 import { requestTarget } from "./request-target.ts";
 
 /** How long a connection beyond `DOOR_CONNECTIONS` may take to read its refusal. */
@@ -39,8 +39,8 @@ export interface DoorOptions {
   readonly choose: (request: IncomingMessage) => ProxyPassage;
   /** Called with the outcome of each request. */
   readonly onHanded?: (request: IncomingMessage, handed: Handed) => void;
-  /** Called with the door's port for each refused purge whose method Node cannot parse. */
-  readonly onUnparsedPurge?: (purge: UnparsedPurge, port: number) => void;
+  /** Called with the door's port for each purge that Node cannot parse, or whose sender has left. */
+  readonly onUnseenPurge?: (purge: UnseenPurge, port: number) => void;
   /** Clients' connections at once; DOOR_CONNECTIONS by default. */
   readonly connections?: number;
 }
@@ -50,7 +50,11 @@ export function createDoor(options: DoorOptions): Server {
   const { name, connections = DOOR_CONNECTIONS } = options;
   /** Connections beyond the limit, which were already answered. */
   const refused = new WeakSet<Duplex>();
-  const server = createServer(
+  const notePurge = (purge: UnseenPurge | undefined): void => {
+    const address = server.address() as AddressInfo | null;
+    if (purge !== undefined && address !== null) options.onUnseenPurge?.(purge, address.port);
+  };
+  const server: Server = createServer(
     // No timeout, because of uploads and event streams: the far end has its own. Only WebSocket handshakes are
     // upgrades; other requests that offer one get a plain answer (RFC 9110 section 7.8).
     {
@@ -79,6 +83,7 @@ export function createDoor(options: DoorOptions): Server {
             refuse(response, problemOf(name, status, reason, lost && "lost-on-the-way"));
           }
           if (handed.kind === "overloaded") refuse(response, problemOf(name, 503, OVERLOADED, "region-overloaded"));
+          if (handed.kind === "abandoned") notePurge(abandonedPurge(request));
           options.onHanded?.(request, handed);
         }
       } catch (error) {
@@ -108,8 +113,7 @@ export function createDoor(options: DoorOptions): Server {
   server.maxConnections = connections + DOOR_CONNECTIONS_REFUSED;
   server.on("clientError", (error: NodeJS.ErrnoException & { rawPacket?: Buffer }, socket: Socket) => {
     const purge = error.code === "HPE_INVALID_METHOD" ? purgeIn(error.rawPacket) : undefined;
-    // A sender that ignores the answer may have left already, so the port is the server's.
-    if (purge !== undefined) options.onUnparsedPurge?.(purge, (server.address() as AddressInfo | null)?.port ?? 0);
+    notePurge(purge);
     // Only a fault before the first answer can be answered, and only if the connection is still open.
     if (!socket.writable || error.code === "ECONNRESET" || refused.has(socket)) socket.destroy();
     else if (purge === undefined) socket.end(wireOf(faultOf(name, error)));

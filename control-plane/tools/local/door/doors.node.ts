@@ -87,7 +87,7 @@ export function createFrontDoor(
       if (centre !== undefined) fields.push([DATA_CENTRE_FIELD, centre.code]);
       return { targets, fields, drop: INTERNAL, onSilent };
     },
-    onUnparsedPurge: purgeCounter(),
+    onUnseenPurge: purgeCounter(),
     ...(onHanded && { onHanded }),
   });
 }

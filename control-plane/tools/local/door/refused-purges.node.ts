@@ -1,5 +1,6 @@
 // Makes a site's purges at the front door known, although all are refused. Node's parser knows `PURGE`, but not `BAN` or
-// `PURGEKEYS`, so those never reach an edge. Invariant: nothing here purges, and no such request reaches an origin.
+// `PURGEKEYS`, so those never reach an edge. Nor does a `PURGE` whose sender leaves at once. Invariant: nothing
+// here purges, and no such request reaches an origin.
 
 import { type IncomingMessage, request } from "node:http";
 import {
@@ -15,22 +16,26 @@ const NOTICED_METHODS = 8;
 const COUNTING_MILLIS = 5_000;
 const COUNTED_AT_ONCE = 16;
 
-/** A purge that Node could not parse. */
-export interface UnparsedPurge {
+/** A purge that no edge has seen. */
+export interface UnseenPurge {
   readonly method: string;
   readonly target: string;
   readonly host: string | undefined;
 }
 
 /** The purge in the bytes that Node's parser rejected; undefined if they are something else. */
-export function purgeIn(packet: Buffer | undefined): UnparsedPurge | undefined {
+export function purgeIn(packet: Buffer | undefined): UnseenPurge | undefined {
   const head = packet?.toString("latin1") ?? "";
   const [, method = "", target = ""] = /^(\S+) ([!-~]+) HTTP\/1\.[01]\r?\n/.exec(head) ?? [];
   return isPurgeMethod(method) ? { method, target, host: /^host: *([!-~]+)/im.exec(head)?.[1] } : undefined;
 }
 
+/** The purge in a request whose client has left; undefined if it is none, or was itself sent to be counted. */
+export const abandonedPurge = ({ method, url = "/", headers }: IncomingMessage): UnseenPurge | undefined =>
+  method === "PURGE" && !(SENT_METHOD_FIELD in headers) ? { method, target: url, host: headers.host } : undefined;
+
 /** Returns a function that has an edge count such a purge, by sending a `PURGE` in its place to the door at `port`. */
-export function purgeCounter(): (purge: UnparsedPurge, port: number) => void {
+export function purgeCounter(): (purge: UnseenPurge, port: number) => void {
   let open = 0;
   return ({ method, target, host }, port) => {
     if (open >= COUNTED_AT_ONCE) return;

@@ -1,6 +1,6 @@
 // A site's purges at the front door: each is refused, reaches an edge to be counted, and is named on the screen once.
 
-import { once } from "node:events";
+import { on, once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
@@ -10,9 +10,11 @@ import { closeDoor, openOn } from "../../../../../control-plane/tools/local/door
 import { createFrontDoor } from "../../../../../control-plane/tools/local/door/doors.node.ts";
 import { purgeNotices } from "../../../../../control-plane/tools/local/door/refused-purges.node.ts";
 
-/** A front door before an edge that refuses everything. */
+/** A front door before an edge that answers only what the door itself sends. */
 async function open() {
-  const edge = createServer((_request, response) => response.writeHead(405).end());
+  const edge = createServer(
+    ({ headers }, response) => headers["meridian-sent-method"] && response.writeHead(405).end(),
+  );
   const edgePort = await openOn(edge, 0);
   const { place } = REGIONS.weur;
   const door = createFrontDoor({
@@ -30,7 +32,7 @@ async function open() {
     socket.write(`${line} HTTP/1.1\r\nHost: shop.example\r\nConnection: close\r\n\r\n`);
     return text(socket);
   };
-  return { edge, send };
+  return { edge, send, port };
 }
 
 test.each(["BAN", "PURGEKEYS", "PURGETAGS", "URIBAN"])(
@@ -47,6 +49,17 @@ test.each(["BAN", "PURGEKEYS", "PURGETAGS", "URIBAN"])(
     });
   },
 );
+
+test("a PURGE whose sender leaves without an answer is sent again, so that an edge counts it", async () => {
+  const { edge, port } = await open();
+  const requests = on(edge, "request");
+  const socket = connect(port, "127.0.0.1");
+  socket.write("PURGE /news HTTP/1.1\r\nHost: shop.example\r\n\r\n");
+  await requests.next();
+  socket.resetAndDestroy();
+  const [again] = (await requests.next()).value as [IncomingMessage];
+  expect(again).toMatchObject({ url: "/news", headers: { host: "shop.example", "meridian-sent-method": "PURGE" } });
+});
 
 test("another unknown method is not taken for a purge", async () => {
   expect(await (await open()).send("BREW /pot")).toMatch(/^HTTP\/1.1 400 /);
