@@ -166,11 +166,11 @@ test.each(["news", "São Paulo", "/"])("a revalidation of %j renews its pages an
 
 test("a revalidation leaves pages without its tag in the cache", async () => {
   const { seen } = await travel(ways.browser, through, async (newVisitor) => {
-    const page = await newVisitor();
+    // Not the editor, whose cookie is compared again after a form.
+    const [page, editor] = [await newVisitor(), await newVisitor()];
     // Not the form's own page, which its POST invalidates (RFC 9111 section 4.4).
-    await open(page, "/about");
-    await open(page, "/about");
-    await purging(() => act(page, "Publish", { text: "more", scope: "news" }));
+    for (let visit = 0; visit < 3; visit += 1) await page.request.get("/about");
+    await purging(() => act(editor, "Publish", { text: "more", scope: "news" }));
     return (await page.request.get("/about")).headers()["cache-status"];
   });
   expect(seen).toMatch(/;hit/);
