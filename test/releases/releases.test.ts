@@ -94,7 +94,11 @@ describe.each(SENDERS)(
       for (const sentContext of sent("/request") as RequestContext[]) {
         // With these, the answer would be a segment or a referral instead of the shield's.
         const { segment: _segment, referable: _referable, cacheable: _cacheable, ...context } = sentContext;
-        const shown = { ...context, tier: "shard", vector: {}, budgetMillis: millis(1_000) } as const;
+        // With a digest to compare, the shard would request the segments of the sample's head.
+        const fill = context.fill?.like
+          ? { ...context.fill, like: { ...context.fill.like, digest: undefined } }
+          : context.fill;
+        const shown = { ...context, fill, tier: "shard", vector: {}, budgetMillis: millis(1_000) } as const;
         const answer = world.shard.handle({ method: "GET", fields: new Fields(), context: shown });
         const asked = await world.only();
         for (const facts of sent("/request answer") as ResponseFacts[])

@@ -1,6 +1,7 @@
 // The deployed script with paths that fill what requests cannot fill within seconds: rates of many clients, and the
 // edge's copies with the permits for them.
 
+import { LIMITS } from "../../../config/limits.ts";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 import { bytes, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
@@ -14,6 +15,10 @@ import type { Entry } from "../../../edge/store/entry.ts";
 import edge from "../../../edge/worker.ts";
 
 export { Hub, Meter, Shard } from "../../../edge/worker.ts";
+
+// Thousands of requests at once can keep the isolate from answering its own probes. Those that then fail hold no memory.
+Object.assign(LIMITS, { aliveProbeTimeoutMillis: 600_000 });
+Object.assign(EDGE_LIMITS, { queuedMillis: 600_000 });
 
 const copies = new EntryStore(bytes(EDGE_LIMITS.copiesBytes));
 
