@@ -22,6 +22,7 @@ import { normaliseAnswers } from "../../upstream/origin-answer.ts";
 import { withBudget } from "../request/shard-request.ts";
 import type { Fill, FillPorts } from "./keep.ts";
 import { lessonOfAnswer } from "./learn.ts";
+import { partToAsk } from "./part-wanted.ts";
 import { withoutUnsent } from "./selection.ts";
 
 /** The shared fill and its answer that a scout's cacheable answer stands for; undefined if it stands for none. */
@@ -38,7 +39,9 @@ export async function vouched(
   if (!predictor.mayTryFill(scout, now())) return undefined;
 
   const selecting = learnable(route, vary.names);
-  const fill = { ...withoutUnsent(scout), selecting, own: undefined, part: undefined, confirm: undefined };
+  // An origin that has ignored the scout's range would ignore those for segments too.
+  const part = answer.status === 200 ? partToAsk(scout.request, "key") : undefined;
+  const fill = { ...withoutUnsent(scout), selecting, own: undefined, part, confirm: undefined };
   const request = { ...fill.request, fields: withoutOwnFields(fill.request.fields), keyed: fill, vector, selecting };
   const ask = normaliseAnswers((asked) => followUp.ask(asked, route));
   const patience = millis(SHARD_LIMITS.vouchMillis + (answer.timings.origin ?? 0));
