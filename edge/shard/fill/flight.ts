@@ -78,6 +78,8 @@ export interface Flight {
   readonly abandon: () => void;
   /** Its response has turned out to be an immutable file, so a purge that spares those leaves it open. */
   isImmutable?: true | undefined;
+  /** Its shared response, once the head has arrived. */
+  arriving?: Entry;
   /** Its body, once there is one. */
   spool: Spool | undefined;
 }

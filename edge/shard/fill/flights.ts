@@ -288,7 +288,10 @@ export class Flights {
     void head.then((result) => {
       hasHead = true;
       if (result.kind === "kept") flight.isImmutable = result.entry.target.isImmutable;
-      learn(this.#ports, shardRequest, isWhole || shardRequest.personal ? "own" : "all", result);
+      const other = isWhole ? this.#inFlight.find(arrivingKeyOf(shardRequest, ofKey.names)) : undefined;
+      const audience = isWhole || shardRequest.personal ? "own" : "all";
+      learn(this.#ports, shardRequest, audience, result, other?.arriving);
+      if (result.kind === "kept") flight.arriving = result.entry;
       if (result.kind === "kept") learned(result.vary);
       // Now that its `Vary` is known, requests in other codings may read along, also if it began as a scout.
       if (result.kind === "kept" && shared && this.#inFlight.has(flight))

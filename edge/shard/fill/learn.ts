@@ -39,11 +39,20 @@ export const lessonOfAnswer = (
     ? { kind: "nothing" }
     : lessonOf({ ...answer, bornAt: bornAtOfAnswer(answer), receivedAt: answer.responseAt }, visitor, policy);
 
-/** Records the result of a flight. `audience`: whether it was sent for the request's `own` client, or for `all`. */
-export function learn(ports: LearningPorts, request: ShardRequest, audience: "own" | "all", result: FillResult): void {
+/**
+ * Records the result of a flight. `audience`: whether it was sent for the request's `own` client, or for `all`.
+ * `arriving`: the shared response for the request, if that is not stored yet because its body is slow.
+ */
+export function learn(
+  ports: LearningPorts,
+  request: ShardRequest,
+  audience: "own" | "all",
+  result: FillResult,
+  arriving?: Entry,
+): void {
   if (result.kind === "failed" || request.request.method !== "GET") return;
   if (result.kind === "kept") learnShared(ports, request, audience, result);
-  else if (audience === "own") learnOwn(ports, request, result);
+  else if (audience === "own") learnOwn(ports, request, result, arriving);
   else learnUnshared(ports, request, result);
 }
 
@@ -58,7 +67,7 @@ export function learnReported(ports: LearningPorts, request: ShardRequest, outli
   ports.predictor.noteCacheable(request, sample, entry && outlineOfEntry(entry), present);
 }
 
-function learnOwn(ports: LearningPorts, request: ShardRequest, result: Relayed): void {
+function learnOwn(ports: LearningPorts, request: ShardRequest, result: Relayed, arriving: Entry | undefined): void {
   const { predictor } = ports;
   const { answer } = result;
   const { visitor } = request;
@@ -68,7 +77,7 @@ function learnOwn(ports: LearningPorts, request: ShardRequest, result: Relayed):
   const evidence = evidenceOf(result.seen, answer, present);
   const outline = outlineOf(answer, visitor.parameters);
   predictor.note(request, outline.vary);
-  const entry = freshEntry(ports, request, outline);
+  const entry = freshEntry(ports, request, outline, arriving);
   const shared = entry && outlineOfEntry(entry);
   if (lesson.kind === "shareable") {
     const traits = doubtedTraits(entry?.response ?? answer, visitor).map(triedOf);
@@ -149,11 +158,12 @@ function freshEntry(
   { store, now }: LearningPorts,
   shardRequest: ShardRequest,
   own: ResponseOutline,
+  arriving?: Entry,
 ): Entry | undefined {
   const { key, request } = shardRequest;
   const vary = store.varyOf(key) ?? [];
   if (needsOtherVariant(shardRequest, own.vary, vary)) return undefined;
-  const entry = store.atHand(key, variantKey(vary, request.fields));
+  const entry = arriving ?? store.atHand(key, variantKey(vary, request.fields));
   if (entry?.kind !== "entry" || store.verdictOf(entry) !== "alive") return undefined;
   const { terms } = entry.response;
   return terms.alwaysRevalidate || ttlOf(terms, now()) > 0 ? entry : undefined;

@@ -163,6 +163,20 @@ describe("a cookie that no list knows", () => {
     expect(await textFor(world, "seen=new; h3=member", { edge })).toBe("member");
   });
 
+  test("is compared with a shared response whose body is still arriving", async () => {
+    const world = new ShardWorld();
+    void world.send("/a");
+    (await world.only()).stream(200, PUBLIC);
+    for (const number of numbers(AGREEING_VALUES)) {
+      void world.send("/a", { cookie: `seen=${number}` });
+      (await world.only()).answer(200, PUBLIC);
+    }
+    await world.settle();
+    const answer = world.send("/a", { cookie: "seen=new" });
+    await world.settle();
+    expect([world.asked.length, (await answer).status]).toEqual([0, 200]);
+  });
+
   test("keeps its hits on a page that differs with every request", async () => {
     const world: TwoTiers = new TwoTiers({}, () => ({ fields: PUBLIC, body: `nonce ${world.seen.length}` }));
     for (const number of numbers(2 * AGREEING_VALUES)) await textFor(world, `seen=${number}`);
