@@ -70,10 +70,10 @@ function call(method: string, path: string, user?: string): Promise<unknown> {
   });
 }
 
-test("ten users with tokens cost the API two requests for a product", async () => {
+test("ten users with tokens cost the API a fill and three comparisons for a product", async () => {
   const before = requests;
   for (let user = 0; user < 10; user++) expect(await call("GET", "/products/7", `user-${user}`)).toBe(product);
-  expect(requests - before).toBeLessThanOrEqual(2);
+  expect(requests - before).toBeLessThanOrEqual(4);
 });
 
 test.each(["POST", "PUT", "PATCH", "DELETE"])("other users read the result of a %s at once", async (method) => {
