@@ -17,8 +17,8 @@ import edge from "../../../edge/worker.ts";
 export { Hub, Meter, Shard } from "../../../edge/worker.ts";
 
 // Thousands of requests at once can keep the isolate from answering its own probes. Those that then fail hold no memory.
-Object.assign(LIMITS, { aliveProbeTimeoutMillis: 600_000 });
-Object.assign(EDGE_LIMITS, { queuedMillis: 600_000 });
+Object.assign(LIMITS, { aliveProbeAfterMillis: 600_000, aliveProbeTimeoutMillis: 600_000 });
+Object.assign(EDGE_LIMITS, { queuedMillis: 600_000, suspectPatienceMillis: 600_000 });
 
 const copies = new EntryStore(bytes(EDGE_LIMITS.copiesBytes));
 
