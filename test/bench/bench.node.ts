@@ -5,7 +5,7 @@ import process from "node:process";
 
 const HELP = `Usage: npm run bench -- [part] [options]
 
-  (none)      what hits, misses and encoded pages cost beside a bare Worker (--help tells its options)
+  (none)      what hits, misses and encoded pages cost beside their floors and nginx (--help tells its options)
   start-up    the processor time that a new isolate needs for the deployed script, beside a bare Worker
   hits        what purges do to hits: hundreds a second, thousands of scopes in one
   idle        the first hit and miss after pauses of 12, 50 and 85 s, at emulated distances

@@ -1,8 +1,7 @@
-// The deployed script with additional paths in the same process, so that the benchmark compares like with like. The
-// Worker answers `/bare` with a constant, and `/bare-fields` with the fields of a hit. A Durable Object answers
-// `/bare-object`, and `/bare-object-facts` with the messages of a shard's hit. `/bare-fetch` and `/bare-object-fetch`
-// pass on the origin's response: what the runtime needs for a miss alone. `/shard-alone` repeats the edge's last
-// request to a shard, and `/hub/weur/purges` is a hub's own path. Everything else is the deployed script.
+// The deployed script with additional paths in the same process, so that the benchmark compares like with like. Paths
+// that begin with `/bare` are the floors: what the runtime needs to move the bytes, without any cache logic.
+// `/shard-alone` repeats the edge's last request to a shard, and `/hub/weur/purges` is a hub's own path. Everything
+// else is the deployed script.
 
 import { DurableObject } from "cloudflare:workers";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
@@ -17,8 +16,9 @@ interface BenchEnvironment extends Environment {
 }
 
 const BODY = new TextEncoder().encode("m".repeat(1024));
-const constant = (): Response =>
-  new Response(BODY, { headers: { "content-type": "text/plain", "cache-control": "max-age=600" } });
+
+/** The path and query of a URL. Parsing the URL would add to every floor. */
+const targetOf = (url: string): string => url.slice(url.indexOf("/", "https://".length));
 
 /**
  * What the runtime needs for a hit's fields alone: reads those of the request, and sends as many as an edge hit has.
@@ -69,17 +69,33 @@ function withFacts(request: Request): Response {
   return new Response(BODY, { headers, encodeBody: "manual" });
 }
 
-/** The origin's response, fetched as the shard does it, and passed on without a look at its body. */
-async function fromOrigin(env: BenchEnvironment): Promise<Response> {
-  const init: RequestInit = { headers: { via: "1.1 meridian" }, redirect: "manual", encodeResponseBody: "manual" };
-  const response = await env.ORIGIN_NEAR.fetch("http://origin.test/bare", init);
-  return new Response(response.body, { status: response.status, headers: response.headers, encodeBody: "manual" });
+/** The origin's response, fetched as the shard does it, read whole and passed on. */
+async function fromOrigin(env: BenchEnvironment, path: string): Promise<Response> {
+  const response = await env.ORIGIN_NEAR.fetch(`http://origin.test${path}`);
+  return new Response(await response.arrayBuffer(), response);
 }
 
 export class Constant extends DurableObject<BenchEnvironment> {
+  #page: ArrayBuffer | undefined;
+
   override async fetch(request: Request): Promise<Response> {
-    if (request.url.endsWith("/bare-object-fetch")) return fromOrigin(this.env);
-    return request.url.endsWith("/request") ? withFacts(request) : constant();
+    switch (targetOf(request.url)) {
+      case "/bare-object":
+        return new Response(BODY);
+      case "/bare-object-page":
+        this.#page ??= await (await fromOrigin(this.env, "/page")).arrayBuffer();
+        return new Response(this.#page);
+      case "/bare-object-fetch":
+        return fromOrigin(this.env, "/bare");
+      case "/bare-object-fetch-page":
+        return fromOrigin(this.env, "/page");
+      case "/bare-object-relay": {
+        const response = await this.env.CONSTANT.getByName("far").fetch("https://node/bare-object-fetch");
+        return new Response(await response.arrayBuffer(), response);
+      }
+      default:
+        return withFacts(request);
+    }
   }
 }
 
@@ -104,19 +120,18 @@ const watched = (env: BenchEnvironment): BenchEnvironment => ({
 
 export default {
   async fetch(request, env, ctx) {
-    const { pathname } = new URL(request.url);
-    if (pathname === "/bare") return constant();
-    if (pathname === "/bare-fields") return withFields(request);
-    if (pathname === "/hub/weur/purges") return env.HUB.getByName("hub:weur").fetch("https://node/purges", request);
-    if (pathname === "/bare-fetch") return fromOrigin(env);
-    if (pathname === "/bare-object" || pathname === "/bare-object-fetch")
-      return env.CONSTANT.getByName("bare").fetch(request.url);
-    if (pathname === "/shard-alone" || pathname === "/bare-object-facts") {
+    const target = targetOf(request.url);
+    if (target === "/bare") return new Response(BODY);
+    if (target === "/bare-fields") return withFields(request);
+    if (target === "/hub/weur/purges") return env.HUB.getByName("hub:weur").fetch("https://node/purges", request);
+    if (target === "/bare-fetch") return fromOrigin(env, "/bare");
+    if (target === "/shard-alone" || target === "/bare-object-facts") {
       if (asked === undefined) return new Response("nothing was asked of a shard yet", { status: 500 });
-      const object = pathname === "/shard-alone" ? env.SHARD.getByName(asked.object) : env.CONSTANT.getByName("bare");
+      const object = target === "/shard-alone" ? env.SHARD.getByName(asked.object) : env.CONSTANT.getByName("bare");
       const { headers, body, status } = await object.fetch(asked.url, asked.init);
       return new Response(body, { status, headers, encodeBody: "manual" });
     }
-    return edge.fetch(request, pathname === "/watched" ? watched(env) : env, ctx);
+    if (target.startsWith("/bare-object")) return env.CONSTANT.getByName("bare").fetch(request);
+    return edge.fetch(request, target === "/watched" ? watched(env) : env, ctx);
   },
 } satisfies ExportedHandler<BenchEnvironment>;

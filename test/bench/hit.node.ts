@@ -1,7 +1,8 @@
-// `npm run bench`: the cost of a hit, a shard's hit, a miss and an encoded page, in relation to a constant response of
-// a bare Worker and of a bare Durable Object, over real sockets, and beside nginx if it is installed. Blocks of each kind alternate, so that other work on
-// the machine affects all of them. Results are medians over blocks with the middle half, and ratios are calculated
-// within a round. It reports and never fails because of a time. Compare different machines and days only by the ratios.
+// `npm run bench`: the cost of a hit, a shard's hit, a miss and an encoded page, each in relation to its floor: the
+// least Worker and Durable Objects that move the same bytes the same way, without any cache logic. nginx stands beside
+// them if it is installed. Requests use real sockets. Blocks of each kind alternate, so that other work on the machine
+// affects all of them. Results are medians over blocks with the middle half, and ratios are calculated within a round.
+// It reports and never fails because of a time. Compare different machines and days only by the ratios.
 
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
@@ -16,7 +17,7 @@ const HELP = `Usage: npm run bench -- [options]
   --rounds N        how often each kind has its turn (default 10)
   --millis N        how long a turn lasts (default 400)
   --connections N   connections at once (default 16)
-  --only TEXT       only the kinds with this text in their names, and the bare ones
+  --only PATTERN    only the kinds whose names match, such as '^miss$', and their floors
   --json            print the numbers as JSON
   --help            show this`;
 
@@ -30,38 +31,71 @@ interface Kind {
   /** The Accept-Encoding of the client; a browser's if undefined. */
   readonly accepts?: string;
   readonly answer?: RegExp;
+  /** The bare kind that moves the same bytes the same way. A bare kind has none. */
+  readonly floor?: Kind;
   /** By default, workerd answers. */
   readonly by?: "nginx";
 }
 
+const bare = (name: string, path: string): Kind => ({ name: `bare ${name}`, path: () => path });
+
+const WORKER = bare("Worker", "/bare");
+const OBJECT = bare("Durable Object", "/bare-object");
+const FETCH = bare("Worker that fetches", "/bare-fetch");
+const OBJECT_FETCH = bare("Durable Object that fetches", "/bare-object-fetch");
+const TWO_OBJECTS_FETCH = bare("Durable Object that asks one that fetches", "/bare-object-relay");
+const OBJECT_PAGE = bare("Durable Object with a page", "/bare-object-page");
+const OBJECT_FETCH_PAGE = bare("Durable Object that fetches a page", "/bare-object-fetch-page");
+
+const HIT = /meridian-shard; ?hit/;
 const MISS = /meridian-shard; ?fwd=(?:uri-)?miss/;
 
+const pageHit = (name: string, path: string, accepts: string): Kind => ({
+  name: `page hit, ${name}`,
+  path: () => path,
+  accepts,
+  answer: HIT,
+  floor: OBJECT_PAGE,
+});
+
+const pageMiss = (name: string, path: string, accepts: string): Kind => ({
+  name: `page miss, ${name}`,
+  path: (count) => `${path}?${count}`,
+  accepts,
+  answer: MISS,
+  floor: OBJECT_FETCH_PAGE,
+});
+
+/** In the order of a round. A floor runs right before the kinds that it is compared with. */
 const ALL_KINDS: readonly Kind[] = [
-  { name: "bare Worker", path: () => "/bare" },
-  { name: "bare Worker with a hit's fields", path: () => "/bare-fields" },
-  { name: "bare Durable Object", path: () => "/bare-object" },
-  { name: "bare Durable Object with a hit's messages", path: () => "/bare-object-facts" },
-  { name: "bare Worker that fetches", path: () => "/bare-fetch" },
-  { name: "bare Durable Object that fetches", path: () => "/bare-object-fetch" },
-  { name: "nginx hit", path: () => "/hit", answer: /nginx; HIT/, by: "nginx" },
-  { name: "edge hit", path: () => "/edge/hit", answer: /meridian-edge; ?hit/ },
-  { name: "shard hit", path: () => "/shard-alone", answer: /meridian-shard; ?hit/ },
-  { name: "hit", path: () => "/hit", answer: /meridian-shard; ?hit/ },
-  { name: "miss", path: (count) => `/miss?${count}`, answer: /meridian-shard; ?fwd=(?:uri-)?miss/ },
+  { name: "nginx hit", path: () => "/hit", answer: /nginx; HIT/, by: "nginx", floor: WORKER },
+  bare("Worker with a hit's fields", "/bare-fields"),
+  WORKER,
+  { name: "edge hit", path: () => "/edge/hit", answer: /meridian-edge; ?hit/, floor: WORKER },
+  bare("Durable Object with a hit's messages", "/bare-object-facts"),
+  OBJECT,
+  { name: "hit", path: () => "/hit", answer: HIT, floor: OBJECT },
+  { name: "shard hit", path: () => "/shard-alone", answer: HIT, floor: OBJECT },
+  FETCH,
+  { name: "nginx miss", path: (count) => `/miss?${count}`, answer: /nginx; MISS/, by: "nginx", floor: FETCH },
+  OBJECT_FETCH,
+  { name: "miss", path: (count) => `/miss?${count}`, answer: MISS, floor: OBJECT_FETCH },
+  TWO_OBJECTS_FETCH,
   {
     name: "miss, shield elsewhere",
     path: (count) => `/far/miss?${count}`,
     answer: /meridian-shield; ?fwd=(?:uri-)?miss/,
+    floor: TWO_OBJECTS_FETCH,
   },
   // A page of text, on a route that does not compress and on one that does.
-  { name: "page hit, left alone", path: () => "/raw/page", accepts: "br", answer: /meridian-shard; ?hit/ },
-  { name: "page hit, plain", path: () => "/page", accepts: "identity", answer: /meridian-shard; ?hit/ },
-  { name: "page hit, br", path: () => "/page", accepts: "br", answer: /meridian-shard; ?hit/ },
-  { name: "page miss, left alone", path: (count) => `/raw/page?${count}`, accepts: "br", answer: MISS },
-  { name: "page miss, plain", path: (count) => `/page?${count}`, accepts: "identity", answer: MISS },
-  { name: "page miss, br", path: (count) => `/page?${count}`, accepts: "br", answer: MISS },
-  { name: "page miss, zstd", path: (count) => `/page?${count}`, accepts: "zstd", answer: MISS },
-  { name: "page miss, gzip", path: (count) => `/page?${count}`, accepts: "gzip", answer: MISS },
+  OBJECT_PAGE,
+  pageHit("left alone", "/raw/page", "br"),
+  pageHit("plain", "/page", "identity"),
+  pageHit("br", "/page", "br"),
+  OBJECT_FETCH_PAGE,
+  pageMiss("left alone", "/raw/page", "br"),
+  pageMiss("plain", "/page", "identity"),
+  ...["br", "zstd", "gzip"].map((coding) => pageMiss(coding, "/page", coding)),
 ];
 
 const { values } = parseArgs({
@@ -74,9 +108,10 @@ const { values } = parseArgs({
     help: { type: "boolean", short: "h", default: false },
   },
 });
-const KINDS = ALL_KINDS.filter(({ name }) => name.startsWith("bare") || name.includes(values.only)).filter(
-  ({ by }) => by === undefined || NGINX !== undefined,
+const wanted = ALL_KINDS.filter(
+  ({ name, by }) => new RegExp(values.only).test(name) && (by === undefined || NGINX !== undefined),
 );
+const KINDS = ALL_KINDS.filter((kind) => kind === WORKER || wanted.some((one) => one === kind || one.floor === kind));
 const bounded = (text: string, most: number): number => Math.min(most, Math.max(1, Math.trunc(Number(text)) || 1));
 const settings = {
   rounds: bounded(values.rounds, 100),
@@ -156,7 +191,8 @@ interface Row {
   readonly requestsPerSecond: Spread;
   readonly cpuMicros: Spread | undefined;
   readonly toWorker: Spread;
-  readonly toObject: Spread;
+  readonly floor: string | undefined;
+  readonly toFloor: Spread | undefined;
 }
 
 async function measure(): Promise<Row[]> {
@@ -189,11 +225,11 @@ async function measure(): Promise<Row[]> {
       await target?.server.stop();
     }
   }
-  return KINDS.map(({ name }) => rowOf(name, blocks));
+  return KINDS.map((kind) => rowOf(kind, blocks));
 }
 
 /** The cost is the server's processor time if it is known. Unlike wall-clock time, that excludes the client. */
-function rowOf(name: string, blocks: ReadonlyMap<string, readonly Block[]>): Row {
+function rowOf({ name, floor }: Kind, blocks: ReadonlyMap<string, readonly Block[]>): Row {
   const of = (kind: string): readonly Block[] => blocks.get(kind) ?? [];
   const costs = (kind: string) => of(kind).map((one) => one.cpuMicrosPerRequest ?? one.microsPerRequest);
   const cpu = of(name).flatMap(({ cpuMicrosPerRequest }) => cpuMicrosPerRequest ?? []);
@@ -203,8 +239,9 @@ function rowOf(name: string, blocks: ReadonlyMap<string, readonly Block[]>): Row
     bytes: bytesOf.get(name) ?? 0,
     requestsPerSecond: spreadOf(of(name).map(({ microsPerRequest }) => 1e6 / microsPerRequest)),
     cpuMicros: cpu.length === 0 ? undefined : spreadOf(cpu),
-    toWorker: ratiosTo(costs("bare Worker"), costs(name)),
-    toObject: ratiosTo(costs("bare Durable Object"), costs(name)),
+    toWorker: ratiosTo(costs(WORKER.name), costs(name)),
+    floor: floor?.name,
+    toFloor: floor && ratiosTo(costs(floor.name), costs(name)),
   };
 }
 
@@ -213,9 +250,9 @@ const range = ({ median, low, high }: Spread, digits: number): string =>
 
 function print(rows: readonly Row[]): void {
   const table = new Table({
-    head: ["", "requests", "bytes", "requests/s", "CPU µs/request", "to bare Worker", "to bare object"],
+    head: ["", "requests", "bytes", "requests/s", "CPU µs/request", "to bare Worker", "to its floor", "floor"],
     style: { head: [], border: [] },
-    colAligns: ["left", "right", "right", "right", "right", "right", "right"],
+    colAligns: ["left", "right", "right", "right", "right", "right", "right", "left"],
   });
   for (const row of rows) {
     table.push([
@@ -225,7 +262,8 @@ function print(rows: readonly Row[]): void {
       range(row.requestsPerSecond, 0),
       row.cpuMicros === undefined ? "unknown" : range(row.cpuMicros, 0),
       range(row.toWorker, 2),
-      range(row.toObject, 2),
+      row.toFloor === undefined ? "" : range(row.toFloor, 2),
+      row.floor ?? "",
     ]);
   }
   const { rounds, millis, connections } = settings;

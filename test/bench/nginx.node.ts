@@ -1,5 +1,5 @@
-// nginx as a cache in front of the benchmark's origin, for scale: what a hit costs without a JavaScript runtime. It is
-// one process on 127.0.0.1, with its files in a temporary folder.
+// nginx as a cache in front of the benchmark's origin, for scale: what a hit and a miss cost without a JavaScript
+// runtime. It is one process on 127.0.0.1, with its files in a temporary folder.
 
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -23,11 +23,14 @@ const configuration = (port: number, originUrl: string): string => `
     access_log off;
     keepalive_requests 1000000;
     ${["client_body", "proxy", "fastcgi", "scgi", "uwsgi"].map((kind) => `${kind}_temp_path ${kind};`).join(" ")}
-    proxy_cache_path cache keys_zone=bench:1m;
+    proxy_cache_path cache keys_zone=bench:16m max_size=256m;
+    upstream origin { server ${new URL(originUrl).host}; keepalive 64; }
     server {
       listen 127.0.0.1:${port};
       location / {
-        proxy_pass ${originUrl};
+        proxy_pass http://origin;
+        proxy_http_version 1.1;
+        proxy_set_header Connection "";
         proxy_cache bench;
         add_header Cache-Status "nginx; $upstream_cache_status";
       }

@@ -57,9 +57,10 @@ export async function startSubject(recording: Recording = "usual"): Promise<Subj
       return;
     }
     originRequests += 1;
-    const body = /^\/(?:raw\/)?page/.test(request.url ?? "") ? PAGE : BODY;
+    // The constant has a type that is not compressed, so that Meridian moves the same bytes as its floor.
+    const [type, body] = /^\/(?:raw\/)?page/.test(request.url ?? "") ? ["text/plain", PAGE] : ["image/png", BODY];
     response.writeHead(200, {
-      "content-type": "text/plain",
+      "content-type": type,
       "cache-control": "max-age=600",
       "content-length": Buffer.byteLength(body),
     });
