@@ -76,6 +76,8 @@ export const LIMITS = {
    * receipts wait anyway if a region is lost: so no purge takes longer than it can without this setting.
    */
   edgeLeaseSeconds: { least: 1, most: 60 },
+  /** The most that the clocks of a data centre's machines are assumed to differ. Their isolates share long leases. */
+  dataCentreSkewMillis: 5_000,
 
   // --- an origin
   /** Backups of an origin: each may cost a request its whole header timeout. */

@@ -15,6 +15,12 @@ export function longLeaseOf({ edgeLeaseSeconds = 0 }: Leasing): Millis | undefin
   return edgeLeaseSeconds > least ? millis(Math.min(edgeLeaseSeconds, most) * 1_000) : undefined;
 }
 
-/** The longest lease of these routes; undefined if none has a long one. */
-export const longestLeaseOf = (routes: readonly Leasing[]): Millis | undefined =>
-  longLeaseOf({ edgeLeaseSeconds: Math.max(0, ...routes.map(({ edgeLeaseSeconds = 0 }) => edgeLeaseSeconds)) });
+/**
+ * The length that hubs permit, and so wait for; undefined if no route has a long lease. It is the longest lease and
+ * the difference of clocks, which an isolate deducts from another one's lease. The limit for a lease covers both.
+ */
+export function permittedLeaseOf(routes: readonly Leasing[]): Millis | undefined {
+  const longest = Math.max(0, ...routes.map((route) => longLeaseOf(route) ?? 0));
+  if (longest === 0) return undefined;
+  return millis(Math.min(longest + LIMITS.dataCentreSkewMillis, LIMITS.edgeLeaseSeconds.most * 1_000));
+}

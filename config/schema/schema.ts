@@ -192,10 +192,10 @@ export const routeSchema = z.strictObject({
    */
   edgeCache: z.enum(["auto", "never"]).default("auto"),
   /**
-   * How long an edge answers from its copies without asking a shard. With more than 1, a visitor's next page can come
-   * from the own data centre, too. The price: every purge, of any route, takes that much longer to be `applied` and
-   * `complete`, and so does a new version of the configuration. After an unsafe request, other isolates than the one
-   * that handled it may serve the old response for so long.
+   * How long a data centre answers from its copies without asking the region. With more than 1, a visit's first page
+   * can come from the visitor's own data centre, too. The price: every purge, of any route, takes that much and about
+   * 10 seconds longer to be `applied` and `complete`, and so does a new version of the configuration. After a POST,
+   * other visitors may get the old page for so long.
    */
   edgeLeaseSeconds: z.int().min(LIMITS.edgeLeaseSeconds.least).max(LIMITS.edgeLeaseSeconds.most).default(1),
   /** @deprecated Write `edgeCache`: `true` is read as `auto`, and `false` as `never`. */

@@ -18,7 +18,7 @@ import { STORAGE_FAILED_STATUS } from "../../config/runtime/storage-fault.ts";
 import type { After } from "../../config/runtime/timers.ts";
 import { epochMillis, type Millis } from "../../config/runtime/units.ts";
 import { regionsOf } from "../../config/runtime/world/places.ts";
-import { longestLeaseOf } from "../../config/schema/edge-lease.ts";
+import { permittedLeaseOf } from "../../config/schema/edge-lease.ts";
 import { parseDot } from "../purge/vector.ts";
 import { type RefusedCommand, refused } from "./acceptance.ts";
 import type { Refusal } from "./commands.ts";
@@ -110,7 +110,7 @@ export class Hub extends NodeObject {
       get servesWhenCutOff() {
         return serves || core()?.rollout.hasVersions !== false;
       },
-      longLease: longestLeaseOf(routes),
+      longLease: permittedLeaseOf(routes),
       usable: usableBy(env),
     };
     this.#core = new HubCore(place, ports);

@@ -126,7 +126,7 @@ export interface HubPlace {
    * That takes a route of the compiled configuration, since another hub may lack a version.
    */
   readonly allWaitForServing?: boolean;
-  /** The longest lease of the compiled routes; absent if none has a long one. */
+  /** The lease that the compiled routes need (`permittedLeaseOf`); absent if none has a long one. */
   readonly longLease?: Millis | undefined;
   /** Which versions of the configuration its release can use; absent where there are none. */
   readonly usable?: Usable;

@@ -1,11 +1,10 @@
 // What an edge does about a change by an unsafe request: it reports the change to the regions (report-change.ts), and
-// then forgets its own copies. In the other order, it could copy the old response again in between.
+// then forgets its own copies and its data centre's lease. In the other order, it could copy the old response again in between.
 
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
-import type { Config } from "../../config/schema/schema.ts";
 import { cacheStatusMember } from "../http/cache-status.ts";
 import type { KnownRegions } from "../regions/known-regions.ts";
-import type { AdmittedRequest } from "../request/admit.ts";
+import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import type { ShardPlace } from "../ring/known-rings.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
@@ -21,18 +20,19 @@ export interface ReportPorts {
 }
 
 /** The edge that has handled it. */
-export interface ChangingEdge {
+export interface ChangingEdge<Ports> {
   readonly now: () => EpochMillis;
   readonly regions: KnownRegions;
-  forgetCopies(config: Config, change: Change): void;
+  /** Never rejects. */
+  forgetCopies(admitted: Admitted, change: Change, ports: Ports): Promise<void>;
 }
 
 /** Invalidates what a request has changed. Returns why its client may not read the change yet, if so. Never rejects. */
-export async function invalidate(
+export async function invalidate<Ports extends ReportPorts>(
   { admitted, fields }: Pick<AdmittedRequest, "admitted" | "fields">,
   made: Omit<MadeChange, "config" | "route">,
-  edge: ChangingEdge,
-  ports: ReportPorts,
+  edge: ChangingEdge<Ports>,
+  ports: Ports,
 ): Promise<ChangeFailure | undefined> {
   const { config, place } = admitted;
   const { regions, now } = edge;
@@ -51,8 +51,8 @@ export async function invalidate(
       },
     },
   );
-  edge.forgetCopies(config, made.change);
   ports.waitUntil(rest);
+  await edge.forgetCopies(admitted, made.change, ports);
   return failure;
 }
 
@@ -60,11 +60,11 @@ export async function invalidate(
  * The same for a request that has passed a shard, which has notified only its region and one shield. Returns the
  * response, whose `Cache-Status` names a delay.
  */
-export async function afterInvalidation(
+export async function afterInvalidation<Ports extends ReportPorts>(
   serving: AdmittedRequest,
   answer: UpstreamAnswer,
-  edge: ChangingEdge,
-  ports: ReportPorts,
+  edge: ChangingEdge<Ports>,
+  ports: Ports,
 ): Promise<UpstreamAnswer> {
   const { admitted, method, fields } = serving;
   const { facts, status } = answer;

@@ -1,14 +1,15 @@
-// One request's use of copies. It looks into memory, then into the data centre's store. A copy that may not answer by
-// itself is held, so that its shard can confirm it.
+// One request's use of copies. It looks into memory, then into the data centre's store, which may also have a lease for
+// the copy. A copy that may not answer by itself is held, so that its shard can confirm it.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Loan } from "../body/body-loans.ts";
+import type { DataCentreStore } from "../store/data-centre-store.ts";
 import { type Content, contentOf, type Referral, type Reply } from "../tier/reply.ts";
 import type { RequestContext } from "../tier/wire.ts";
 import { hasRoomFor, whileConfirming } from "./copied-body.ts";
-import type { Copy, CopyRequest } from "./copy.ts";
-import type { CopyPorts, EdgeCache, FoundCopy } from "./edge-cache.ts";
+import type { Copy, CopyPorts, CopyRequest } from "./copy.ts";
+import type { EdgeCache, FoundCopy } from "./edge-cache.ts";
 
 export interface LookupPorts extends CopyPorts {
   /** A copy must not answer unless its shard confirms it. */
@@ -36,15 +37,22 @@ export class CopyLookup {
     this.#now = now;
   }
 
-  /** The response from a copy in memory. */
+  /** The response from a copy in memory, unless the store should first be asked for a lease. */
   inMemory(): Content | undefined {
-    return this.#answerFrom(this.#cache.inMemory(this.#request, this.#ports));
+    const found = this.#keep(this.#cache.inMemory(this.#request, this.#ports));
+    return found && this.#leaseStore() === undefined ? this.#answerFrom(found) : undefined;
   }
 
-  /** The response from a copy in the store, which is not asked if memory had one. */
+  /** The response with the help of the store, which has copies that memory lacks, and long leases. */
   async inStore(): Promise<Content | undefined> {
-    if (this.#held !== undefined) return undefined;
-    return this.#answerFrom(await this.#cache.inStore(this.#request, this.#ports));
+    const [cache, request] = [this.#cache, this.#request];
+    const stored = this.#held === undefined ? this.#keep(await cache.inStore(request, this.#ports)) : undefined;
+    const store = this.#held && this.#leaseStore();
+    if (store === undefined) return stored && this.#answerFrom(stored);
+    await cache.leases.read({ admitted: request.serving.admitted, region: request.region }, store);
+    // The copy may have expired or been dropped meanwhile.
+    const found = this.#keep(cache.inMemory(request, this.#ports));
+    return found && this.#answerFrom({ ...found, from: stored?.from ?? found.from });
   }
 
   /** Counts the held copy's memory while shards are asked, until the loan is ended. */
@@ -61,15 +69,27 @@ export class CopyLookup {
     const own = region === this.#request.region ? this.#held : undefined;
     const held = (isRepeated ? this.#cache.inMemory(request, this.#ports)?.copy : undefined) ?? own;
     return {
-      context: { lease: this.#cache.leaseOf(region).request(), has: held?.id },
+      context: { lease: this.#cache.leases.of(region).request(), has: held?.id },
       take: (reply) => this.#cache.take(reply, request, held, this.#ports),
     };
   }
 
-  #answerFrom(found: FoundCopy | undefined): Content | undefined {
+  /** Holds a copy, if there is room for its body. */
+  #keep(found: FoundCopy | undefined): FoundCopy | undefined {
     const usable = found && hasRoomFor(found.copy.body, this.#now) ? found : undefined;
     this.#held = usable?.copy;
-    const answer = usable && !this.#ports.mustConfirm && this.#cache.answer(usable, this.#request, this.#ports);
+    return usable;
+  }
+
+  /** The store, if it may have a better lease than this isolate. */
+  #leaseStore(): DataCentreStore | undefined {
+    const { serving, region } = this.#request;
+    const isWanted = !this.#ports.mustConfirm && this.#cache.leases.of(region).wantsShared(serving.admitted.route);
+    return isWanted ? this.#ports.store : undefined;
+  }
+
+  #answerFrom(found: FoundCopy): Content | undefined {
+    const answer = !this.#ports.mustConfirm && this.#cache.answer(found, this.#request, this.#ports);
     return answer ? contentOf(answer) : undefined;
   }
 }

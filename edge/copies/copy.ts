@@ -12,6 +12,7 @@ import { variantKey } from "../http/vary.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { withoutCredentials } from "../request/keyed-fields.ts";
 import type { VisitorFacts } from "../sharing/visitor.ts";
+import type { DataCentreStore } from "../store/data-centre-store.ts";
 import type { Entry } from "../store/entry.ts";
 import type { CacheKey } from "../tier/tier.ts";
 import type { CopyGrant } from "../tier/wire.ts";
@@ -29,6 +30,14 @@ export interface CopyRequest extends CacheKey {
   readonly serving: AdmittedRequest;
   readonly region: RegionId;
   readonly visitor: VisitorFacts;
+}
+
+/** What one request may use besides the isolate's memory. */
+export interface CopyPorts {
+  /** Absent where there is none. */
+  readonly store?: DataCentreStore | undefined;
+  /** Keeps the isolate running until this is done, although the client's request may end before. */
+  readonly waitUntil: (work: Promise<unknown>) => void;
 }
 
 /** Whether a copy could answer a request. An edge may be anywhere, so nothing under `residency` is copied. */

@@ -17,15 +17,14 @@ import { EDGE_LIMITS } from "../limits.ts";
 import { isOwnPage, suits, unclearedTraits } from "../sharing/decision.ts";
 import { isUnvetted } from "../sharing/recipient.ts";
 import { isAsCleared } from "../sharing/traits.ts";
-import type { DataCentreStore } from "../store/data-centre-store.ts";
 import { EntryStore } from "../store/entries.ts";
 import { answerFrom } from "../store/release.ts";
 import { type Content, contentOf, type Referral, type Reply } from "../tier/reply.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import type { CopyGrant, ResponseFacts, SegmentSet } from "../tier/wire.ts";
 import { copiedBody, sentBody } from "./copied-body.ts";
-import { type Copy, type CopyRequest, copyOf, variantOf } from "./copy.ts";
-import { EdgeLease } from "./edge-lease.ts";
+import { type Copy, type CopyPorts, type CopyRequest, copyOf, variantOf } from "./copy.ts";
+import { Leases } from "./leases.ts";
 import { deleteStoredCopy, readStoredCopy, segmentsName, writeStoredCopy } from "./stored-copies.ts";
 
 /** After a response that could not be copied, requests for its URL do not wait for the store for this time. */
@@ -34,14 +33,6 @@ const UNSTORED_MILLIS = 10_000;
 export const CHANGED_UNSTORED_MILLIS = 300_000;
 /** URLs that are remembered for either. */
 const UNSTORED_URLS = 4_096;
-
-/** What one request may use besides the isolate's memory. */
-export interface CopyPorts {
-  /** Absent where there is none. */
-  readonly store?: DataCentreStore | undefined;
-  /** Keeps the isolate running until this is done, although the client's request may end before. */
-  readonly waitUntil: (work: Promise<unknown>) => void;
-}
 
 /** A fresh copy that suits a request. It may have been invalidated. */
 export interface FoundCopy {
@@ -52,27 +43,22 @@ export interface FoundCopy {
 type CopyContent = Pick<UpstreamAnswer, "status" | "fields" | "body" | "segmentsName">;
 
 export class EdgeCache {
+  readonly leases: Leases;
   readonly #now: () => EpochMillis;
   readonly #copies = new EntryStore<Copy>(bytes(EDGE_LIMITS.copiesBytes));
-  readonly #leases = new Map<RegionId, EdgeLease>();
   /** By the hash of a URL, until when the store is not asked for it: it probably has nothing, or something outdated. */
   readonly #unstored = new Map<number, number>();
   /** By the same hash, when a request through this isolate has last changed it. */
   readonly #changedAt = new Map<number, EpochMillis>();
 
   constructor(now: () => EpochMillis) {
+    this.leases = new Leases(now);
     this.#now = now;
   }
 
   /** The memory of its copies, and about that of the URLs which it remembers. */
   get bytes(): number {
     return this.#copies.held.bytes + 64 * (this.#unstored.size + this.#changedAt.size);
-  }
-
-  leaseOf(region: RegionId): EdgeLease {
-    const lease = this.#leases.get(region) ?? new EdgeLease(this.#now);
-    this.#leases.set(region, lease);
-    return lease;
   }
 
   /** The copy for a request in memory. */
@@ -97,7 +83,7 @@ export class EdgeCache {
   answer({ copy, from }: FoundCopy, request: CopyRequest, ports: CopyPorts): UpstreamAnswer | undefined {
     const { serving, region, key } = request;
     const { demanded, route } = serving.admitted;
-    const lease = this.leaseOf(region);
+    const lease = this.leases.of(region);
     const vector = lease.newsFor(route)?.purges.vector;
     // mutant: edges-ignore-demands
     if (vector === undefined || !coversAll(vector, demanded) || !lease.isAlive(copy)) return undefined;
@@ -137,8 +123,10 @@ export class EdgeCache {
     const { facts, requestAt, status, fields } = answer;
     // Leases and copies under a version that this edge should no longer use are void.
     const isValid = facts !== undefined && facts.version === undefined;
-    if (isValid && facts.lease !== undefined) this.leaseOf(request.region).take(facts.lease, requestAt);
-    const grant = isValid && !isUnvetted(request.serving.admitted.route, facts) ? reply.copy : undefined;
+    const { admitted } = request.serving;
+    if (isValid && facts.lease !== undefined)
+      this.leases.take({ admitted, region: request.region }, facts.lease, requestAt, ports);
+    const grant = isValid && !isUnvetted(admitted.route, facts) ? reply.copy : undefined;
     if (reply.kind === "confirmation") {
       if (held !== undefined && grant !== undefined) this.#confirm(held, grant, request, requestAt, ports);
       return held && contentOf({ ...answer, ...this.#contentOf(held, request, ports) });
@@ -209,7 +197,7 @@ export class EdgeCache {
   }
 
   #confirm(held: Copy, grant: CopyGrant, request: CopyRequest, askedAt: EpochMillis, ports: CopyPorts): void {
-    const wasAlive = this.leaseOf(request.region).isAlive(held);
+    const wasAlive = this.leases.of(request.region).isAlive(held);
     const { stamp, cleared } = grant;
     const copy = { ...held, seen: stamp.vector, changes: stamp.changes, cleared, checkedVersion: -1 };
     // Other isolates need the new record only if the old one is of no use.

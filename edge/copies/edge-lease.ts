@@ -1,9 +1,11 @@
 // This isolate's permission to answer from copies of a region's responses. Every response of a shard brings a lease,
 // which counts from before the request, with the latest purges and changes. A copy is judged by these at every use,
 // whoever made it and however long ago. While copies answer all requests, the lease is renewed in the background.
-// A grant may include a long lease, which only routes with `edgeLeaseSeconds` use.
+// A grant may include a long lease, which only routes with `edgeLeaseSeconds` use. That one may also be another
+// isolate's (leases.ts). It then counts by another machine's clock, so it is shorter by the most that they may differ.
 
-import { addMillis, type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import { LIMITS } from "../../config/limits.ts";
+import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { longLeaseOf } from "../../config/schema/edge-lease.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { includesChanges, mayHaveChanged, type RegionChanges } from "../../control-plane/purge/changes.ts";
@@ -14,12 +16,26 @@ import { type Lease, timeLeft } from "../tier/lease.ts";
 import type { CopyStamp, LeaseAsked, LeaseGrant } from "../tier/wire.ts";
 import type { Copy } from "./copy.ts";
 
+/** A long lease that is older than the usual one lasts is replaced at the next hit. */
+export const RECENT_LEASE_MILLIS = SHARD_LIMITS.sentValidMillis;
+
 /** What leases have brought. */
 export interface LeaseNews {
   readonly purges: PurgeDigest;
   readonly changes: RegionChanges;
   /** Another one for each other state of the two. */
   readonly version: number;
+}
+
+/** A long lease as the isolate that has requested it passes it on. `requestedAt` is by that isolate's clock. */
+export interface SharedLease extends Pick<LeaseNews, "purges" | "changes"> {
+  readonly requestedAt: EpochMillis;
+  readonly length: Millis;
+}
+
+/** `requestedAt` is later than `from` if the clock of the isolate that has requested it may be ahead. */
+interface LongLease extends Lease {
+  readonly requestedAt: EpochMillis;
 }
 
 type Leasing = Pick<Route, "edgeLeaseSeconds" | "whenCutOff">;
@@ -31,8 +47,10 @@ export class EdgeLease {
   #short: { full?: Lease; provisional?: Lease } = {};
   /** When the latest request was sent that may bring a lease soon. */
   #requestedAt = epochMillis(0);
+  /** When the data centre's lease was last read. */
+  #readAt = epochMillis(0);
   /** The latest long lease. */
-  #long: Lease | undefined;
+  #long: LongLease | undefined;
   /** Long leases that were requested until then are void. */
   #endedAt = epochMillis(0);
 
@@ -50,11 +68,22 @@ export class EdgeLease {
     return this.#isValid(full) || (whenCutOff === "serve" && this.#isValid(provisional)) ? this.#news : undefined;
   }
 
-  /** Whether half of the lease that a route uses has passed, and none was requested in the last half of a short one. */
+  /** Whether a hit should renew the lease: no recent long one is left, and none was requested in half of a short one. */
   isDue(route: Leasing): boolean {
-    const [long, now] = [this.#longFor(route), this.#now()];
-    const isHalfUsed = long === undefined || timeLeft(long, now) <= (long.until - long.from) / 2;
-    return isHalfUsed && Math.abs(now - this.#requestedAt) >= SHARD_LIMITS.sentValidMillis / 2;
+    const isRecent = this.#isValid(this.#longFor(route)) && !this.#isOld;
+    return !isRecent && Math.abs(this.#now() - this.#requestedAt) >= SHARD_LIMITS.sentValidMillis / 2;
+  }
+
+  /** Whether the data centre may have a better lease for a route. If this one is only old, that is asked once a second. */
+  wantsShared(route: Leasing): boolean {
+    if (longLeaseOf(route) === undefined) return false;
+    if (this.newsFor(route) === undefined) return true;
+    return this.#isOld && Math.abs(this.#now() - this.#readAt) >= RECENT_LEASE_MILLIS;
+  }
+
+  /** The data centre's lease is being read. */
+  reading(): void {
+    this.#readAt = this.#now();
   }
 
   /** What a request that is sent now says about this edge. */
@@ -63,27 +92,33 @@ export class EdgeLease {
     return { known: this.#news && stampOf(this.#news) };
   }
 
-  /** Takes over the lease in the answer to a request that was sent at `requestedAt`. */
-  take(grant: LeaseGrant, requestedAt: EpochMillis): void {
-    const before = this.#news;
-    const { vector, changes: count } = grant.requires;
-    const purges = before && coversAll(before.purges.vector, vector) ? before.purges : grant.purges;
-    const changes = before && includesChanges(before.changes, count) ? before.changes : grant.changes;
-    // What this edge knew when it asked has been replaced since.
-    if (purges === undefined || changes === undefined) return;
+  /** Takes over the lease in the answer to a request that was sent at `requestedAt`, unless it is of no use. */
+  take(grant: LeaseGrant, requestedAt: EpochMillis): LeaseNews | undefined {
+    // What this edge knew when it asked may have been replaced since.
+    if (!this.#learn(grant)) return undefined;
     // mutant: edge-lease-from-the-answer, with addMillis(this.#now(), grant.validFor)
     const until = addMillis(requestedAt, grant.validFor);
-    // The earlier lease holds only with all that it brought.
-    const mayKeep =
-      before && coversAll(purges.vector, before.purges.vector) && includesChanges(changes, before.changes);
-    // mutant: earlier-lease-without-its-news
-    if (!mayKeep) [this.#short, this.#long] = [{}, undefined];
-    this.#takeLong(grant, requestedAt);
     const kind = grant.provisional ? "provisional" : "full";
     const earlier = this.#short[kind];
     if (!this.#isValid(earlier) || until > earlier.until) this.#short[kind] = { from: requestedAt, until };
-    if (purges === before?.purges && changes === before.changes) return;
-    this.#news = { purges, changes, version: (before?.version ?? 0) + 1 };
+    const { longFor } = grant;
+    if (longFor !== undefined)
+      this.#takeLong({ requestedAt, from: requestedAt, until: addMillis(requestedAt, longFor) });
+    return this.#news;
+  }
+
+  /** Takes over another isolate's long lease, unless it has expired. */
+  takeShared(shared: SharedLease): void {
+    // mutant: shared-lease-from-the-read, with this.#now()
+    const requestedAt = shared.requestedAt;
+    // mutant: shared-lease-without-skew, with requestedAt
+    const from = addMillis(requestedAt, millis(-LIMITS.dataCentreSkewMillis));
+    const lease = { requestedAt, from, until: addMillis(from, shared.length) };
+    if (!this.#isValid(lease)) return;
+    const { purges, changes } = shared;
+    // mutant: shared-lease-without-its-news, with if (this.#news === undefined) $
+    this.#learn({ requires: stampOf(shared), purges, changes });
+    this.#takeLong(lease);
   }
 
   /** Gives up the long lease, and those that are on their way: they lack a change that this isolate knows of. */
@@ -109,23 +144,44 @@ export class EdgeLease {
     return lease !== undefined && timeLeft(lease, this.#now()) > 0;
   }
 
-  #takeLong({ longFor }: LeaseGrant, from: EpochMillis): void {
-    // A later response may have arrived before. Instants after now are from a clock that has been set back.
-    const isLater = (at: EpochMillis | undefined): boolean => at !== undefined && at >= from && at <= this.#now();
-    if (longFor === undefined || isLater(this.#long?.from) || isLater(this.#endedAt)) return;
-    this.#long = { from, until: addMillis(from, longFor) };
+  /** Adds what a lease must be used with. False if some of it is neither known nor given. */
+  #learn(given: Pick<LeaseGrant, "requires" | "purges" | "changes">): boolean {
+    const before = this.#news;
+    const { vector, changes: count } = given.requires;
+    const purges = before && coversAll(before.purges.vector, vector) ? before.purges : given.purges;
+    const changes = before && includesChanges(before.changes, count) ? before.changes : given.changes;
+    if (purges === undefined || changes === undefined) return false;
+    if (purges === before?.purges && changes === before.changes) return true;
+    // The earlier lease holds only with all that it brought.
+    const mayKeep =
+      before && coversAll(purges.vector, before.purges.vector) && includesChanges(changes, before.changes);
+    // mutant: earlier-lease-without-its-news
+    if (!mayKeep) [this.#short, this.#long] = [{}, undefined];
+    this.#news = { purges, changes, version: (before?.version ?? 0) + 1 };
+    return true;
+  }
+
+  #takeLong(lease: LongLease): void {
+    // A later response may have arrived before. Instants after now are from another clock, or one that has been set back.
+    const isSince = (at: EpochMillis | undefined, since: EpochMillis): boolean =>
+      at !== undefined && at >= since && at <= this.#now();
+    if (!isSince(this.#long?.requestedAt, lease.requestedAt) && !isSince(this.#endedAt, lease.from)) this.#long = lease;
+  }
+
+  get #isOld(): boolean {
+    return this.#long !== undefined && this.#now() - this.#long.requestedAt >= RECENT_LEASE_MILLIS;
   }
 
   /** The part of the long lease that a route may use. */
   #longFor(route: Leasing): Lease | undefined {
     const wanted = this.#long && longLeaseOf(route);
     if (this.#long === undefined || wanted === undefined) return undefined;
-    const { from, until } = this.#long;
-    return { from, until: epochMillis(Math.min(until, from + wanted)) };
+    const { requestedAt, from, until } = this.#long;
+    return { from, until: epochMillis(Math.min(until, requestedAt + wanted)) };
   }
 }
 
-const stampOf = ({ purges, changes }: LeaseNews): CopyStamp => ({
+const stampOf = ({ purges, changes }: Pick<LeaseNews, "purges" | "changes">): CopyStamp => ({
   vector: purges.vector,
   changes: { hub: changes.hub, count: changes.count },
 });

@@ -4,12 +4,15 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { regionsOf } from "../../config/runtime/world/places.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { longLeaseOf } from "../../config/schema/edge-lease.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { VersionId } from "../../config/version/version.ts";
 import { Crowds } from "../coalescing/crowds.ts";
 import { EdgeCache } from "../copies/edge-cache.ts";
+import type { LeasePlace } from "../copies/leases.ts";
 import { KnownRegions, type RegionMemory } from "../regions/known-regions.ts";
-import type { AdmittedRequest } from "../request/admit.ts";
+import type { Admitted, AdmittedRequest } from "../request/admit.ts";
+import { readingRoutes } from "../request/cache-key.ts";
 import { Handshakes } from "../request/handshakes.ts";
 import { KnownLogins } from "../sharing/logins.ts";
 import type { Change } from "../tier/wire.ts";
@@ -51,31 +54,58 @@ export class EdgeIsolate {
     return this.#copies.cache;
   }
 
-  /** Deletes the copies of what a request through this edge has changed. */
-  forgetCopies(config: Config, { urls, groups }: Pick<Change, "urls" | "groups">): void {
-    const { cache } = this.#copies;
+  /** Stops using the copies of what a request through this edge has changed, under the version of its next request. */
+  async forgetCopies(admitted: Admitted, change: Pick<Change, "urls" | "groups">, ports: EdgePorts): Promise<void> {
+    const config = this.version.config(ports);
+    const cache = this.copiesUnder(config);
     for (const region of regionsOf(config)) {
-      for (const url of urls) cache.changed(region, url);
+      for (const url of change.urls) cache.changed(region, url);
       // Only a new lease says which copies a group has lost.
-      if (groups.length > 0) cache.leaseOf(region).endLong();
+      if (change.groups.length > 0) cache.leases.of(region).endLong();
+    }
+    // mutant: shared-lease-outlives-a-write
+    await this.#withdrawLeases({ ...admitted, config }, change, ports);
+  }
+
+  /**
+   * Withdraws the data centre's long lease, under which other isolates would answer from copies that a change has
+   * outdated. Deleting those would miss their other variants, and the isolates' memory. The next lease lists the change.
+   */
+  async #withdrawLeases(admitted: Admitted, change: Pick<Change, "urls" | "groups">, ports: EdgePorts): Promise<void> {
+    const { config, place } = admitted;
+    const long = config.routes.filter((route) => longLeaseOf(route) !== undefined);
+    const store = long.length > 0 ? ports.store(admitted) : undefined;
+    if (store === undefined) return;
+    const readers = new Set(change.urls.flatMap((url) => [...readingRoutes(config.routes, url)]));
+    const routes = long.filter((route) => change.groups.length > 0 || readers.has(route));
+    const regions = new Set(routes.map((route) => this.regions.choicesFor({ config, place, route })[0]?.region));
+    for (const region of regions) {
+      if (region === undefined) continue;
+      await this.copiesUnder(config).leases.withdraw({ admitted, region }, store);
+      this.#renew({ admitted, region }, admitted.url, ports);
     }
   }
 
-  /** After a hit, renews the lease in the background if that is due. Any shard can grant it, so one is chosen at random. */
-  renewLease({ admitted: { config, route }, requestId }: AdmittedRequest, region: RegionId, ports: EdgePorts): void {
-    const lease = this.#copies.cache.leaseOf(region);
-    if (!lease.isDue(route)) return;
+  /** After a hit, renews the lease in the background if that is due. */
+  renewLease({ admitted, requestId }: AdmittedRequest, region: RegionId, ports: EdgePorts): void {
+    if (this.#copies.cache.leases.of(region).isDue(admitted.route)) this.#renew({ admitted, region }, requestId, ports);
+  }
+
+  /** Any shard can grant a lease, so `key` only spreads the requests. */
+  #renew(place: LeasePlace, key: string, ports: EdgePorts): void {
+    const { admitted, region } = place;
+    const { config } = admitted;
+    const { leases } = this.copiesUnder(config);
     const requestedAt = this.now();
-    const message = { v: 1, ...lease.request(), handledUnder: config.handledUnder } as const;
-    const renewed = ports
-      .renewLease(this.regions.rings.ownerOf(config, region, requestId), message)
-      .then((response) => {
-        if (response === undefined) return;
-        if (!this.version.heard(requestedAt, response.version, ports)) this.version.renewSoon(ports);
-        // A lease for copies under a version that this edge should no longer use is void.
-        if (response.lease !== undefined && response.version === undefined) lease.take(response.lease, requestedAt);
-        this.regions.learnDrained(response.drained);
-      });
+    const message = { v: 1, ...leases.of(region).request(), handledUnder: config.handledUnder } as const;
+    const renewed = ports.renewLease(this.regions.rings.ownerOf(config, region, key), message).then((response) => {
+      if (response === undefined) return;
+      if (!this.version.heard(requestedAt, response.version, ports)) this.version.renewSoon(ports);
+      // A lease for copies under a version that this edge should no longer use is void.
+      if (response.lease !== undefined && response.version === undefined)
+        leases.take(place, response.lease, requestedAt, { store: ports.store(admitted), waitUntil: ports.waitUntil });
+      this.regions.learnDrained(response.drained);
+    });
     ports.waitUntil(renewed);
   }
 }

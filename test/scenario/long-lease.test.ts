@@ -1,4 +1,4 @@
-// A route with `edgeLeaseSeconds` on real processes: its page comes from the edge after a pause, purges and versions wait
+// A route with `edgeLeaseSeconds` on real processes: its page comes from a new isolate after a pause, purges and versions wait
 // for that and say so, and once the setting is removed they no longer do.
 
 import { setTimeout } from "node:timers/promises";
@@ -6,9 +6,11 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Receipt } from "../../control-plane/client/messages.ts";
 import { SHARD_LIMITS } from "../../edge/limits.ts";
 import { cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { replaceIsolate } from "../fixtures/new-isolates.node.ts";
 import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 
-const LEASE_SECONDS = 8;
+const LEASE_SECONDS = 5;
+const [FRANKFURT, CENTRE] = ["50.03,8.57", "FRA"];
 const SLOW = { timeout: 60_000 };
 
 let cdn: Running;
@@ -33,14 +35,15 @@ const publish = (text: string) =>
     fields: { "cache-control": "max-age=600", "cache-tag": "page" },
   });
 
-const visit = () => cdn.visit("/page", "DE");
+const visit = () => cdn.visit("/page", FRANKFURT);
 
-/** Whether the edge answers by itself after a pause that outlasts the usual lease. */
+/** Whether a new isolate answers by itself after a pause that outlasts the usual lease. */
 async function isNearAfterPause(): Promise<boolean> {
-  await cdn.prime("/page", "DE");
+  await cdn.prime("/page", FRANKFURT);
   await visit();
+  await replaceIsolate(cdn, "weur", CENTRE);
   await setTimeout(SHARD_LIMITS.sentValidMillis + 200);
-  return cacheStatusOf(await visit()).startsWith("meridian-edge;hit");
+  return /^meridian-edge;hit.*detail=store/.test(cacheStatusOf(await visit()));
 }
 
 async function purge(idempotencyKey: string, timeoutSeconds: number): Promise<Receipt> {
@@ -53,13 +56,13 @@ async function isInForce(): Promise<boolean> {
   return regions.every(({ state, version }) => state === "in-force" && version !== "0");
 }
 
-test("a long lease answers after a pause, and purges and versions wait for it until it is removed", async () => {
+test("a long lease answers at a new isolate, and purges and versions wait for it until it is removed", async () => {
   publish("first");
   await expect.poll(isNearAfterPause, SLOW).toBe(true);
 
   // A new page reaches a shard, so the edge's lease is at most as old as this.
   const leasedAt = Date.now();
-  await cdn.visit("/other", "DE");
+  await cdn.visit("/other", FRANKFURT);
   publish("second");
   const waiting = await purge("second", 1);
   expect(waiting).toMatchObject({ state: "accepted", edgeLeasesUntil: expect.any(String) });
@@ -69,7 +72,7 @@ test("a long lease answers after a pause, and purges and versions wait for it un
 
   await expect.poll(isNearAfterPause, SLOW).toBe(true);
   const changedAt = Date.now();
-  await cdn.visit("/third", "DE");
+  await cdn.visit("/third", FRANKFURT);
   expect((await cdn.api("/v1/config/versions", { ...settings(1), canary: "none" })).status).toBeLessThan(300);
   await expect.poll(isInForce, SLOW).toBe(true);
   expect(Date.now() - changedAt).toBeGreaterThan(LEASE_SECONDS * 1_000);

@@ -2,7 +2,7 @@
 // the production state machine (edge/serve/edge-request.ts). This file has its ports and its client, who may disconnect.
 
 import { hash32 } from "../../config/runtime/hash.ts";
-import type { Millis } from "../../config/runtime/units.ts";
+import { addMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { longLeaseOf } from "../../config/schema/edge-lease.ts";
 import type { Config, Origin as OriginConfig } from "../../config/schema/schema.ts";
@@ -89,6 +89,8 @@ interface Isolate {
   readonly compiled: Config;
   /** False while the edge keeps its version only because no shard could tell it one. */
   isTold: boolean;
+  /** The requests that have arrived at it. */
+  requests: number;
 }
 
 class NoCrowds extends Crowds {
@@ -134,15 +136,20 @@ export class EdgeNode {
 
   /** The isolate at which a request arrives. */
   #anyIsolate(): Isolate {
-    const { isolates = 1, churn = 0 } = this.#around.edges ?? {};
+    const { isolates = 1, churn = 0, skew = 0 } = this.#around.edges ?? {};
     const chance = this.site.around.chances.of(`isolates ${this.site.region}`);
     const place = chance.between(0, isolates - 1);
     const compiled = this.#around.config();
     const running = chance.is(churn) ? undefined : this.#isolates[place];
-    if (running?.compiled === compiled) return running;
+    if (running?.compiled === compiled) {
+      running.requests += 1;
+      return running;
+    }
     this.#started += 1;
-    const edge = new (this.#around.coalesces ? EdgeIsolate : UncoalescedEdge)(this.#clock.now);
-    const isolate = { name: `isolate ${this.#started}`, edge, compiled, isTold: true };
+    const ahead = millis(skew > 0 && chance.is(0.5) ? skew : 0);
+    const now = () => addMillis(this.#clock.now(), ahead);
+    const edge = new (this.#around.coalesces ? EdgeIsolate : UncoalescedEdge)(now);
+    const isolate = { name: `isolate ${this.#started}`, edge, compiled, isTold: true, requests: 1 };
     this.#isolates[place] = isolate;
     return isolate;
   }
@@ -152,8 +159,8 @@ export class EdgeNode {
     return edgePorts(isolate.compiled, this.prefers, {
       after: this.#clock.after,
       store: () => this.#store,
-      askShard: (to, request, { patience }) => this.#askShard(to, request, patience),
-      askOrigin: (request, admitted) => this.#askOrigin(request, admitted),
+      askShard: (to, request, { patience }) => this.#askShard(isolate.edge, to, request, patience),
+      askOrigin: (request, admitted) => this.#askOrigin(isolate.edge, request, admitted),
       renewLease: (to, request) =>
         this.#call("lease", shard(to.region, to.shard).leaseEdge(request), SHARD_LIMITS.sentValidMillis),
       askVersion: async (region, asked) => {
@@ -196,6 +203,7 @@ export class EdgeNode {
     const { id, askedAt } = client;
     const facts = { requestId: id, assertedAddress: place?.address, countryOf: () => place?.country };
     const ports = this.#ports(isolate, { signal: () => signal });
+    const isNewIsolate = isolate.requests === 1;
     const served = await serveAt(isolate.edge, ports, { method: "GET", url, fields }, facts);
     if (served.kind === "refused") {
       if (client.outcome === "left") return;
@@ -212,7 +220,7 @@ export class EdgeNode {
       releases.delivered(id, answer, releasedAt, bytes, admitted.demanded);
       copies.delivered(id, answer);
       const longLease = answer.facts?.answered.by === "edge" ? longLeaseOf(admitted.route) : undefined;
-      changes.delivered({ dataCentre, region }, askedAt, bytes, longLease);
+      changes.delivered({ dataCentre, region, isNewIsolate }, askedAt, bytes, longLease);
       sharing.delivered(visit, answer, bytes);
     };
     client.status = answer.status;
@@ -259,12 +267,12 @@ export class EdgeNode {
   }
 
   /** Stands for the origin's client. */
-  async #askOrigin(request: UpstreamRequest, { route }: Admitted): Promise<UpstreamResult> {
+  async #askOrigin({ now }: EdgeIsolate, request: UpstreamRequest, { route }: Admitted): Promise<UpstreamResult> {
     const { origin } = this.#around;
     const { scheduler, chances, findings } = this.site.around;
     const { requestId } = request.context;
     const sent = asSent(request, route);
-    const requestAt = this.#clock.now();
+    const requestAt = now();
     const fetch = origin.begin(requestId, sent, "direct");
     findings.trace(() => `${this.#life.name}: fetch ${fetch.id} leaves for ${requestId}`);
     const answer = origin.isFailing ? undefined : origin.read(fetch, sent.fields);
@@ -272,7 +280,7 @@ export class EdgeNode {
     await new Promise<void>((resolve) => scheduler.at(takes, resolve));
     if (answer === undefined) return ORIGIN_DOWN;
     const body = { kind: "bytes", bytes: answer.pieces[0] as Uint8Array } as const;
-    return { kind: "answer", ...answer, body, requestAt, responseAt: this.#clock.now(), timings: {} };
+    return { kind: "answer", ...answer, body, requestAt, responseAt: now(), timings: {} };
   }
 
   /** A client changes an object with an unsafe method. The checks learn what its response promises. */
@@ -288,7 +296,7 @@ export class EdgeNode {
     const ports = this.#ports(isolate, {
       waitUntil: (work) => void rest.push(work),
       askOrigin: async ({ context }) => {
-        const at = this.#clock.now();
+        const at = isolate.edge.now();
         const answer = origin.post(objectAt(context.url));
         written.version = Number(answer.fields.get("x-version"));
         return { kind: "answer", ...answer, body: { kind: "none" }, requestAt: at, responseAt: at, timings: {} };
@@ -330,14 +338,19 @@ export class EdgeNode {
     return reached.kind === "response" ? reached.value : undefined;
   }
 
-  async #askShard(to: ShardPlace, asked: TierRequest, patience: Millis): Promise<RegionReply<UpstreamAnswer>> {
+  async #askShard(
+    { now }: EdgeIsolate,
+    to: ShardPlace,
+    asked: TierRequest,
+    patience: Millis,
+  ): Promise<RegionReply<UpstreamAnswer>> {
     const { region, shard } = to;
     const isSpread = this.#chance.is(this.#around.spread ?? 0);
     // Plans that spread requests have two shards.
     const other = isSpread ? 1 - shard : shard;
     const request = isSpread ? { ...asked, context: { ...asked.context, askedAs: "replica" as const } } : asked;
     const target = this.#around.shard(region, other).request(request);
-    const requestAt = this.#clock.now();
+    const requestAt = now();
     const { budgetMillis } = request.context;
     const reached = await this.site.reach(this.#life, "request", target, budgetMillis, letGo, patience);
     if (reached.kind === "late") return reached;
@@ -346,6 +359,6 @@ export class EdgeNode {
     if (answer === undefined) return { kind: "other-release" };
     if (!("status" in answer)) return { kind: "lost" };
     const body = this.site.around.links.carry(from, this.#life, answer.body);
-    return { kind: "answer", answer: received(answer, body, requestAt, this.#clock.now()) };
+    return { kind: "answer", answer: received(answer, body, requestAt, now()) };
   }
 }

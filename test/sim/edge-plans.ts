@@ -7,7 +7,7 @@ import type { ListsPlan, Plan, Step } from "./plan.ts";
 import { inOrder } from "./steps.ts";
 import { ANONYMOUS, VISITORS } from "./visitors.ts";
 
-const RELIABLE: StorePlan = { loss: 0, slow: 0, repetition: 0, resurrection: 0 };
+export const RELIABLE: StorePlan = { loss: 0, slow: 0, repetition: 0, resurrection: 0 };
 export const UNRELIABLE: StorePlan = { loss: 0.1, slow: 0.2, repetition: 0.2, resurrection: 0.5 };
 
 /** Separate random streams. */

@@ -17,6 +17,7 @@ import { PARTITIONS } from "./partitions.ts";
 import { quiet, quietAndCutOff } from "./pauses.ts";
 import { type Clock, MOST_DRIFT, mixed, type Plan, SAFETY_MILLIS, type Step } from "./plan.ts";
 import { idle, ringChanges } from "./ring-changes.ts";
+import { sharedLeases } from "./shared-leases.ts";
 import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf, several } from "./steps.ts";
 import { changedCopies, lateLeases, slowLeases, storedCopies, unstoredCopies } from "./stored-copies.ts";
 import { customers, withCodings } from "./variants.ts";
@@ -65,6 +66,7 @@ export const FAMILIES = [
   "first-after-version",
   "evidence",
   "deployments",
+  "shared-leases",
 ] as const;
 
 /**
@@ -98,15 +100,19 @@ export const FAMILIES = [
  * `first-after-version`: edges learn of a version from the answers to their clients' requests (version-changes.ts).
  * `evidence`: members have a cookie that no list knows, or the origin refuses fills (evidence.ts).
  * `deployments`: the origin drops an immutable file, and purges spare it or not (deployments.ts).
+ * `shared-leases`: isolates with different clocks answer under each other's long leases (shared-leases.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
+/** These families take even seeds, by their remainder of 50, so that the others keep their seeds. */
+const AMONG_MIXED: Readonly<Record<number, Family>> = { 0: "deployments", 24: "shared-leases" };
+
 /** The families that share the odd seeds. */
-const IN_TURN = FAMILIES.filter((family) => family !== "mixed" && family !== "deployments");
+const IN_TURN = FAMILIES.filter((family) => family !== "mixed" && !Object.values(AMONG_MIXED).includes(family));
 
 /** The family of a seed in a run over all families. */
 function familyOf(seed: number): Family {
-  if (seed % 2 === 0) return seed % 50 === 0 ? "deployments" : "mixed";
+  if (seed % 2 === 0) return AMONG_MIXED[seed % 50] ?? "mixed";
   return IN_TURN[((seed - 1) / 2) % IN_TURN.length] as Family;
 }
 
@@ -152,6 +158,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
   "held-clocks": (chance) => heldClocks(chance, common(0, chance).links),
   evidence: (chance) => evidence(chance, common(0, chance).links),
   "long-leases": longLeases,
+  "shared-leases": sharedLeases,
   followers: (chance) => followers(chance, common(0, chance).links),
 
   "stored-copies": storedCopies,

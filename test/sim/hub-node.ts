@@ -5,7 +5,7 @@
 import type { After } from "../../config/runtime/timers.ts";
 import { bytes, type EpochMillis, epochMillis, type Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import { longLeaseOf } from "../../config/schema/edge-lease.ts";
+import { permittedLeaseOf } from "../../config/schema/edge-lease.ts";
 import { HubCore } from "../../control-plane/hub/hub.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import type { LogBase } from "../../control-plane/hub/log/log.ts";
@@ -175,7 +175,7 @@ export class HubNode {
     const { logEvents, listedChanges, servesWhenCutOff, ringOverlap } = this.#around;
     const common = { region, regions: this.regions, shards: this.#shards, servesWhenCutOff };
     const place = ringOverlap === undefined ? common : { ...common, ringOverlap };
-    const longLease = longLeaseOf({ edgeLeaseSeconds: this.#leases.seconds });
+    const longLease = permittedLeaseOf([{ edgeLeaseSeconds: this.#leases.seconds }]);
     const logLimits = { events: logEvents, bytes: HUB_LIMITS.logBytes };
     try {
       this.#core = new HubCore({ ...place, logLimits, listedChanges, longLease }, this.#ports(life));

@@ -222,6 +222,8 @@ export interface EdgesPlan {
   readonly churn: number;
   /** Absent if there is none. */
   readonly store?: StorePlan | undefined;
+  /** The clock of every other isolate is ahead by so many milliseconds. */
+  readonly skew?: number;
 }
 
 /** Lengths of what is remembered for edges; each as in production if absent. */

@@ -13,7 +13,7 @@ import {
   toMillis,
 } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { longestLeaseOf } from "../../../config/schema/edge-lease.ts";
+import { permittedLeaseOf } from "../../../config/schema/edge-lease.ts";
 import type { Settings } from "../../../config/version/settings.ts";
 import {
   type ActiveVersions,
@@ -104,7 +104,7 @@ export class Rollout {
     if (version === COMPILED) return place.longLease;
     if (this.#longLease?.version !== version) {
       const { routes = [] } = JSON.parse(this.version(version)?.settings ?? "{}") as Partial<Settings>;
-      this.#longLease = { version, length: longestLeaseOf(routes) };
+      this.#longLease = { version, length: permittedLeaseOf(routes) };
     }
     return this.#longLease.length;
   }

@@ -1,7 +1,7 @@
 // `edgeLeaseSeconds`: which values and routes it is refused for, and which leases are long.
 
 import { expect, test } from "vitest";
-import { longestLeaseOf } from "../../../config/schema/edge-lease.ts";
+import { permittedLeaseOf } from "../../../config/schema/edge-lease.ts";
 import { validate } from "../../../config/schema/validate.ts";
 
 function errorsOf(route: object): readonly string[] {
@@ -30,7 +30,8 @@ test.each([
   ]);
 });
 
-test("routes have a long lease if one of them has more than a second", () => {
-  expect(longestLeaseOf([{}, { edgeLeaseSeconds: 1 }])).toBeUndefined();
-  expect(longestLeaseOf([{ edgeLeaseSeconds: 30 }, {}, { edgeLeaseSeconds: 2 }])).toBe(30_000);
+test("hubs permit the longest lease and the difference of clocks, up to the minute that a lost region is waited for", () => {
+  expect(permittedLeaseOf([{}, { edgeLeaseSeconds: 1 }])).toBeUndefined();
+  expect(permittedLeaseOf([{ edgeLeaseSeconds: 30 }, {}, { edgeLeaseSeconds: 2 }])).toBe(35_000);
+  expect(permittedLeaseOf([{ edgeLeaseSeconds: 58 }])).toBe(60_000);
 });

@@ -66,7 +66,14 @@ class Edge {
     const { url, config } = serving.admitted;
     const change = changeOf("POST", url, { status: 303, fields: Fields.from(Object.entries(fields)) }, config.routes);
     if (change === undefined) throw new Error("nothing has changed");
-    return this.#ended(await invalidate(serving, { change, extent }, this.#edge, this.#ports));
+    return this.#ended(
+      await invalidate(
+        serving,
+        { change, extent },
+        this.#edge,
+        edgePorts(serving.admitted.config, this.#home, this.#ports),
+      ),
+    );
   }
 
   /** A POST that passes a shard. Returns the members of `Cache-Status`. */

@@ -34,14 +34,14 @@ test.each([
   },
 );
 
-test("a long lease is renewed at half of the length that the route uses", async () => {
+test("a hit renews a long lease that is a second old", async () => {
   const world = await copied(10, 30);
   world.came = 0;
   for (let count = 0; count < 200; count += 1) {
     await world.pass(100);
     expect(await world.visit()).toBe("edge 200 old");
   }
-  expect([world.came, world.renewals]).toEqual([0, 4]);
+  expect([world.came, world.renewals]).toEqual([0, 20]);
 });
 
 test("a renewal that failed is repeated before the long lease expires", async () => {
@@ -91,7 +91,7 @@ test.each([
   const world = await copied(30, 30, { "cache-groups": '"news"' });
   await world.change(change);
   await world.pass(SHARD_LIMITS.sentValidMillis);
-  world.forgetCopies(change);
+  await world.forgetCopies(change);
   expect(await world.fetched()).toBe("origin 200 new");
 });
 
@@ -106,7 +106,7 @@ test("a long lease that was on its way during a change of a group is void", asyn
   const change = { urls: [], groups: ["news"] };
   await world.change(change);
   await world.pass(SHARD_LIMITS.sentValidMillis);
-  world.forgetCopies(change);
+  await world.forgetCopies(change);
   resolve();
   await visit;
   expect(await world.fetched()).toBe("origin 200 new");

@@ -1,10 +1,11 @@
 // Checks that a client reads its own write (docs/consistency.md):
 // - once a region and its shields have confirmed a change, the region answers no later request with an older version.
-//   Under a long lease an edge may, until that ends;
+//   Under a long lease an edge may, until that ends, but no new isolate of the writer's data centre;
 // - unless the response names a delay, that holds for the client's home region, whether or not it was asked;
 // - once all reports are confirmed, it holds for the region that takes over, too;
 // - a delayed change holds in every region when the faults have ended and the hubs are idle.
 
+import { LIMITS } from "../../../config/limits.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Findings } from "../findings.ts";
 import { type Origin, pathOf } from "../origin.ts";
@@ -21,6 +22,8 @@ export interface Written {
 export interface Reader {
   readonly dataCentre: RegionId;
   readonly region: RegionId;
+  /** It is the first request of its isolate, which has no lease of its own. */
+  readonly isNewIsolate: boolean;
 }
 
 /** These readers get nothing older than a write, from an instant on. */
@@ -62,15 +65,16 @@ export class ChangeChecks {
    * A client that sent its request at `askedAt` gets these first bytes. `longLease`: in milliseconds, if an edge has
    * answered on a route with one.
    */
-  delivered({ dataCentre, region }: Reader, askedAt: number, bytes: Uint8Array, longLease = 0): void {
+  delivered({ dataCentre, region, isNewIsolate }: Reader, askedAt: number, bytes: Uint8Array, longLease = 0): void {
     const content = this.#origin.contentOf(bytes);
     if (content === undefined) return;
+    const leasedFor = longLease && longLease * (1 + 2 * MOST_DRIFT) + LIMITS.dataCentreSkewMillis;
     const change = this.#assured.find(
       ({ to, object, version, since }) =>
         (to.region ?? region) === region &&
         (to.dataCentre ?? dataCentre) === dataCentre &&
         object === content.object &&
-        since + longLease * (1 + 2 * MOST_DRIFT) < askedAt &&
+        since + (isNewIsolate && to.dataCentre !== undefined ? 0 : leasedFor) < askedAt &&
         version > content.version,
     );
     if (change === undefined) return;

@@ -23,6 +23,8 @@ ${members.join("")}      // place: "weur",
   },
   regions: { wnam: {}, enam: {}, weur: {}, apac: {}, oc: {} },
   // The first route that matches applies.
+  // With \`edgeLeaseSeconds: 30\` on a route, a visit's first page can come from the visitor's own data centre, too. The
+  // price: every purge is complete only after about 40 seconds (docs/caching.md#longer-leases).
   routes: [
 ${written.join("")}  ],
 });

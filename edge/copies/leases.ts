@@ -1,0 +1,99 @@
+// An isolate's leases from all regions, and their way through the data centre's store. An isolate stores each long lease
+// that a shard grants it, with its purges and changes, so that the others can answer without a lease of their own. A
+// record says when its lease was requested. So one that is lost, late or resurrected costs a round trip at most: it can
+// only be an earlier lease, which ends earlier (docs/consistency.md, "Long leases").
+
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import { type EpochMillis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { COMPILED } from "../../config/version/version.ts";
+import type { Admitted } from "../request/admit.ts";
+import type { DataCentreStore, StoreRecord } from "../store/data-centre-store.ts";
+import type { LeaseGrant } from "../tier/wire.ts";
+import type { CopyPorts } from "./copy.ts";
+import { EdgeLease, RECENT_LEASE_MILLIS, type SharedLease } from "./edge-lease.ts";
+
+/** Pairs of a host and a region whose last record is remembered. For others, every exchange writes one. */
+const WRITTEN_LEASES = 256;
+
+/** A request, and the region whose lease it uses. */
+export interface LeasePlace {
+  readonly admitted: Admitted;
+  readonly region: RegionId;
+}
+
+/** What an isolate has last put into the store. Without `version`, it has withdrawn the lease `at` that instant. */
+interface Written {
+  readonly at: EpochMillis;
+  readonly version?: number;
+}
+
+export class Leases {
+  readonly #now: () => EpochMillis;
+  readonly #leases = new Map<RegionId, EdgeLease>();
+  /** By host and region, because each host has its own store. */
+  readonly #written = new Map<string, Written>();
+
+  constructor(now: () => EpochMillis) {
+    this.#now = now;
+  }
+
+  of(region: RegionId): EdgeLease {
+    let lease = this.#leases.get(region);
+    if (lease === undefined) {
+      lease = new EdgeLease(this.#now);
+      this.#leases.set(region, lease);
+    }
+    return lease;
+  }
+
+  /** Takes over the lease in the answer to a request that was sent at `requestedAt`, and shares it if it is long. */
+  take(place: LeasePlace, grant: LeaseGrant, requestedAt: EpochMillis, { store, waitUntil }: CopyPorts): void {
+    const news = this.of(place.region).take(grant, requestedAt);
+    const length = grant.longFor;
+    if (news === undefined || length === undefined || store === undefined) return;
+    const { purges, changes, version } = news;
+    if (!this.#isWorthWriting(place, { at: requestedAt, version })) return;
+    this.#wrote(place, { at: requestedAt, version });
+    waitUntil(store.put(nameOf(place), recordOf({ requestedAt, length, purges, changes }), length));
+  }
+
+  /** Takes over the data centre's lease, if the store has one. */
+  async read(place: LeasePlace, store: DataCentreStore): Promise<void> {
+    const lease = this.of(place.region);
+    lease.reading();
+    const record = await store.get(nameOf(place));
+    const shared = record && (JSON.parse(record.head) as SharedLease | null);
+    if (shared) lease.takeShared(shared);
+  }
+
+  /** Removes the data centre's lease. It overwrites the record, because the platform limits the rate of deletions. */
+  async withdraw(place: LeasePlace, store: DataCentreStore): Promise<void> {
+    this.#wrote(place, { at: this.#now() });
+    await store.put(nameOf(place), recordOf(null), millis(1_000));
+  }
+
+  /** A lease replaces an earlier record if it has other purges or changes, and otherwise once a second. */
+  #isWorthWriting(place: LeasePlace, { at, version }: Written): boolean {
+    const last = this.#written.get(storeOf(place));
+    // An instant after now is from a clock that has been set back.
+    if (last === undefined || last.at > this.#now()) return true;
+    return at >= last.at + (version === last.version ? RECENT_LEASE_MILLIS : 0);
+  }
+
+  #wrote(place: LeasePlace, written: Written): void {
+    setLatest(this.#written, storeOf(place), written, WRITTEN_LEASES);
+  }
+}
+
+const storeOf = ({ admitted, region }: LeasePlace): string => `${admitted.alias ?? admitted.host} ${region}`;
+
+/** A shard has checked the version of the configuration under which it granted a lease, and no other. */
+function nameOf({ admitted, region }: LeasePlace): string {
+  // mutant: shared-lease-of-any-version, with COMPILED
+  const version = admitted.config.handledUnder?.version ?? COMPILED;
+  return `lease\n${version}\n${region}`;
+}
+
+/** Only edges of one deployment read it, so it has no version. */
+const recordOf = (lease: SharedLease | null): StoreRecord => ({ head: JSON.stringify(lease), body: new Uint8Array() });
