@@ -221,6 +221,7 @@ export const EXAMPLES = {
       { kind: "shard", region: "weur", index: 0, reason: "did not answer in time" },
     ],
   },
+  edgeClock: { now: 1_798_293_600_000, isolate: FACTS.isolate, colo: "AMS" },
   probesRequest: { urls: [{ origin: "shop", path: "/style.css", clientHost: "shop.example", fields: {} }] },
   probes: {
     acceptEncoding: { field: "br, gzip", client: "identity" },

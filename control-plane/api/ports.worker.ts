@@ -46,6 +46,8 @@ export interface ControlPorts {
   warmer(region: RegionId, index: number): Node;
   /** The facts of the isolate that the API runs in. */
   facts(): Promise<NodeFacts>;
+  /** Its name in those facts, without their cost. */
+  isolateName(): string;
   /** Secrets that the configuration needs and that are not set. */
   readonly missingSecrets: readonly string[];
   explain(query: ExplainQuery): Promise<Explained>;

@@ -6,7 +6,7 @@ import { LIMITS } from "../../config/limits.ts";
 import { REGION_IDS } from "../../config/runtime/world/regions.ts";
 import { parseCursor } from "../hub/receipts/purge-list.ts";
 import { ACCESS_ROUTES } from "./access/access-routes.ts";
-import { diagnosisSchema, probesRequestSchema, probesSchema } from "./observe/diagnosis.ts";
+import { diagnosisSchema, edgeClockSchema, probesRequestSchema, probesSchema } from "./observe/diagnosis.ts";
 import { explanationSchema } from "./observe/explanation.ts";
 import { shardsBodySchema } from "./observe/ring-schemas.ts";
 import { tailLineSchema, tailQuerySchema } from "./observe/tail.ts";
@@ -330,6 +330,14 @@ export const ROUTES = {
       "What every node reports of itself and of the platform; it costs each some tens of milliseconds of processor time",
     access: ["admin"],
     responses: { 200: json(diagnosisSchema, "The facts, which `meridian doctor` judges") },
+    problems: [],
+  },
+  edgeClock: {
+    method: "get",
+    path: "/v1/diagnosis/clock",
+    summary: "The time at the isolate that answers, to compare the clocks of a data centre",
+    access: ["admin"],
+    responses: { 200: json(edgeClockSchema, "One reading, which `meridian doctor` compares with others") },
     problems: [],
   },
   probes: {

@@ -7,7 +7,7 @@ import { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { Tally } from "../../config/runtime/metrics/tally.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
-import { nodeFacts } from "../../config/runtime/node/node-facts.worker.ts";
+import { isolateName, nodeFacts } from "../../config/runtime/node/node-facts.worker.ts";
 import { configOf, nodesOf, ownRegion, warmerOf, writtenConfigOf } from "../../config/runtime/node/nodes.worker.ts";
 import { after, sleep } from "../../config/runtime/node/timers.worker.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
@@ -70,6 +70,7 @@ function build(request: Request, env: Environment, edge: EdgePorts): ControlApp 
     shard: (of, index) => nodes.shard(of, index),
     warmer: (of, index) => warmerOf(env, of, index),
     facts: () => nodeFacts(env, after),
+    isolateName,
     // Left out are the API's tokens: without them no request gets this far.
     missingSecrets: secretsNeeded(config).filter((name) => name !== "API_TOKENS" && !Object.hasOwn(env, name)),
     ...edge,

@@ -38,6 +38,14 @@ export const diagnosisSchema = z
   })
   .meta({ id: "Diagnosis", example: EXAMPLES.diagnosis });
 
+export const edgeClockSchema = z
+  .strictObject({
+    now: z.number().meta({ description: "Milliseconds since 1970" }),
+    isolate: z.string(),
+    colo: z.string().optional().meta({ description: "The data centre that took the request; absent if unknown" }),
+  })
+  .meta({ id: "EdgeClock", example: EXAMPLES.edgeClock });
+
 const probedUrlSchema = z.strictObject({
   origin: z.string().max(256).meta({ description: "The name of a configured origin" }),
   path: z
@@ -83,6 +91,7 @@ export const probesSchema = z
   })
   .meta({ id: "Probes", example: EXAMPLES.probes });
 
+export type EdgeClock = z.output<typeof edgeClockSchema>;
 export type Probes = z.output<typeof probesSchema>;
 export type Diagnosis = z.output<typeof diagnosisSchema>;
 export type DiagnosedNode = z.output<typeof diagnosedNodeSchema>;

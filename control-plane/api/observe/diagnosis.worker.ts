@@ -1,5 +1,6 @@
 // GET /v1/diagnosis: requests the facts and the time of every node. All regions are queried at once, but the nodes of a
 // region one after another, because nodes in the same isolate would delay each other's computation.
+// GET /v1/diagnosis/clock: the time at the isolate that answers.
 // POST /v1/diagnosis/probes: has the edge probe the platform in the API's own region.
 
 import type { NodeFacts, NodeTime } from "../../../config/runtime/node/node-facts.ts";
@@ -12,7 +13,13 @@ import { ask, type NodeFailure, type RegionNode } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
-import { type DiagnosedNode, diagnosisSchema, probesRequestSchema, probesSchema } from "./diagnosis.ts";
+import {
+  type DiagnosedNode,
+  diagnosisSchema,
+  edgeClockSchema,
+  probesRequestSchema,
+  probesSchema,
+} from "./diagnosis.ts";
 import { shardsInForce } from "./regions.worker.ts";
 
 /** The timeout for one node in a diagnosis. The node may have to start before it computes. */
@@ -28,6 +35,10 @@ export function mountDiagnosis(on: Mount): void {
     ]);
     const { ownRegion: region, missingSecrets } = ports;
     return jsonResponse(diagnosisSchema, { region, edge, missingSecrets: [...missingSecrets], nodes: nodes.flat() });
+  });
+  mount(on, ROUTES.edgeClock, async ({ context: { req } }) => {
+    const { colo } = (req.raw.cf ?? {}) as { readonly colo?: string };
+    return jsonResponse(edgeClockSchema, { now: ports.now(), isolate: ports.isolateName(), colo });
   });
   mount(on, ROUTES.probes, async ({ context: { req } }) => {
     const body = await readAs(probesRequestSchema, req.raw);

@@ -259,6 +259,7 @@ export class Deployment {
       warmer: () => ({ fetch: async (_url, init) => this.#warmAll(JSON.parse(init?.body as string)) }),
       purgedUrls: canonicalUrls(result.config.routes),
       facts: () => Promise.resolve(FACTS),
+      isolateName: () => FACTS.isolate,
       missingSecrets: ["SHOP_KEY"],
       explain: (query) => this.#explain(query),
       warm: (query) => {

@@ -210,6 +210,7 @@ const CASES: readonly Case[] = [
     before: (world) => (world.hub("apac").mood = "down"),
   },
   { method: "get", path: "/v1/diagnosis", ask: "/v1/diagnosis", as: "read", status: 403 },
+  { method: "get", path: "/v1/diagnosis/clock", ask: "/v1/diagnosis/clock", as: "admin", status: 200 },
   { ...probes, as: "admin", body: { urls: [] }, status: 200 },
   { ...probes, as: "read", body: { urls: [] }, status: 403 },
   {
@@ -309,6 +310,7 @@ describe("the document", () => {
       "GET /v1/config",
       "GET /v1/config/versions/{id}",
       "GET /v1/diagnosis",
+      "GET /v1/diagnosis/clock",
       "GET /v1/explain",
       "GET /v1/health",
       "GET /v1/keys",
@@ -360,6 +362,7 @@ describe("the document", () => {
       "ConfigState",
       "Diagnosis",
       "DryRun",
+      "EdgeClock",
       "Explanation",
       "Health",
       "KeySet",

@@ -17,6 +17,7 @@ import type { Origin } from "../../../../config/schema/schema.ts";
 import type { Probes } from "../../../api/observe/diagnosis.ts";
 import { type CommandFailure, describeFailure, OLDER_RELEASE } from "../failure.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
+import { type ClockReading, checkEdgeClocks } from "./edge-clocks.ts";
 
 /** The `Accept-Encoding` of the command line's requests (client.node.ts). The platform's own value differs. */
 const SENT_CODINGS = "identity";
@@ -34,7 +35,12 @@ interface AskedUrl extends ProbedUrl {
 export type PlatformFacts =
   | { readonly kind: "failed"; readonly failure: CommandFailure }
   /** `urls` are in the order of those in `probes`. */
-  | { readonly kind: "probed"; readonly probes: Probes; readonly urls: readonly AskedUrl[] };
+  | {
+      readonly kind: "probed";
+      readonly probes: Probes;
+      readonly urls: readonly AskedUrl[];
+      readonly clocks: readonly ClockReading[];
+    };
 
 /** A URL with what an object of the CDN received for it. */
 type SeenUrl = AskedUrl & UrlProbe;
@@ -61,6 +67,7 @@ export function checkProbes(facts: PlatformFacts): CheckResult[] {
   const origins = [...new Set(urls.map(({ origin }) => origin))];
   return [
     checkClock(probes),
+    checkEdgeClocks(facts.clocks),
     checkDepth(probes),
     checkCalls(probes),
     checkFetches(probes),

@@ -7,10 +7,14 @@ import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../../../co
 import { ROUTES } from "../../../api/routes.ts";
 import type { ApiClient } from "../client.node.ts";
 import { CLI_LIMITS } from "../limits.ts";
+import type { ClockReading } from "./edge-clocks.ts";
 import type { DirectReplies, PlatformFacts } from "./probe-checks.ts";
 import { fetchResponse } from "./site/fetch-response.node.ts";
 import { hostAtOrigin, mediaTypeOf, type ObservedUrl } from "./site/observation.ts";
 import type { SiteFacts } from "./site/site-checks.ts";
+
+/** Readings of edges' clocks. They are requested at once, so each has its own connection and may reach another machine. */
+const CLOCK_READINGS = 16;
 
 /** What the CDN's probes and this machine see. */
 export async function platformFacts(client: ApiClient, site: SiteFacts): Promise<PlatformFacts> {
@@ -24,7 +28,16 @@ export async function platformFacts(client: ApiClient, site: SiteFacts): Promise
   const urls = [];
   for (const url of chosen)
     urls.push({ ...probedUrlOf(url), settings: url.plan.origin, direct: await askDirectly(url) });
-  return { kind: "probed", probes: answer.value, urls };
+  return { kind: "probed", probes: answer.value, urls, clocks: await readClocks(client) };
+}
+
+async function readClocks(client: ApiClient): Promise<ClockReading[]> {
+  const read = async (): Promise<ClockReading[]> => {
+    const sentAt = performance.now();
+    const answer = await client.ask(ROUTES.edgeClock, {});
+    return answer.kind === "answer" ? [{ ...answer.value, sentAt, receivedAt: performance.now() }] : [];
+  };
+  return (await Promise.all(Array.from({ length: CLOCK_READINGS }, read))).flat();
 }
 
 /** For each origin a page, with tags if there is one, and then a file. If nothing works, the first URL. */

@@ -42,7 +42,8 @@ function judge({ path = "/a.css", direct = { replies: all() }, replies = all(), 
     ...seen,
   };
   const url = { origin: "shop", path, clientHost: "shop.example", fields: {}, settings, direct };
-  return faultsOf(checkProbes({ kind: "probed", probes, urls: [url] }));
+  const clocks = ["one", "other"].map((isolate) => ({ isolate, now: 20, sentAt: 0, receivedAt: 40 }));
+  return faultsOf(checkProbes({ kind: "probed", probes, urls: [url], clocks }));
 }
 
 const tagged = { etag: '"1"', "cache-tag": "a" };
