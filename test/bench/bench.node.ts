@@ -9,6 +9,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
   start-up    the processor time that a new isolate needs for the deployed script, beside a bare Worker
   hits        what purges do to hits: hundreds a second, thousands of scopes in one
   idle        the first hit and miss after pauses of 12, 50 and 85 s, at emulated distances
+  first-page  a new isolate's first page in Brazil, with and without its data centre's lease
   purges      lone purges from each of nine regions: applied and complete, in multiples of the distance
   large       large bodies over a distance: whole and as ranges, cold and warm, beside a plain fetch
   refill      a purge of everything with a refill of 200 pages, in five regions at their distances
@@ -38,6 +39,7 @@ const PARTS: Readonly<Record<string, readonly [script: string, ...options: strin
   crowd: ["./crowd.node.ts"],
   deploy: ["./deploy.node.ts"],
   door: ["./door.node.ts"],
+  "first-page": ["./first-page.node.ts"],
   "healthy-origin": ["./healthy-origin.node.ts"],
   hedging: ["./hedging.node.ts"],
   hits: ["./hits-under-purges.node.ts"],

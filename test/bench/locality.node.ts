@@ -20,7 +20,7 @@ const HELP = `Usage: npm run bench -- locality [options]
 
   --millions N   requests a month, in millions (default 100)
   --minutes N    virtual time, of which the second half counts (default 120)
-  --lease N      the route's edgeLeaseSeconds; may be repeated (default 1 and 30)
+  --lease N      the route's edgeLeaseSeconds; may be repeated (default 1, 15 and 60)
   --help         show this`;
 
 const REGIONS = ["enam", "wnam", "weur", "apac", "oc"] as const;
@@ -36,7 +36,7 @@ const { values } = parseArgs({
   options: {
     millions: { type: "string", default: "100" },
     minutes: { type: "string", default: "120" },
-    lease: { type: "string", multiple: true, default: ["1", "30"] },
+    lease: { type: "string", multiple: true, default: ["1", "15", "60"] },
     help: { type: "boolean", short: "h" },
   },
 });
@@ -51,20 +51,27 @@ const rate = (positive(values.millions) * 1e6) / MONTH_SECONDS;
 const duration = positive(values.minutes) * 60_000;
 const leases = values.lease.map(positive);
 
+const KINDS = ["all", "documents", "firstPages"] as const;
+
 /** Requests of the time that counts, and how many of them were answered in their data centre. */
 class Shares {
   readonly all = { requests: 0, local: 0 };
   readonly documents = { requests: 0, local: 0 };
+  readonly firstPages = { requests: 0, local: 0 };
 
-  add({ at, isDocument }: VisitRequest, where: "local" | "region"): void {
+  add({ at, isDocument, isFirstPage }: VisitRequest, where: "local" | "region"): void {
     if (at < duration / 2) return;
-    for (const counts of isDocument ? [this.all, this.documents] : [this.all]) {
+    for (const counts of [
+      this.all,
+      ...(isDocument ? [this.documents] : []),
+      ...(isFirstPage ? [this.firstPages] : []),
+    ]) {
       counts.requests += 1;
       if (where === "local") counts.local += 1;
     }
   }
 
-  of(kind: "all" | "documents"): number {
+  of(kind: (typeof KINDS)[number]): number {
     return this[kind].local / this[kind].requests;
   }
 }
@@ -172,21 +179,16 @@ async function compare(): Promise<void> {
   const all = happenings();
   const ceiling = ceilingOf(all);
   const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
-  const row = (name: string, shares: Shares): string[] => [
-    name,
-    ...(["all", "documents"] as const).flatMap((kind) =>
-      [shares.of(kind), shares.of(kind) / ceiling.of(kind)].map(percent),
-    ),
-  ];
+  const row = (name: string, shares: Shares): string[] => [name, ...KINDS.map((kind) => percent(shares.of(kind)))];
   const table = new Table({
-    head: ["answered in the data centre", "all requests", "of the ceiling", "documents", "of the ceiling"],
+    head: ["answered in the data centre", "all requests", "documents", "first pages"],
     style: { head: [], border: [] },
   });
   for (const seconds of leases) table.push(row(`lease of ${seconds} s`, await sharesOf(all, seconds)));
   table.push(row("ceiling", ceiling));
   console.log(table.toString());
   console.log(
-    `Simulated: ${ceiling.all.requests} requests count, ${ceiling.documents.requests} of them for documents.`,
+    `Simulated: ${ceiling.all.requests} requests count, ${ceiling.documents.requests} of them for documents and ${ceiling.firstPages.requests} for first pages.`,
   );
 }
 

@@ -17,6 +17,8 @@ export interface VisitRequest {
   /** Its number in the data centre. */
   readonly isolate: number;
   readonly isDocument: boolean;
+  /** It is the document with which its visit begins. */
+  readonly isFirstPage: boolean;
 }
 
 /** Draws ranks below `count`, each with a weight of (rank + 1) ^ -slope. */
@@ -46,7 +48,8 @@ function* byVisit(rate: number, duration: number, chance: Chance): Generator<Vis
       for (let index = 0; index < VISIT.requestsPerPage; index++) {
         const isDocument = index === 0;
         const at = Math.round(begin) + page * VISIT.pageMillis + (isDocument ? 0 : chance.between(200, 1_200));
-        if (at >= 0 && at < duration) yield { at, visit, centre, isolate, object: drawObject(chance), isDocument };
+        const kind = { isDocument, isFirstPage: isDocument && page === 0 };
+        if (at >= 0 && at < duration) yield { at, visit, centre, isolate, object: drawObject(chance), ...kind };
       }
     }
   }
