@@ -30,6 +30,9 @@ export function discard(body: Body): void {
 
 export const NO_BODY: Body = { kind: "none" };
 
+/** A source as a body whose length is not known. */
+export const unsized = (source: ByteSource): Body => ({ kind: "stream", length: undefined, open: () => source });
+
 /** The same source; calls `onEnd` once when it has ended, failed or been cancelled. */
 export function watched(source: ByteSource, onEnd: () => void): ByteSource {
   let isNotified = false;

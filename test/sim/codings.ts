@@ -1,7 +1,8 @@
 // Content codings in the simulation. A coding replaces the first byte of a body, which is always `{`, by a letter of its
 // own. So a body shows which coding it has, and one that was encoded twice or decoded wrongly shows that, too.
 
-import type { ByteSource } from "../../edge/body/source.ts";
+import { sourceOf } from "../../edge/body/body-parts.ts";
+import { type Body, type ByteSource, unsized } from "../../edge/body/source.ts";
 import type { Coding } from "../../edge/http/accept-encoding.ts";
 import type { SiblingPorts } from "../../edge/shard/coding/siblings.ts";
 
@@ -37,7 +38,7 @@ function recoded(source: ByteSource, from: Form, to: Form): ByteSource {
 type Coders = Pick<SiblingPorts, "encode" | "decode">;
 
 export const CODERS: Coders = {
-  encode: (plain: ByteSource, coding: Coding) => recoded(plain, "identity", coding),
+  encode: (plain: Body, coding: Coding) => unsized(recoded(sourceOf(plain), "identity", coding)),
   decode: (encoded: ByteSource, coding: Coding) => recoded(encoded, coding, "identity"),
 };
 

@@ -19,8 +19,9 @@ import {
 } from "node:zlib";
 import type { After } from "../../../config/runtime/timers.ts";
 import { type Bytes, KiB, MiB, millis } from "../../../config/runtime/units.ts";
+import { lengthOf, sourceOf } from "../../body/body-parts.ts";
 import type { Hold } from "../../body/flight-memory.ts";
-import type { ByteSource } from "../../body/source.ts";
+import { type ByteSource, unsized } from "../../body/source.ts";
 import type { Coding } from "../../http/accept-encoding.ts";
 import type { SiblingPorts } from "./siblings.ts";
 
@@ -50,9 +51,13 @@ interface CoderPorts {
 
 /** The encoder and decoder of one shard. `memory`: bytes for all encoders and decoders of the isolate. */
 export const codersWith = (ports: CoderPorts, memory: Bytes): Pick<SiblingPorts, "encode" | "decode"> => ({
-  encode(plain, coding, length) {
-    if (length !== undefined && length <= COMPRESS_AT_ONCE_BYTES) return atOnce(plain, coding, length);
-    return isRoomIn(memory) ? new Coded(plain, () => encoderOf(coding, length), ports) : undefined;
+  encode(plain, coding) {
+    const length = lengthOf(plain);
+    if (length !== undefined && length <= COMPRESS_AT_ONCE_BYTES) {
+      if (plain.kind === "bytes") return { kind: "bytes", bytes: encodedAtOnce(plain.bytes, coding) };
+      return unsized(atOnce(sourceOf(plain), coding, length));
+    }
+    return isRoomIn(memory) ? unsized(new Coded(sourceOf(plain), () => encoderOf(coding, length), ports)) : undefined;
   },
   decode: (encoded, coding) =>
     isRoomIn(memory) ? new Coded(encoded, () => ({ coder: DECODERS[coding](), flush: undefined }), ports) : undefined,
@@ -93,16 +98,14 @@ function encoderOf(coding: Coding, length: number | undefined): Engine {
   }
 }
 
-function encodedAtOnce(plain: Uint8Array, coding: Coding): Uint8Array {
-  switch (coding) {
-    case "br":
-      return brotliCompressSync(plain, brotli(plain.byteLength));
-    case "zstd":
-      return zstdCompressSync(plain, ZSTD);
-    case "gzip":
-      return gzipSync(plain, GZIP);
-  }
-}
+const AT_ONCE: Readonly<Record<Coding, (plain: Uint8Array) => Uint8Array>> = {
+  br: (plain) => brotliCompressSync(plain, brotli(plain.byteLength)),
+  zstd: (plain) => zstdCompressSync(plain, ZSTD),
+  gzip: (plain) => gzipSync(plain, GZIP),
+};
+
+/** The result is copied, because it may be a small part of a large buffer. */
+const encodedAtOnce = (plain: Uint8Array, coding: Coding): Uint8Array => new Uint8Array(AT_ONCE[coding](plain));
 
 /** Encodes a short body once all of it has arrived. */
 function atOnce(plain: ByteSource, coding: Coding, length: number): ByteSource {
@@ -119,7 +122,7 @@ function atOnce(plain: ByteSource, coding: Coding, length: number): ByteSource {
       }
       if (received < length) throw new Error(`body ended after ${received} of ${length} bytes`);
       done = true;
-      return new Uint8Array(encodedAtOnce(whole, coding));
+      return encodedAtOnce(whole, coding);
     },
     cancel: () => plain.cancel(),
   };

@@ -101,7 +101,8 @@ export class Negotiation {
   async ask(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
     const { origin, knowledge, isReported } = this.#ports;
     if (request.context.passes) return origin(forOrigin(request, route), route);
-    if (route.compress === "off" || route.mode !== "cache") return origin(request, route);
+    // A client's own response is never encoded: it might combine secrets with text that an attacker chose.
+    if (route.compress === "off" || route.mode !== "cache" || request.isOwn) return origin(request, route);
     // A part cannot be encoded, and only the origin knows which representation it belongs to.
     if (request.fields.has("range")) return origin(request, route);
     const wanted = this.#wanted(request, route);
@@ -129,8 +130,19 @@ export class Negotiation {
     const { fields, keyed, context } = request;
     const policy = policyOf(route, this.#ports.config.maxRetentionSeconds);
     const coding = chosenCoding(acceptedForm(fields.get("accept-encoding") ?? ""));
-    const personal = request.isOwn === true || (context.fill === undefined && isPersonal(fields, route));
-    return { ...keyed, request, route, policy, coding, personal, visitor: visitorOf(fields, context, route) };
+    const personal = context.fill === undefined && isPersonal(fields, route);
+    const { key, url, forwardPath } = keyed;
+    return {
+      key,
+      url,
+      forwardPath,
+      request,
+      route,
+      policy,
+      coding,
+      personal,
+      visitor: visitorOf(fields, context, route),
+    };
   }
 
   /** Asks the origin for this request alone. */
@@ -232,7 +244,7 @@ export class Negotiation {
     const { request, route } = wanted;
     const confirm = this.#confirmedBy(wanted);
     const result = await this.#ports.origin(confirm === undefined ? request : withOriginTag(request, confirm), route);
-    return result.kind === "failure" || request.isOwn ? result : this.#plainOf(wanted, result, confirm);
+    return result.kind === "failure" ? result : this.#plainOf(wanted, result, confirm);
   }
 
   async #plainOf(wanted: CodingRequest, given: UpstreamAnswer, confirm?: Fields): Promise<UpstreamAnswer | Plain> {

@@ -6,8 +6,8 @@
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
-import { lengthOf, once, sourceOf } from "../../body/body-parts.ts";
-import type { Body, ByteSource } from "../../body/source.ts";
+import { once } from "../../body/body-parts.ts";
+import { type Body, type ByteSource, unsized } from "../../body/source.ts";
 import { ACCEPTED_FORMS, type AcceptedForm, type Coding } from "../../http/accept-encoding.ts";
 import { decodedFields, fieldsInCoding, plainFacts } from "../../http/compression.ts";
 import { Fields } from "../../http/fields.ts";
@@ -26,8 +26,8 @@ export interface SiblingPorts {
   readonly store: ShardStore;
   readonly knowledge: Pick<Knowledge, "purges" | "leaseLeftFor" | "isPending" | "ensure">;
   readonly now: () => EpochMillis;
-  /** Encodes a body; `length` in bytes, if known. Undefined when all encoders are active. */
-  readonly encode: (plain: ByteSource, coding: Coding, length: number | undefined) => ByteSource | undefined;
+  /** Encodes a body. A short one that has arrived stays a value. Undefined when all encoders are active. */
+  readonly encode: (plain: Body, coding: Coding) => Body | undefined;
   /** Reverses `encode`, under the same limit. */
   readonly decode: (encoded: ByteSource, coding: Coding) => ByteSource | undefined;
 }
@@ -81,11 +81,7 @@ export function answerFromSibling(ports: SiblingPorts, wanted: CodingRequest): U
   return {
     ...answer,
     status: 200,
-    ...inCoding(
-      ports,
-      { fields: decodedFields(fields), body: { kind: "stream", length: undefined, open: () => plain } },
-      wanted.coding,
-    ),
+    ...inCoding(ports, { fields: decodedFields(fields), body: unsized(plain) }, wanted.coding),
   };
 }
 
@@ -101,12 +97,8 @@ export function inCoding(
   { fields, body }: PlainBody,
   coding: Coding | undefined,
 ): PlainBody {
-  const encoded = coding === undefined ? undefined : encode(sourceOf(body), coding, lengthOf(body));
-  if (encoded === undefined) return { fields, body };
-  return {
-    fields: fieldsInCoding(fields, coding),
-    body: { kind: "stream", length: undefined, open: () => encoded },
-  };
+  const encoded = coding === undefined ? undefined : encode(body, coding);
+  return encoded === undefined ? { fields, body } : { fields: fieldsInCoding(fields, coding), body: encoded };
 }
 
 /** The request with this form of Accept-Encoding. */

@@ -5,8 +5,9 @@
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";
+import { sourceOf } from "../../../../edge/body/body-parts.ts";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
-import type { ByteSource } from "../../../../edge/body/source.ts";
+import { type Body, type ByteSource, unsized } from "../../../../edge/body/source.ts";
 import type { Coding } from "../../../../edge/http/accept-encoding.ts";
 import { routeNamed } from "../../../../edge/route/match-route.ts";
 import { Negotiation } from "../../../../edge/shard/coding/negotiation.ts";
@@ -34,7 +35,7 @@ class World extends ShardWorld {
       after: (delay, act) => this.after(delay, act),
       hold: flightMemory.hold,
       isReported: () => this.areChangesReported,
-      encode: (plain, coding) => this.#work(`${coding}`, wrapped(plain, coding)),
+      encode: (plain, coding) => this.#work(`${coding}`, encodedBody(plain, coding)),
       decode: (encoded, coding) => this.#work(`un${coding}`, unwrapped(encoded, coding)),
     });
     this.upstream = (request) => this.negotiation.ask(request, routeOf(this.config, request.context.route));
@@ -53,15 +54,20 @@ class World extends ShardWorld {
     await this.settle();
   }
 
-  #work(what: string, source: ByteSource): ByteSource | undefined {
+  #work<Result>(what: string, result: Result): Result | undefined {
     if (this.worked.length >= this.encoders) return undefined;
     this.worked.push(what);
-    return source;
+    return result;
   }
 }
 
 const routeOf = (config: Config, name: string) => routeNamed(config, name) ?? expect.unreachable();
 const bytesOf = (text: string) => new TextEncoder().encode(text);
+
+function encodedBody(plain: Body, coding: Coding): Body {
+  if (plain.kind !== "bytes") return unsized(wrapped(sourceOf(plain), coding));
+  return { kind: "bytes", bytes: bytesOf(`<${coding}>${new TextDecoder().decode(plain.bytes)}</${coding}>`) };
+}
 
 function wrapped(plain: ByteSource, coding: Coding): ByteSource {
   const before = [bytesOf(`<${coding}>`)];
