@@ -78,7 +78,7 @@ export function originSender(
     // The local runtime ignores the override, and would send the request and its secret to the server named by `host`.
     if (target.resolveOverride !== undefined && ownRegion(environment) !== undefined) return notSent("not-configured");
     const upload = request.body
-      ? watchUpload(request.body, { contentLength: headers.get("content-length"), stop: cancel, after })
+      ? watchUpload(request.body, { contentLength: headers["content-length"] ?? null, stop: cancel, after })
       : undefined;
     const { method, bytes } = request.content ?? { method: request.method, bytes: null };
     const init: RequestInit = {
@@ -92,11 +92,10 @@ export function originSender(
       signal: controller.signal,
     };
     const ask = async () => {
-      for (const [field, value] of (await signatureFor(environment, origin, method, target.url)) ?? [])
-        headers.set(field, value);
+      if (origin.s3) Object.assign(headers, await signS3(environment, origin.s3, method, target.url));
       if (binding) return binding.fetch(target.url, init);
       const mark = await ownFetchMark(environment, method, target, clientHost);
-      if (mark !== undefined) headers.set(OWN_FETCH_FIELD, mark);
+      if (mark !== undefined) headers[OWN_FETCH_FIELD] = mark;
       return fetch(target.url, init);
     };
     const takesWhole = request.takesWhole === true;
@@ -109,15 +108,13 @@ export function originSender(
 export async function sendOnward(request: Request, target: Target): Promise<Response> {
   const headers = new Headers(request.headers);
   headers.delete(OWN_FETCH_FIELD);
-  const init = { ...platformOptions(target), headers, redirect: "manual", encodeResponseBody: "manual" } as const;
+  // Without a `cf` of its own, the request would keep the one with which it arrived.
+  const options = { cf: {}, ...platformOptions(target) };
+  const init = { ...options, headers, redirect: "manual", encodeResponseBody: "manual" } as const;
   const response = await fetch(request, init);
   if (response.webSocket) return response;
   return new Response(response.body, { status: response.status, headers: response.headers, encodeBody: "manual" });
 }
-
-/** The fields by which a private bucket recognises its owner. Without the keys it answers 403, as to any stranger. */
-const signatureFor = (environment: Environment, { s3 }: Origin, method: string, url: string) =>
-  s3 && signS3(s3, { url, method }, (name) => secretNamed(environment, name));
 
 /**
  * Whether a version of the configuration has changed an origin's address in the local run, which alone has bindings.
@@ -150,25 +147,37 @@ async function exchange(ask: () => Promise<Response>, on: Exchange): Promise<Ori
   }
 }
 
+/** Fields by their names. The runtime takes a plain object in much less time than a `Headers`, which it would copy. */
+type PlainHeaders = Record<string, string>;
+
+/** What the runtime accepts in a field (Fetch standard, "header name" and "header value"). */
+const FIELD_NAME = /^[!#$%&'*+.^_`|~0-9a-z-]+$/;
+const NOT_IN_VALUE = /[\0\r\n]/;
+
 /** The fields to send; undefined if one cannot be sent, or if the environment does not contain the origin's secret. */
-function headersFor(environment: Environment, origin: Origin, request: OriginRequest<WorkerBody>): Headers | undefined {
-  const headers = new Headers();
-  const secretName = origin.secretHeader?.name.toLowerCase();
-  try {
-    for (const [name, value] of request.fields) {
-      // A gateway could read the client's own field as ours, in any spelling that it considers equivalent.
-      if (secretName === undefined || !readsAs(name.toLowerCase(), secretName)) headers.append(name, value);
-    }
-  } catch {
-    // HTTP does not allow this name or value. Client fields are valid, so it comes from the configuration.
-    return undefined;
+function headersFor(
+  environment: Environment,
+  { secretHeader }: Origin,
+  request: OriginRequest<WorkerBody>,
+): PlainHeaders | undefined {
+  // No prototype: a client may send a field named `constructor`.
+  const headers: PlainHeaders = Object.create(null);
+  const secretName = secretHeader?.name.toLowerCase();
+  for (const [written, value] of request.fields) {
+    const name = written.toLowerCase();
+    // A gateway could read the client's own field as ours, in any spelling that it considers equivalent.
+    if (secretName !== undefined && readsAs(name, secretName)) continue;
+    // Client fields are valid, so such a field comes from the configuration.
+    if (!FIELD_NAME.test(name) || NOT_IN_VALUE.test(value)) return undefined;
+    const before = headers[name];
+    headers[name] = before === undefined ? value : `${before}, ${value}`;
   }
   // The runtime replaces an empty field too.
-  for (const [name, value] of UNDEMANDING_FIELDS) if (!headers.get(name)) headers.set(name, value);
-  if (origin.secretHeader === undefined) return headers;
-  const secret = secretNamed(environment, origin.secretHeader.secret);
-  if (secret === undefined) return undefined;
-  headers.set(origin.secretHeader.name, secret);
+  for (const [name, value] of UNDEMANDING_FIELDS) headers[name] ||= value;
+  if (secretHeader === undefined) return headers;
+  const secret = secretNamed(environment, secretHeader.secret)?.trim();
+  if (secret === undefined || NOT_IN_VALUE.test(secret)) return undefined;
+  headers[secretHeader.name] = secret;
   return headers;
 }
 
@@ -223,16 +232,17 @@ function errorFrom(error: unknown, { controller, isBound }: Exchange): OriginErr
 
 /**
  * The fields that sign a request for reading; undefined for other methods, because a site's clients must not write to
- * its bucket, and if the environment does not contain the keys.
+ * its bucket, and if the environment does not contain the keys. The bucket then answers 403, as to any stranger.
  */
 async function signS3(
+  environment: Environment,
   { region, accessKeyId, secretAccessKey }: NonNullable<Origin["s3"]>,
-  { url, method }: { readonly url: string; readonly method: string },
-  secretNamed: (name: string) => string | undefined,
-): Promise<Headers | undefined> {
+  method: string,
+  url: string,
+): Promise<PlainHeaders | undefined> {
   if (method !== "GET" && method !== "HEAD") return undefined;
-  const [id, key] = [secretNamed(accessKeyId), secretNamed(secretAccessKey)];
+  const [id, key] = [secretNamed(environment, accessKeyId), secretNamed(environment, secretAccessKey)];
   if (id === undefined || key === undefined) return undefined;
   const signer = new AwsV4Signer({ url, method, accessKeyId: id, secretAccessKey: key, region, service: "s3" });
-  return (await signer.sign()).headers;
+  return Object.fromEntries((await signer.sign()).headers);
 }

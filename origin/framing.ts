@@ -20,14 +20,18 @@ const BODILESS = new Set([204, 205]);
 
 /** The fields of a response with at most one, correct `Content-Length`; or why the response is unusable. */
 export function framingOf(status: number, fields: FieldLines): Framing {
-  const codings = listOf(fields, "transfer-encoding").map((coding) => coding.toLowerCase());
+  const rest: (readonly [string, string])[] = [];
+  const codings: string[] = [];
+  const lengths: string[] = [];
+  for (const [name, value] of fields) {
+    const lowerCase = name.toLowerCase();
+    if (lowerCase === "transfer-encoding") codings.push(...membersOf(value.toLowerCase()));
+    if (lowerCase === "content-length") lengths.push(...membersOf(value));
+    else rest.push([name, withoutControls(value)]);
+  }
   // No coding was requested with TE. An unknown word encodes nothing; the body then ends with its connection.
   if (codings.some((coding) => CODED.has(coding))) return { kind: "error", error: "http_response_transfer_coding" };
-  const rest = fields
-    .filter(([name]) => name.toLowerCase() !== "content-length")
-    .map(([name, value]) => [name, withoutControls(value)] as const);
   if (codings.length > 0 || BODILESS.has(status)) return { kind: "framed", fields: rest, length: undefined };
-  const lengths = listOf(fields, "content-length");
   const [first] = lengths;
   if (first === undefined) return { kind: "framed", fields: rest, length: undefined };
   const length = /^\d+$/.test(first) ? Number(first) : Number.NaN;
@@ -37,8 +41,4 @@ export function framingOf(status: number, fields: FieldLines): Framing {
   return { kind: "framed", fields: [...rest, ["content-length", `${length}`]], length };
 }
 
-const listOf = (fields: FieldLines, wanted: string): readonly string[] =>
-  fields
-    .filter(([name]) => name.toLowerCase() === wanted)
-    .flatMap(([, value]) => value.split(","))
-    .map((member) => member.trim());
+const membersOf = (list: string): string[] => list.split(",").map((member) => member.trim());

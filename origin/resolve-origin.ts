@@ -5,6 +5,7 @@
 // resolved.
 
 import { LIMITS } from "../config/limits.ts";
+import { memoized } from "../config/runtime/memoized.ts";
 import type { Origin } from "../config/schema/schema.ts";
 
 /** How the shell reaches the origin: a binding ignores the URL's host, the global `fetch` resolves it. */
@@ -31,6 +32,19 @@ const PATH = /^\/[!-"$-[\]-~]*$/;
 /** Host and optional port as in RFC 9110 section 7.2: no user, no path, nothing that a URL parser would reinterpret. */
 const HOST = /^(?:[a-z0-9._-]{1,253}|\[[0-9a-f:.]{2,45}\])(?::[0-9]{1,5})?$/i;
 
+const isHost = memoized((host) => HOST.test(host) && URL.canParse(`http://${host}`));
+
+/** The parts of an origin's URL; false unless it names an HTTP server and nothing else. */
+const addressOf = memoized((url) => {
+  if (!URL.canParse(url)) return false;
+  const { protocol, username, password, host, hostname, port, pathname, search } = new URL(url);
+  const isBare = username === "" && password === "" && pathname === "/" && search === "";
+  return isBare && (protocol === "http:" || protocol === "https:") && { protocol, host, hostname, port };
+});
+
+/** The host and port in an origin's URL. */
+export const hostOf = memoized((url) => new URL(url).host);
+
 /**
  * The URL for `path` (which begins with `/` and may have a query). `clientHost` is the client's `Host`. Refused:
  * another host, an invalid path, and `host: "client"` if the shell cannot support it, because resolving a client's name
@@ -39,16 +53,13 @@ const HOST = /^(?:[a-z0-9._-]{1,253}|\[[0-9a-f:.]{2,45}\])(?::[0-9]{1,5})?$/i;
 export function resolveOrigin(origin: Origin, path: string, reach: Reach, clientHost?: string): Target | RefusedOrigin {
   const refuse = (reason: RefusedOrigin["reason"]): RefusedOrigin => ({ kind: "refused", reason });
   if (path.length > LIMITS.urlCharacters || !PATH.test(path)) return refuse("bad-path");
-  if (!URL.canParse(origin.url)) return refuse("bad-origin");
-  const base = new URL(origin.url);
-  if (base.protocol !== "http:" && base.protocol !== "https:") return refuse("bad-origin");
-  if (base.username !== "" || base.password !== "" || base.pathname !== "/" || base.search !== "")
-    return refuse("bad-origin");
+  const base = addressOf(origin.url);
+  if (!base) return refuse("bad-origin");
 
   const own = base.host;
   if (origin.host === "client" && reach === "global-fetch") return refuse("client-host-needs-binding");
   const wanted = (origin.host === "client" ? clientHost : origin.host) ?? own;
-  if (!HOST.test(wanted) || !URL.canParse(`${base.protocol}//${wanted}${path}`)) return refuse("bad-host");
+  if (!isHost(wanted)) return refuse("bad-host");
   const url = `${base.protocol}//${wanted}${path}`;
   if (reach === "binding" || wanted.toLowerCase() === own) return { kind: "target", url };
 
@@ -63,7 +74,7 @@ export function platformOptions({ resolveOverride }: Pick<Target, "resolveOverri
   // The platform's own cache lies between a Worker's fetch and the origin. It could return bytes from before a purge,
   // although their fetch seems to begin now. Only this mode bypasses it (Workers documentation, "Fetch").
   // mutant: the-platforms-cache
-  return { cache: "no-store", cf: { resolveOverride } } as const;
+  return { cache: "no-store", ...(resolveOverride !== undefined && { cf: { resolveOverride } }) } as const;
 }
 
 /**

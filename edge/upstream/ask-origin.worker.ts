@@ -15,6 +15,7 @@ import { FAILURES } from "../../origin/failure.ts";
 import type { WorkerOriginClient } from "../../origin/fetch.worker.ts";
 import type { OriginCheck, OriginMetric, OriginRequest } from "../../origin/ports.ts";
 import { resendable } from "../../origin/resend.worker.ts";
+import { hostOf } from "../../origin/resolve-origin.ts";
 import { discard } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
 import { PSEUDONYM, via } from "../http/forwardable.ts";
@@ -142,7 +143,7 @@ async function attempt(
   const target = originTarget(request, route);
   const method = context.content?.method ?? request.method;
   const named = { config, route, origin: config.origins[origin] as Origin, site: context.client, method, target };
-  const sent = fieldsFor(request, route, config, new URL(named.origin.url).host);
+  const sent = fieldsFor(request, route, config, hostOf(named.origin.url));
   presentAsSameOrigin(sent, named);
   const sentAt = Date.now();
   const outcome = await clientOf(origin).request({
