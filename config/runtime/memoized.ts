@@ -1,6 +1,6 @@
 // Remembers what a pure function makes of short texts that recur in nearly every request, such as the names of fields
 // and cookies. Clients choose these texts, so their number and length are limited. Beyond that, a call costs what it
-// would cost without this file.
+// would cost without this file. What is derived from a part of the configuration is remembered with that part.
 
 import { ownCopy } from "./own-copy.ts";
 
@@ -21,6 +21,20 @@ export function memoized<Result extends NonNullable<unknown>>(
     const own = ownCopy(text);
     const result = derive(own);
     results.set(own, result);
+    return result;
+  };
+}
+
+/** `derive`, called once for each object that never changes, such as a route. A result lives as long as its object. */
+export function memoizedFor<Of extends object, Result extends NonNullable<unknown>>(
+  derive: (of: Of) => Result,
+): (of: Of) => Result {
+  const results = new WeakMap<Of, Result>();
+  return (of) => {
+    const known = results.get(of);
+    if (known !== undefined) return known;
+    const result = derive(of);
+    results.set(of, result);
     return result;
   };
 }

@@ -3,6 +3,7 @@
 // counts, and a malformed permission is ignored. Field names in `no-cache=` and `private=` are ignored and the
 // directive applies to the whole response, as sections 5.2.2.4 and 5.2.2.7 allow and most caches do.
 
+import { memoized } from "../../config/runtime/memoized.ts";
 import { type Seconds, seconds } from "../../config/runtime/units.ts";
 import type { Fields } from "./fields.ts";
 import { membersOf } from "./list.ts";
@@ -50,12 +51,15 @@ export const MAX_DELTA_SECONDS = 2 ** 31;
 export const UNLIMITED_WINDOW = seconds(MAX_DELTA_SECONDS);
 
 /** The directives of a combined `Cache-Control` value; unknown ones are ignored. Never throws. */
-export function parseCacheControl(value: string | undefined): Directives {
-  if (value === undefined) return NO_DIRECTIVES;
+export const parseCacheControl = (value: string | undefined): Directives =>
+  value === undefined ? NO_DIRECTIVES : directivesOf(value);
+
+/** A fetched response is judged several times on its way, and a site has few values. */
+const directivesOf = memoized((value): Directives => {
   const directives: Building = { ...NO_DIRECTIVES };
   for (const member of membersOf(value)) add(directives, member);
   return directives;
-}
+});
 
 const CONTROL_FIELDS = [
   "cache-control",

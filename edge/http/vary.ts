@@ -4,7 +4,7 @@
 // lets a cache normalise them. Origins prefer the first of equal weights, tell `*/*` from no field, and split lists
 // without trimming their members. Only Accept-Encoding is reduced, because it selects a coding and not the content.
 
-import { memoized } from "../../config/runtime/memoized.ts";
+import { memoized, memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { acceptedForm } from "./accept-encoding.ts";
 import { Fields } from "./fields.ts";
@@ -60,19 +60,19 @@ export function fieldsOfVariant(variant: string): Fields {
  * named what it varies by; lower-case, sorted. These are Accept-Encoding, which has six forms, and the route's own. If
  * the route forwards everything, they include the fields in which clients most often differ.
  */
-export function candidateNames(route: Route): string[] {
+export const candidateNames = memoizedFor((route: Route): readonly string[] => {
   const negotiating = route.forward === "all" ? ["accept", "accept-encoding", "accept-language"] : ["accept-encoding"];
   return [...new Set([...negotiating, ...ownNames(route)])].sort();
-}
+});
 
 /**
  * The route's own selecting fields. They always select, whether a response names them or not, because it was made with
  * them.
  */
-export function ownNames(route: Route): string[] {
+export const ownNames = memoizedFor((route: Route): readonly string[] => {
   const listed = route.variantHeaders.map((name) => name.toLowerCase());
   return route.safePost === "graphql" ? [...new Set([...listed, ...GRAPHQL_FIELDS])] : listed;
-}
+});
 
 /**
  * GraphQL servers answer by these fields without naming them in `Vary`. Accept selects the media type, and Apollo

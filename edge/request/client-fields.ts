@@ -3,6 +3,7 @@
 // its client's own. The requests of two clients that differ in everything but the cache key are
 // forwarded on trial, so a field that forwarded.ts or a route's `request.set` gains is known here at once.
 
+import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { Fields } from "../http/fields.ts";
 import { forwardedFields } from "./forwarded.ts";
@@ -14,20 +15,13 @@ const OTHER = { address: "192.0.2.2", country: "JP", isMobile: "?1", proxy: "oth
 /** The platform derives these from `X-Real-IP` on the way to the origin. */
 const FROM_REAL_IP = ["cf-connecting-ip", "true-client-ip"];
 
-const byRoute = new WeakMap<Route, readonly string[]>();
-
 /** The lower-case names of the fields that Meridian sets differently for clients that have the same cache key. */
-export function clientFieldsOf(route: Route): readonly string[] {
-  let names = byRoute.get(route);
-  if (names === undefined) {
-    const [one, other] = [setFor(route, ONE), setFor(route, OTHER)];
-    const all = new Set([...one, ...other].map(([name]) => name));
-    names = [...all].filter((name) => one.get(name) !== other.get(name));
-    if (names.includes("x-real-ip")) names = [...names, ...FROM_REAL_IP];
-    byRoute.set(route, names);
-  }
-  return names;
-}
+export const clientFieldsOf = memoizedFor((route: Route): readonly string[] => {
+  const [one, other] = [setFor(route, ONE), setFor(route, OTHER)];
+  const all = new Set([...one, ...other].map(([name]) => name));
+  const names = [...all].filter((name) => one.get(name) !== other.get(name));
+  return names.includes("x-real-ip") ? [...names, ...FROM_REAL_IP] : names;
+});
 
 /** The fields that Meridian adds to a client's whole request, or changes in it. */
 function setFor(route: Route, client: typeof ONE): Fields {

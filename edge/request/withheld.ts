@@ -15,6 +15,7 @@
 // `Vary`; if it were always sent, one client's Accept would select what all others get. A scout's response names the
 // fields. Those in `variantHeaders` are always sent and always select.
 
+import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { whyReserved } from "../../config/schema/reserved-fields.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { isOwnCredential } from "../http/credentials.ts";
@@ -62,11 +63,11 @@ export const isSentByRoute = (route: Route, name: string): boolean =>
 
 /** The fields in `vary` that a fill may send and by which its response may be stored; lower-case. */
 export function learnable(route: Route, vary: readonly string[]): string[] {
-  const candidates = new Set(candidateNames(route));
-  const names = vary.filter((name) => selects(route, name) && !isCredential(route, name) && !candidates.has(name));
-  const others = names.filter((name) => !STANDARD.has(name)).sort();
-  const detected = new Set(route.detectVary ? others.slice(0, DETECTED_FIELDS) : []);
-  return names.filter((name) => STANDARD.has(name) || detected.has(name));
+  const candidates = candidateNames(route);
+  const names = vary.filter((name) => !candidates.includes(name) && selects(route, name) && !isCredential(route, name));
+  const others = route.detectVary ? names.filter((name) => !STANDARD.has(name)) : [];
+  const detected = others.sort().slice(0, DETECTED_FIELDS);
+  return names.filter((name) => STANDARD.has(name) || detected.includes(name));
 }
 
 /** Whether no shared fill may send a field, even if a response varies by it. */
@@ -80,9 +81,9 @@ export const isNeverSent = (route: Route, name: string): boolean =>
 /** The fields in `vary` that a request has and that no fill may send. */
 export function unlistedIn(route: Route, vary: readonly string[], request: Fields): string[] {
   if (route.forward === "all") return [];
-  const kept = new Set(keptOf(route));
-  const learned = new Set(learnable(route, vary));
-  const isSent = (name: string) => kept.has(name) || (learned.has(name) && !isTooLong(request, name));
+  const learned = learnable(route, vary);
+  const isSent = (name: string) =>
+    keptOf(route).includes(name) || (learned.includes(name) && !isTooLong(request, name));
   const isUnlisted = (name: string) =>
     selects(route, name) && !isCredential(route, name) && !isSent(name) && request.has(name);
   return vary.filter((name) => clientFieldsOf(route).includes(name) || isUnlisted(name));
@@ -99,23 +100,17 @@ export function withheldFrom(
 ): Withheld {
   if (route.forward === "all") return { learned: [], unlisted: [], constant: [] };
   const unlisted = unlistedIn(route, vary, request);
-  const known = new Set([...sent, ...keptOf(route)]);
-  const learned = learnable(route, vary).filter((name) => !known.has(name) && request.has(name));
+  const known = [...sent, ...keptOf(route)];
+  const learned = learnable(route, vary).filter((name) => !known.includes(name) && request.has(name));
   const isConstant = vary.includes("user-agent") && request.has("user-agent") && !knowsAgent(route);
   return { learned, unlisted, constant: isConstant ? ["user-agent"] : [] };
 }
 
-const keptByRoute = new WeakMap<Route, readonly string[]>();
-
 /** Fields in the key and in the route's variants, which every fill sends. */
-function keptOf(route: Route): readonly string[] {
-  let kept = keptByRoute.get(route);
-  if (kept === undefined) {
-    kept = [...candidateNames(route), ...route.key.headers.map((name) => name.toLowerCase())];
-    keptByRoute.set(route, kept);
-  }
-  return kept;
-}
+const keptOf = memoizedFor((route: Route): readonly string[] => [
+  ...candidateNames(route),
+  ...route.key.headers.map((name) => name.toLowerCase()),
+]);
 
 const knowsAgent = (route: Route): boolean =>
   route.key.device || isSetHere(route, "user-agent") || keptOf(route).includes("user-agent");

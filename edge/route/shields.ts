@@ -2,6 +2,7 @@
 // first. Every region computes the same list, so that each object has one shield. Only the first few serve other
 // regions. A route's residency applies to shields as it does to shards, because they see the same responses.
 
+import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { roundTrip } from "../../config/runtime/world/distance.ts";
 import { configuredShields, originPlace, regionPlace, regionsOf } from "../../config/runtime/world/places.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -61,6 +62,15 @@ export function shieldRegions(
   config: Pick<Config, "regions">,
   allowed?: readonly RegionId[],
 ): RegionId[] {
+  return orderIn(config)(origin).filter((region) => allowed === undefined || allowed.includes(region));
+}
+
+/** Every fetch needs the order, and a configuration never changes. */
+const orderIn = memoizedFor((config: Pick<Config, "regions">) =>
+  memoizedFor((origin: Origin) => inOrder(origin, config)),
+);
+
+function inOrder(origin: Origin, config: Pick<Config, "regions">): readonly RegionId[] {
   const candidates = [...regionsOf(config)];
   const place = originPlace(config, origin);
   if (place !== undefined) {
@@ -68,7 +78,5 @@ export function shieldRegions(
     candidates.sort((a, b) => (trips.get(a) ?? 0) - (trips.get(b) ?? 0));
   }
   const configured = configuredShields(origin).filter((region) => candidates.includes(region));
-  return [...new Set([...configured, ...candidates])].filter(
-    (region) => allowed === undefined || allowed.includes(region),
-  );
+  return [...new Set([...configured, ...candidates])];
 }

@@ -155,7 +155,8 @@ export class Predictor {
   /** Notes that a URL was requested, and what it varies by if a response has shown that. Call it before the others. */
   note({ key }: Predicted, vary?: readonly string[]): void {
     const hint = this.#keys.get(key);
-    if (vary !== undefined || hint === undefined) this.#keys.set(key, { ...hint, vary: vary ?? [] });
+    const isNews = hint === undefined || (vary !== undefined && vary.join() !== hint.vary.join());
+    if (isNews) this.#keys.set(key, { ...hint, vary: vary ?? [] });
   }
 
   /** A whole request leaves, to find out about these traits. */

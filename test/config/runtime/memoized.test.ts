@@ -1,7 +1,7 @@
 // A memoized function answers like the plain one, and what it remembers is limited.
 
 import { expect, test } from "vitest";
-import { MEMOIZED_CHARACTERS, MEMOIZED_TEXTS, memoized } from "../../../config/runtime/memoized.ts";
+import { MEMOIZED_CHARACTERS, MEMOIZED_TEXTS, memoized, memoizedFor } from "../../../config/runtime/memoized.ts";
 
 function counted(): { readonly lengthOf: (text: string) => number; readonly calls: string[] } {
   const calls: string[] = [];
@@ -35,4 +35,11 @@ test.each([
   for (let text = 0; text < texts; text++) lengthOf(`${text}`);
   lengthOf("0");
   expect(calls).toHaveLength(texts + times);
+});
+
+test("each object is derived once, even if another one is equal to it", () => {
+  let calls = 0;
+  const numberOf = memoizedFor((_of: object) => calls++);
+  const [one, other] = [{}, {}];
+  expect([one, other, one, other].map(numberOf)).toEqual([0, 1, 0, 1]);
 });
