@@ -87,6 +87,9 @@ export class Constant extends DurableObject<BenchEnvironment> {
         return new Response(this.#page);
       case "/bare-object-fetch":
         return fromOrigin(this.env, "/bare");
+      case "/bare-object-fetch-twice":
+        await fromOrigin(this.env, "/bare");
+        return fromOrigin(this.env, "/bare");
       case "/bare-object-fetch-page":
         return fromOrigin(this.env, "/page");
       case "/bare-object-relay": {

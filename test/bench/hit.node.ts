@@ -10,7 +10,7 @@ import { Pool } from "undici";
 import { navigationFields } from "../fixtures/browser-fields.ts";
 import { NGINX, startNginx } from "./nginx.node.ts";
 import { type Block, ratiosTo, type Spread, spreadOf } from "./ratios.ts";
-import { type Server, startSubject } from "./server.node.ts";
+import { type Server, type Subject, startSubject } from "./server.node.ts";
 
 const HELP = `Usage: npm run bench -- [options]
 
@@ -31,6 +31,8 @@ interface Kind {
   /** The Accept-Encoding of the client; a browser's if undefined. */
   readonly accepts?: string;
   readonly answer?: RegExp;
+  /** How many URLs it requests in turn, if more than one must be known to the cache. */
+  readonly urls?: number;
   /** The bare kind that moves the same bytes the same way. A bare kind has none. */
   readonly floor?: Kind;
   /** By default, workerd answers. */
@@ -49,6 +51,10 @@ const OBJECT_FETCH_PAGE = bare("Durable Object that fetches a page", "/bare-obje
 
 const HIT = /meridian-shard; ?hit/;
 const MISS = /meridian-shard; ?fwd=(?:uri-)?miss/;
+const STALE = /meridian-shard; ?fwd=stale(?!.*scout)/;
+
+/** More than the usual connections, so that no two requests share a fill. */
+const EXPIRED_URLS = 64;
 
 const pageHit = (name: string, path: string, accepts: string): Kind => ({
   name: `page hit, ${name}`,
@@ -79,10 +85,19 @@ const ALL_KINDS: readonly Kind[] = [
   FETCH,
   { name: "nginx miss", path: (count) => `/miss?${count}`, answer: /nginx; MISS/, by: "nginx", floor: FETCH },
   OBJECT_FETCH,
-  { name: "miss", path: (count) => `/miss?${count}`, answer: MISS, floor: OBJECT_FETCH },
+  // A stored response that has expired costs one fill. A new URL costs a scout, and then a fill for later visitors.
+  {
+    name: "miss, expired",
+    path: (count) => `/expired?${count % EXPIRED_URLS}`,
+    urls: EXPIRED_URLS,
+    answer: STALE,
+    floor: OBJECT_FETCH,
+  },
+  { name: "miss, new URL", path: (count) => `/miss?${count}`, answer: MISS, floor: OBJECT_FETCH },
+  bare("Durable Object that fetches twice", "/bare-object-fetch-twice"),
   TWO_OBJECTS_FETCH,
   {
-    name: "miss, shield elsewhere",
+    name: "miss, new URL, shield elsewhere",
     path: (count) => `/far/miss?${count}`,
     answer: /meridian-shield; ?fwd=(?:uri-)?miss/,
     floor: TWO_OBJECTS_FETCH,
@@ -96,6 +111,7 @@ const ALL_KINDS: readonly Kind[] = [
   pageMiss("left alone", "/raw/page", "br"),
   pageMiss("plain", "/page", "identity"),
   ...["br", "zstd", "gzip"].map((coding) => pageMiss(coding, "/page", coding)),
+  pageMiss("br, chunked", "/page-chunked", "br"),
 ];
 
 const { values } = parseArgs({
@@ -125,16 +141,25 @@ let requestCount = 0;
 interface Target {
   readonly server: Server;
   readonly pool: Pool;
+  /** Requests that have reached the origin. */
+  readonly originRequests: () => number;
 }
 
-const targetOf = (server: Server): Target => ({
+const targetOf = (server: Server, { originRequests }: Subject): Target => ({
   server,
+  originRequests,
   pool: new Pool(server.url, { connections: settings.connections }),
 });
 
+interface CountedBlock extends Block {
+  readonly originRequests: number;
+}
+
 /** One block: every connection sends its next request as soon as it has a response, until the time is up. */
-async function block(kind: Kind, { server, pool }: Target, milliseconds = settings.millis): Promise<Block> {
+async function block(kind: Kind, target: Target, milliseconds = settings.millis): Promise<CountedBlock> {
+  const { server, pool } = target;
   await becomesReady(kind, pool);
+  const originBefore = target.originRequests();
   const cpuBefore = server.cpuMicros();
   const startedAt = performance.now();
   let requests = 0;
@@ -152,6 +177,7 @@ async function block(kind: Kind, { server, pool }: Target, milliseconds = settin
   const cpuAfter = server.cpuMicros();
   return {
     requests,
+    originRequests: target.originRequests() - originBefore,
     microsPerRequest: micros / requests,
     cpuMicrosPerRequest:
       cpuBefore === undefined || cpuAfter === undefined ? undefined : (cpuAfter - cpuBefore) / requests,
@@ -173,13 +199,13 @@ const bytesOf = new Map<string, number>();
  */
 async function becomesReady(kind: Kind, pool: Pool): Promise<void> {
   const giveUpAt = performance.now() + 30_000;
-  for (;;) {
+  for (let ready = 0; ready < (kind.urls ?? 1); ) {
     requestCount += 1;
     const { headers, statusCode, body } = await pool.request(toAsk(kind));
     bytesOf.set(kind.name, (await body.arrayBuffer()).byteLength);
     // A shard reports this in its facts, from which the edge creates the field.
     const said = String(headers["cache-status"] ?? headers["meridian-internal-facts"] ?? "");
-    if (statusCode === 200 && (kind.answer?.test(said) ?? true)) return;
+    ready = statusCode === 200 && (kind.answer?.test(said) ?? true) ? ready + 1 : 0;
     if (performance.now() > giveUpAt) throw new Error(`${kind.name}: a ${statusCode} with Cache-Status: ${said}`);
   }
 }
@@ -187,6 +213,8 @@ async function becomesReady(kind: Kind, pool: Pool): Promise<void> {
 interface Row {
   readonly name: string;
   readonly requests: number;
+  /** For each request, background fills included. */
+  readonly originRequests: number;
   readonly bytes: number;
   readonly requestsPerSecond: Spread;
   readonly cpuMicros: Spread | undefined;
@@ -197,12 +225,12 @@ interface Row {
 
 async function measure(): Promise<Row[]> {
   const subject = await startSubject();
-  const workerd = targetOf(subject);
+  const workerd = targetOf(subject, subject);
   let nginx: Target | undefined;
-  const blocks = new Map<string, Block[]>(KINDS.map(({ name }) => [name, []]));
+  const blocks = new Map<string, CountedBlock[]>(KINDS.map(({ name }) => [name, []]));
   try {
     if (NGINX !== undefined && KINDS.some(({ by }) => by === "nginx"))
-      nginx = targetOf(await startNginx(NGINX, subject.originUrl));
+      nginx = targetOf(await startNginx(NGINX, subject.originUrl), subject);
     // Before the measurement, the object is stored and the edge has sent a request to the shard.
     const filling = [...KINDS.filter(({ name }) => name.startsWith("page hit")), "/hit", "/watched", "/watched"];
     for (const one of filling) {
@@ -229,13 +257,15 @@ async function measure(): Promise<Row[]> {
 }
 
 /** The cost is the server's processor time if it is known. Unlike wall-clock time, that excludes the client. */
-function rowOf({ name, floor }: Kind, blocks: ReadonlyMap<string, readonly Block[]>): Row {
-  const of = (kind: string): readonly Block[] => blocks.get(kind) ?? [];
+function rowOf({ name, floor }: Kind, blocks: ReadonlyMap<string, readonly CountedBlock[]>): Row {
+  const of = (kind: string): readonly CountedBlock[] => blocks.get(kind) ?? [];
   const costs = (kind: string) => of(kind).map((one) => one.cpuMicrosPerRequest ?? one.microsPerRequest);
   const cpu = of(name).flatMap(({ cpuMicrosPerRequest }) => cpuMicrosPerRequest ?? []);
+  const total = (count: "requests" | "originRequests") => of(name).reduce((sum, one) => sum + one[count], 0);
   return {
     name,
-    requests: of(name).reduce((sum, { requests }) => sum + requests, 0),
+    requests: total("requests"),
+    originRequests: total("originRequests") / total("requests"),
     bytes: bytesOf.get(name) ?? 0,
     requestsPerSecond: spreadOf(of(name).map(({ microsPerRequest }) => 1e6 / microsPerRequest)),
     cpuMicros: cpu.length === 0 ? undefined : spreadOf(cpu),
@@ -250,14 +280,25 @@ const range = ({ median, low, high }: Spread, digits: number): string =>
 
 function print(rows: readonly Row[]): void {
   const table = new Table({
-    head: ["", "requests", "bytes", "requests/s", "CPU µs/request", "to bare Worker", "to its floor", "floor"],
+    head: [
+      "",
+      "requests",
+      "origin requests each",
+      "bytes",
+      "requests/s",
+      "CPU µs/request",
+      "to bare Worker",
+      "to its floor",
+      "floor",
+    ],
     style: { head: [], border: [] },
-    colAligns: ["left", "right", "right", "right", "right", "right", "right", "left"],
+    colAligns: ["left", "right", "right", "right", "right", "right", "right", "right", "left"],
   });
   for (const row of rows) {
     table.push([
       row.name,
       row.requests,
+      row.originRequests.toFixed(1),
       row.bytes,
       range(row.requestsPerSecond, 0),
       row.cpuMicros === undefined ? "unknown" : range(row.cpuMicros, 0),

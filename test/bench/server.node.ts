@@ -28,6 +28,8 @@ export interface Subject extends Server {
 }
 
 const BODY = "o".repeat(1024);
+/** Such a response is stored, though only in memory, but every request waits for a new one. */
+const EXPIRED = "max-age=0, stale-while-revalidate=0, stale-if-error=30";
 /** Natural text of a page's usual length, so that it compresses like a real page. */
 const PAGE = ["docs/architecture.md", "README.md"]
   .map((name) => readFileSync(new URL(`../../${name}`, import.meta.url), "utf8"))
@@ -57,12 +59,13 @@ export async function startSubject(recording: Recording = "usual"): Promise<Subj
       return;
     }
     originRequests += 1;
+    const { url = "" } = request;
     // The constant has a type that is not compressed, so that Meridian moves the same bytes as its floor.
-    const [type, body] = /^\/(?:raw\/)?page/.test(request.url ?? "") ? ["text/plain", PAGE] : ["image/png", BODY];
+    const [type, body] = /^\/(?:raw\/)?page/.test(url) ? ["text/plain", PAGE] : ["image/png", BODY];
     response.writeHead(200, {
       "content-type": type,
-      "cache-control": "max-age=600",
-      "content-length": Buffer.byteLength(body),
+      "cache-control": url.startsWith("/expired") ? EXPIRED : "max-age=600",
+      ...(!url.includes("-chunked") && { "content-length": Buffer.byteLength(body) }),
     });
     response.end(body);
   });
