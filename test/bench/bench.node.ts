@@ -20,7 +20,6 @@ const HELP = `Usage: npm run bench -- [part] [options]
   crowd       ten thousand clients on one cold page in one region: answers, origin requests, memory
   healthy-origin  cold pages, cold images and a private page, as multiples of the time without Meridian
   slow-origin how many requests an origin gets at a time while it is slow, in virtual time
-  hedging     whether a second request to an origin would help when the first one takes long
   locality    the share of requests that are answered in their data centre, in virtual time
   traces      hit ratios of the store on request traces, beside LRU and the best possible
   tiers       where the requests of a trace are answered: memory, disk, shield, origin
@@ -29,8 +28,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
   deploy      what clients and the origin notice when all objects of three regions are reset by a deployment
   connections ten thousand connections at once to a running front door (--url)
   alarms      how often saved runs of \`meridian latency\` that should be equal differ (files)
-  door        what the local front door takes of the processor for each request
-  load        300 purges a second in three regions`;
+  door        what the local front door takes of the processor for each request`;
 
 /** By name: the script, and its default options, which precede the given ones. */
 const PARTS: Readonly<Record<string, readonly [script: string, ...options: string[]]>> = {
@@ -41,7 +39,6 @@ const PARTS: Readonly<Record<string, readonly [script: string, ...options: strin
   door: ["./door.node.ts"],
   "first-page": ["./first-page.node.ts"],
   "healthy-origin": ["./healthy-origin.node.ts"],
-  hedging: ["./hedging.node.ts"],
   hits: ["./hits-under-purges.node.ts"],
   idle: ["./first-hit.node.ts"],
   large: ["./large.node.ts"],
@@ -56,8 +53,7 @@ const PARTS: Readonly<Record<string, readonly [script: string, ...options: strin
   traces: ["./traces.node.ts"],
   disk: ["./disk.node.ts"],
   tiers: ["./tiers.node.ts"],
-  purges: ["./purge-load.node.ts", "--regions=all", "--per-second=1", "--seconds=45", "--wait=complete"],
-  load: ["./purge-load.node.ts"],
+  purges: ["./purge-load.node.ts"],
 };
 
 const [name = "", ...rest] = process.argv.slice(2);

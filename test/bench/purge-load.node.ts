@@ -1,8 +1,7 @@
-// `npm run bench -- purges` and `npm run bench -- load`: purges through the control API of a real cluster with emulated
-// distances. Each purge has its own tags and is accepted by the next region's hub: one after the other in nine regions,
-// or hundreds per second in three. Measures the time until each is accepted, applied everywhere and complete, in
-// relation to the largest one-way delay, the refused purges, and the processor time of each region. It reports and
-// never fails because of a time.
+// `npm run bench -- purges`: purges through the control API of a real cluster with emulated distances. Each purge has its
+// own tags and is accepted by the next region's hub, by default one a second in nine regions. Measures the time until
+// each is accepted, applied everywhere and complete, in relation to the largest one-way delay, the refused purges, and
+// the processor time of each region. It reports and never fails because of a time.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -35,10 +34,10 @@ interface ReceiptAnswer {
 
 const { values } = parseArgs({
   options: {
-    regions: { type: "string", default: "weur,enam,apac" },
-    wait: { type: "string", default: "accepted" },
-    "per-second": { type: "string", default: "300" },
-    seconds: { type: "string", default: "10" },
+    regions: { type: "string", default: "all" },
+    wait: { type: "string", default: "complete" },
+    "per-second": { type: "string", default: "1" },
+    seconds: { type: "string", default: "45" },
     scopes: { type: "string", default: "1" },
     port: { type: "string", default: "23287" },
   },
