@@ -46,67 +46,70 @@ export interface NodeRequest {
   readonly isAnswering?: () => boolean;
 }
 
+const LATE: Reached = { kind: "late" };
+
 /** Calls a node; never rejects. */
 export async function reach(node: () => Node, call: NodeRequest): Promise<Reached> {
-  const { signal } = call;
-  if (signal?.aborted || call.budgetMillis <= 0) return { kind: "late" };
-  const cancelled = Promise.withResolvers<Reached>();
-  const cancel = () => cancelled.resolve({ kind: "late" });
-  signal?.addEventListener("abort", cancel);
+  const { path, init, signal, after, patience = millis(LIMITS.aliveProbeAfterMillis) } = call;
+  if (signal?.aborted || call.budgetMillis <= 0) return LATE;
+  const { promise: ended, resolve: end, reject } = Promise.withResolvers<Reached>();
+  const probe = (): Promise<boolean> => isAlive(node(), after, patience);
   const controller = new AbortController();
-  try {
-    const reached = await Promise.race([cancelled.promise, ask(node, call, controller)]);
-    if (signal?.aborted) controller.abort();
-    return reached;
-  } finally {
-    signal?.removeEventListener("abort", cancel);
-  }
-}
-
-async function ask(node: () => Node, call: NodeRequest, controller: AbortController): Promise<Reached> {
-  const { path, init, budgetMillis, patience = millis(LIMITS.aliveProbeAfterMillis), after } = call;
-  let cancelTimer = (): void => undefined;
-  const later = (delay: number): Promise<"time"> =>
-    new Promise((resolve) => {
-      cancelTimer = after(millis(delay), () => resolve("time"));
-    });
   let sent = 0;
-  const send = () => {
+  const send = (): Promise<Response> => {
     sent += 1;
     return node().fetch(`${NODE_URL}${path}`, { ...init, signal: controller.signal });
   };
-  // Only a request that is cached by its content has bytes (wire.ts).
-  const mayRepeat =
-    init.body instanceof Uint8Array ||
-    !mustArriveOnce({ method: init.method ?? "GET", upload: init.body ?? undefined });
-  const answer: Promise<Reached> = (mayRepeat ? sendAgain(send) : send()).then(
-    (response) => ({ kind: "response", response }),
-    (cause: unknown) => (isOverloaded(cause) ? { kind: "overloaded" } : { kind: "unreachable", cause: String(cause) }),
-  );
   /** A failed call says little about the node, so the node is probed separately. */
-  const judged = async (reached: Reached): Promise<Reached> => {
-    if (reached.kind !== "unreachable" || !(await isAlive(node(), after, patience))) return reached;
-    return { kind: "broken", cause: reached.cause, sent };
+  const judged = async (fault: unknown): Promise<Reached> => {
+    stopWatching();
+    if (controller.signal.aborted) return LATE;
+    if (isOverloaded(fault)) return { kind: "overloaded" };
+    const cause = String(fault);
+    return (await probe()) ? { kind: "broken", cause, sent } : { kind: "unreachable", cause };
   };
-  try {
-    let left = budgetMillis;
-    do {
-      const wait = Math.min(patience, left);
-      const first = await Promise.race([answer, later(wait)]);
-      if (first !== "time") return await judged(first);
-      left -= wait;
-    } while (left > 0 && call.isAnswering?.());
-    if (!(await Promise.race([isAlive(node(), after, patience), answer.then(() => true)]))) {
-      controller.abort();
-      return { kind: "unreachable", cause: "no sign of life" };
-    }
-    const second = await Promise.race([answer, later(left)]);
-    if (second !== "time") return await judged(second);
-    controller.abort();
-    return { kind: "late" };
-  } finally {
-    cancelTimer();
-  }
+  (mayRepeat(init) ? sendAgain(send) : send()).then(
+    (response) => end({ kind: "response", response }),
+    (fault: unknown) => judged(fault).then(end, reject),
+  );
+  const stopWatching = watch(call, patience, probe, end);
+  const cancel = (): void => end(LATE);
+  signal?.addEventListener("abort", cancel);
+  const reached = await ended;
+  stopWatching();
+  signal?.removeEventListener("abort", cancel);
+  if (reached.kind !== "response" || signal?.aborted) controller.abort();
+  return reached;
+}
+
+/** Only a request that is cached by its content has bytes (wire.ts). */
+const mayRepeat = ({ method = "GET", body }: RequestInit): boolean =>
+  body instanceof Uint8Array || !mustArriveOnce({ method, upload: body ?? undefined });
+
+/** Calls `giveUp` when a silent node has failed its probe, or the budget is used up. Returns the function that stops it. */
+function watch(
+  { budgetMillis, after, isAnswering }: NodeRequest,
+  patience: Millis,
+  probe: () => Promise<boolean>,
+  giveUp: (reached: Reached) => void,
+): () => void {
+  let left = budgetMillis;
+  let isStopped = false;
+  const wait = (most: number, then: () => void): (() => void) => {
+    const delay = millis(Math.min(most, left));
+    left -= delay;
+    return after(delay, then);
+  };
+  const check = async (): Promise<void> => {
+    if (left > 0 && isAnswering?.()) stopTimer = wait(patience, check);
+    else if (!(await probe())) giveUp({ kind: "unreachable", cause: "no sign of life" });
+    else if (!isStopped) stopTimer = wait(left, () => giveUp(LATE));
+  };
+  let stopTimer = wait(patience, check);
+  return () => {
+    isStopped = true;
+    stopTimer();
+  };
 }
 
 /** Whether a node answers a probe within `patience`. One that refuses the probe because it is overloaded is alive. */

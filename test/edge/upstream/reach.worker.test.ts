@@ -38,6 +38,53 @@ test("a call without any time left is not sent", async () => {
   expect(calls).toBe(0);
 });
 
+describe("a living node that never answers", () => {
+  /** Timers end when the test says so. */
+  function callSilentNode(budgetMillis: number) {
+    const asked: string[] = [];
+    const timers = new Map<() => void, number>();
+    const client = new AbortController();
+    const cancelled = Promise.withResolvers<void>();
+    const fetch = async (url: string, init?: RequestInit) => {
+      asked.push(new URL(url).pathname);
+      if (url.endsWith("/alive")) return new Response(null);
+      init?.signal?.addEventListener("abort", () => cancelled.resolve());
+      await cancelled.promise;
+      throw new Error("aborted");
+    };
+    const after = (delay: number, act: () => void) => {
+      timers.set(act, delay);
+      return () => void timers.delete(act);
+    };
+    const endTimer = async () => {
+      const [[act, delay] = []] = timers;
+      if (act !== undefined && timers.delete(act)) await act();
+      return delay;
+    };
+    const call = { path: "/request", init: {}, budgetMillis, signal: client.signal, after };
+    return { reached: reach(() => ({ fetch }), call), asked, timers, endTimer, client, cancelled: cancelled.promise };
+  }
+
+  test("is probed once, and its request is cancelled when the budget is used up", async () => {
+    const { reached, asked, endTimer, cancelled } = callSilentNode(5_000);
+    expect([await endTimer(), await endTimer()]).toEqual([1_000, 4_000]);
+    expect(await reached).toEqual({ kind: "late" });
+    await cancelled;
+    expect(asked).toEqual(["/request", "/alive"]);
+  });
+
+  test("is not probed because a client has left, and no timer remains", async () => {
+    const { reached, asked, timers, client, cancelled } = callSilentNode(5_000);
+    client.abort();
+    expect(await reached).toEqual({ kind: "late" });
+    await cancelled;
+    // The failure of the cancelled request is handled before the next event.
+    await new Response("-").text();
+    expect(asked).toEqual(["/request"]);
+    expect(timers.size).toBe(0);
+  });
+});
+
 test("a node that answers others is not probed, and is called unreachable once it has stopped", async () => {
   let probes = 0;
   const silent = () => ({
