@@ -38,7 +38,8 @@ export interface Member extends Waiting {
 export type News = SharedAnswer | "copied" | { readonly names: readonly string[] };
 
 export interface Crowd {
-  readonly key: string;
+  /** The hash of its key. */
+  readonly hash: number;
   readonly line: Line<Member, News>;
   /** The fields by which its requests are known to be the same variant. */
   readonly names: readonly string[];

@@ -113,11 +113,12 @@ export class Crowds {
     const key = [request.region, request.key, question, variantOf(request, names)].join("\n");
     const known = this.#crowds.get(key);
     if (known !== undefined) return known;
-    const width = this.#memory.widths.get(hash32(key)) ?? usualWidth(member);
+    const hash = hash32(key);
+    const width = this.#memory.widths.get(hash) ?? usualWidth(member);
     const line = new Line<Member, News>(width, this.#memory.now, this.#flights.hold, () => {
       if (this.#crowds.get(key)?.line === line) this.#crowds.delete(key);
     });
-    const crowd = { key, line, names, hadScout: false, lateLeaders: 0, isStreaming: false };
+    const crowd = { hash, line, names, hadScout: false, lateLeaders: 0, isStreaming: false };
     this.#crowds.set(key, crowd);
     return crowd;
   }

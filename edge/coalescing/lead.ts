@@ -120,8 +120,8 @@ export class Lead {
 
   /** Passes the reply on to the followers in the background, and returns what the leader's own client gets. */
   finish(reply: RegionsReply): RegionsReply {
-    const sharing = this.signal.aborted ? Promise.resolve() : this.#share(reply);
-    this.#ports.waitUntil(sharing.finally(() => this.end()));
+    // The invocation runs until `end`, as the constructor has asked.
+    void this.#share(reply).finally(() => this.end());
     if (reply.kind === "refused") return this.#client?.aborted ? REGION_FAILURES.late : reply;
     if (!this.#client?.aborted) return this.#loan ? inPieces(reply, this.#memory, this.#ports) : reply;
     discard(reply.answer.body);
@@ -164,6 +164,7 @@ export class Lead {
 
   /** Learns from the reply, and calls the followers that it concerns. The leader keeps its place meanwhile. */
   async #share(reply: RegionsReply): Promise<void> {
+    if (this.signal.aborted) return;
     const crowd = this.#crowd;
     const { line } = crowd;
     const { after } = this.#ports;
@@ -225,8 +226,8 @@ export class Lead {
     }
     // The data centre's store may answer requests for which the memory has no copy.
     crowd.line.width = reply.answer.facts?.answered.by === "edge" ? EDGE_LIMITS.leadersOfHits : width;
-    if (width === usual) widths.delete(hash32(crowd.key));
-    else setLatest(widths, hash32(crowd.key), width, CROWD_HINTS);
+    if (width === usual) widths.delete(crowd.hash);
+    else setLatest(widths, crowd.hash, width, CROWD_HINTS);
   }
 
   /** Whether a response is one client's own only because its request was whole, so that a fill follows. */

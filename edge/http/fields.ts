@@ -51,7 +51,9 @@ export class Fields implements Iterable<FieldLine> {
 
   /** The values of all lines with that name, in order. For fields that must not be combined (`set-cookie`). */
   all(name: string): string[] {
-    return this.#lines.filter((line) => line[0] === name).map((line) => line[1]);
+    const values: string[] = [];
+    for (const line of this.#lines) if (line[0] === name) values.push(line[1]);
+    return values;
   }
 
   has(name: string): boolean {

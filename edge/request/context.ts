@@ -22,7 +22,6 @@ export function contextOf(
     content: admitted.content,
     unkeyed: admitted.unkeyed,
     privateBy: admitted.privateBy,
-    ...sharing,
     takesHead: "shard",
     changed: replaced,
     ring,
@@ -33,5 +32,6 @@ export function contextOf(
     visited: [],
     residency: admitted.route.residency,
     handledUnder: admitted.config.handledUnder,
+    ...sharing,
   };
 }

@@ -192,7 +192,7 @@ export class EdgeRequest {
       case "wait":
         return this.#wait(state.query);
       case "store":
-        return this.#store(state.query);
+        return state.query.lookup ? this.#store(state.query, state.query.lookup) : this.#firstRegion(state.query);
       case "region":
         return this.#region(state);
       case "reply":
@@ -334,9 +334,9 @@ export class EdgeRequest {
   }
 
   /** Looks for a copy in the data centre's store. One that may not answer by itself is held for its shard to confirm. */
-  async #store(query: Query): Promise<State> {
-    const hit = this.#hit(query, await query.lookup?.inStore());
-    if (hit === undefined) this.#loan = query.lookup?.hold();
+  async #store(query: Query, lookup: CopyLookup): Promise<State> {
+    const hit = this.#hit(query, await lookup.inStore());
+    if (hit === undefined) this.#loan = lookup.hold();
     return hit ?? this.#firstRegion(query);
   }
 
@@ -390,7 +390,7 @@ export class EdgeRequest {
     const to = regions.shardFor(serving, attempt.region, keyed.key);
     const budget = millis(Math.max(0, LIMITS.requestBudgetMillis - (now() - arrivedAt)));
     const exchange = lookup?.exchangeWith(to.region, sends > 0);
-    const context = { ...contextOf(serving, to.ring.version, budget), ...exchange?.context, askedAs: to.askedAs };
+    const context = { ...contextOf(serving, to.ring.version, budget), askedAs: to.askedAs, ...exchange?.context };
     lead?.sending();
     const call = { patience: attempt.patience, signal: lead?.signal ?? this.#signal(method), isForAll: lead?.isForAll };
     const sent = await this.#ports.askShard(to, { method, fields, context, content, upload }, call);

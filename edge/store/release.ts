@@ -52,10 +52,10 @@ export function factsOf(
     drained: releasing.drained,
     ring: releasing.ring,
     timings: releasing.timings,
-    ...releasing.chosen,
     seen: entry?.seen,
     validFor: entry && releasing.validFor,
     bornAt: entry?.bornAt,
+    ...releasing.chosen,
   };
 }
 
@@ -81,9 +81,10 @@ function answeredBy(tier: Tier, outcome: Outcome, upstream: ResponseFacts | unde
 
 /** A response from an entry. `body` is the entry's body, or its stream if it is still arriving. */
 export function releaseEntry(request: TierRequest, entry: Entry, body: Body, releasing: ReleaseFacts): TierResponse {
+  const { method, fields, context } = request;
   const stored = entry.response;
-  const facts = factsOf(request.context.tier, releasing, { seen: entry.seen, bornAt: stored.terms.bornAt });
-  return { ...answerFrom({ ...request, requestId: request.context.requestId }, stored, body), facts };
+  const facts = factsOf(context.tier, releasing, { seen: entry.seen, bornAt: stored.terms.bornAt });
+  return { ...answerFrom({ method, fields, requestId: context.requestId }, stored, body), facts };
 }
 
 /** A request, as far as it selects what a response contains. */

@@ -35,6 +35,12 @@ const SPELT: ReadonlyMap<string, string> = new Map(
 );
 
 /**
+ * A client may send a field named `constructor`, which must not find an inherited member. V8 would keep an object
+ * without any prototype as a hash table, which the runtime reads more slowly.
+ */
+const NO_MEMBERS: object = Object.create(null);
+
+/**
  * Fields for the platform. A plain object costs a fraction of a `Headers` that is filled line by line. Only
  * `Set-Cookie` must not be combined into one line (RFC 9110 section 5.3) and so needs a `Headers`.
  */
@@ -44,8 +50,7 @@ export function headersOf(fields: Fields): Record<string, string> | Headers {
     for (const [name, value] of fields) headers.append(SPELT.get(name) ?? name, value);
     return headers;
   }
-  // No prototype: a client may send a field named `constructor`, which must not find an inherited member.
-  const headers: Record<string, string> = Object.create(null);
+  const headers: Record<string, string> = Object.create(NO_MEMBERS);
   for (const [name, value] of fields) {
     const spelt = SPELT.get(name) ?? name;
     const before = headers[spelt];
@@ -82,11 +87,12 @@ function setHeader(headers: Record<string, string> | Headers, name: string, valu
  * Reverses `toNodeInit`; undefined if the context is missing or has a later format. Rejects if the content breaks off.
  */
 export async function readTierRequest(request: Request): Promise<TierRequest | undefined> {
-  const text = request.headers.get(CONTEXT_FIELD);
-  if (text === null) return undefined;
+  const received = Fields.from(request.headers);
+  const text = received.get(CONTEXT_FIELD);
+  if (text === undefined) return undefined;
   const context = JSON.parse(text) as RequestContext;
   if (context.v !== 1) return undefined;
-  const fields = Fields.from(request.headers).only((name) => name !== CONTEXT_FIELD && name !== COUNTS_FIELD);
+  const fields = received.only((name) => name !== CONTEXT_FIELD && name !== COUNTS_FIELD);
   if (context.content === undefined)
     return { method: request.method, fields, context, upload: request.body ?? undefined };
   const content = new Uint8Array(await request.arrayBuffer());
@@ -119,16 +125,17 @@ export function readNodeAnswer(
   requestAt: EpochMillis,
   responseAt: EpochMillis,
 ): UpstreamAnswer | undefined {
-  const text = response.headers.get(FACTS_FIELD);
-  if (text === null) return undefined;
+  const received = Fields.from(response.headers);
+  const text = received.get(FACTS_FIELD);
+  if (text === undefined) return undefined;
   const facts = JSON.parse(text) as ResponseFacts;
   if (facts.v !== 1) return undefined;
-  const fields = Fields.from(response.headers).only((name) => name !== FACTS_FIELD);
+  const fields = received.only((name) => name !== FACTS_FIELD);
   return {
     kind: "answer",
     status: response.status,
     fields,
-    body: bodyOf(response.body, response.headers.get("content-length")),
+    body: bodyOf(response.body, fields.get("content-length") ?? null),
     facts,
     requestAt,
     responseAt,

@@ -48,16 +48,21 @@ export const withBudget = <Sent extends TierRequest>(request: Sent, budgetMillis
 
 export function shardRequestOf(
   config: Config,
-  arrived: Pick<ShardRequest, "request" | "route" | "leaseState" | "arrivedAt">,
+  {
+    request: whole,
+    route,
+    leaseState,
+    arrivedAt,
+  }: Pick<ShardRequest, "request" | "route" | "leaseState" | "arrivedAt">,
 ): ShardRequest {
-  const { request, route } = arrived;
+  const { fields, context } = whole;
+  const { key, url, forwardPath } = keyOf(whole, route);
   const policy = policyOf(route, config.maxRetentionSeconds);
-  const { fields, context } = request;
   const visitor = visitorOf(fields, context, route);
-  const derived = { ...keyOf(request, route), ...arrived, policy, whole: request, visitor };
-  return context.passes || visitor.isTrusted
-    ? { ...derived, personal: isPersonal(fields, route) }
-    : { ...derived, personal: false, request: reduced(derived) };
+  const staysWhole = context.passes || visitor.isTrusted;
+  const request = staysWhole ? whole : reduced({ request: whole, route, visitor });
+  const personal = staysWhole && isPersonal(fields, route);
+  return { key, url, forwardPath, request, whole, visitor, route, policy, personal, leaseState, arrivedAt };
 }
 
 /** A request as a shared fill: of its cookies outside the key, only the names travel. */
