@@ -8,6 +8,7 @@ import { KiB, type Millis, millis } from "../config/runtime/units.ts";
 import { withoutSlack } from "./chunks.ts";
 import type { BytesReader } from "./early-body.worker.ts";
 import { Pace } from "./pace.ts";
+import type { OriginBody } from "./ports.ts";
 
 /** Chunk size for reading an origin's body: large for speed. Smaller chunks are kept small. */
 const ORIGIN_READ_BYTES = 64 * KiB;
@@ -30,7 +31,7 @@ export interface Watch {
 }
 
 export interface WatchedBody {
-  readonly body: ReadableStream<Uint8Array>;
+  readonly body: OriginBody;
   /** Resolves when the body has ended, failed or been cancelled. */
   readonly ended: Promise<void>;
   /** Resolves when the reader has paused for `ORIGIN_READER_REST_MILLIS` for the first time. */
@@ -50,7 +51,9 @@ export function watchBody(reader: BytesReader, watch: Watch): WatchedBody {
   const pace = new Pace();
   const readBytes = watch.length > 0 ? Math.min(ORIGIN_READ_BYTES, watch.length) : ORIGIN_READ_BYTES;
   let failure: Error | undefined;
+  let isComplete = false;
   const giveUp = (reason: Error) => {
+    if (failure !== undefined || isComplete) return;
     failure = reason;
     watch.stop();
     // The source is already aborted, so a second error adds nothing.
@@ -67,35 +70,29 @@ export function watchBody(reader: BytesReader, watch: Watch): WatchedBody {
     });
   };
 
-  const body = new ReadableStream<Uint8Array>(
-    {
-      async pull(controller) {
-        endPause();
-        const since = Date.now();
-        const result: Read =
-          failure === undefined ? await readWithin(reader, readBytes, watch) : { kind: "failed", reason: failure };
-        if (result.kind === "bytes") {
-          if (pace.add(millis(Date.now() - since), result.bytes.byteLength) === "too-slow") drip.resolve();
-          controller.enqueue(result.bytes);
-          watchReader();
-          return;
-        }
-        if (result.kind === "end") {
-          end.resolve();
-          controller.close();
-          return;
-        }
-        giveUp(result.reason);
-        controller.error(result.reason);
-      },
-      cancel(reason) {
-        endPause();
-        giveUp(reason instanceof Error ? reason : new Error("the reader gave up"));
-      },
+  const body: OriginBody = {
+    async read() {
+      endPause();
+      if (failure !== undefined) throw failure;
+      const since = Date.now();
+      const result = await readWithin(reader, readBytes, watch);
+      if (result.kind === "failed") giveUp(result.reason);
+      // A body that was cancelled during the read must not seem complete.
+      if (failure !== undefined) throw failure;
+      if (result.kind !== "bytes") {
+        isComplete = true;
+        end.resolve();
+        return undefined;
+      }
+      if (pace.add(millis(Date.now() - since), result.bytes.byteLength) === "too-slow") drip.resolve();
+      watchReader();
+      return result.bytes;
     },
-    // Nothing is read ahead: the reader sets the pace, and back-pressure reaches the origin.
-    { highWaterMark: 0 },
-  );
+    cancel() {
+      endPause();
+      giveUp(new Error("the reader gave up"));
+    },
+  };
   return { body, ended: end.promise, resting: rest.promise, dripping: drip.promise };
 }
 

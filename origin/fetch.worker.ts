@@ -122,7 +122,7 @@ export async function sendOnward(request: Request, target: Target): Promise<Resp
 const hasMoved = (environment: Environment, name: string, { url }: Origin): boolean =>
   environment.MERIDIAN_CONFIG !== undefined && configOf(environment).origins[name]?.url !== url;
 
-const notSent = (error: OriginError): Sending<WorkerBody, WebSocket> => ({
+const notSent = (error: OriginError): Sending<WebSocket> => ({
   reply: Promise.resolve({ kind: "error", error }),
   upload: () => ({ kind: "none" }),
   cancel: () => undefined,
@@ -139,7 +139,7 @@ interface Exchange {
   readonly isBound: boolean;
 }
 
-async function exchange(ask: () => Promise<Response>, on: Exchange): Promise<OriginReply<WorkerBody, WebSocket>> {
+async function exchange(ask: () => Promise<Response>, on: Exchange): Promise<OriginReply<WebSocket>> {
   try {
     return await replyFrom(await ask(), on);
   } catch (error) {
@@ -181,7 +181,7 @@ function headersFor(
   return headers;
 }
 
-async function replyFrom(response: Response, on: Exchange): Promise<OriginReply<WorkerBody, WebSocket>> {
+async function replyFrom(response: Response, on: Exchange): Promise<OriginReply<WebSocket>> {
   const { origin, controller, after } = on;
   const { status } = response;
   // Switching protocols without a request for it, or to an unsupported protocol, is not a valid response.
@@ -205,7 +205,7 @@ async function replyFrom(response: Response, on: Exchange): Promise<OriginReply<
 }
 
 /** Discards a response; its connection is not reused. */
-function unusable(response: Response, error: OriginError): OriginReply<WorkerBody, WebSocket> {
+function unusable(response: Response, error: OriginError): OriginReply<WebSocket> {
   response.body?.cancel().catch(() => undefined);
   return { kind: "error", error };
 }

@@ -45,8 +45,8 @@ export const ORIGIN_RETRIES_IN_STORE = 10;
  */
 export const DRIPPING_ANSWERS = 256;
 
-type Attempt<Body, Socket> =
-  | { readonly kind: "answered"; readonly outcome: OriginOutcome<Body, Socket>; readonly busy: Busy }
+type Attempt<Socket> =
+  | { readonly kind: "answered"; readonly outcome: OriginOutcome<Socket>; readonly busy: Busy }
   | { readonly kind: "failed"; readonly error: OriginError; readonly retryIn?: Millis };
 
 /** The state of an origin's client. */
@@ -181,7 +181,7 @@ export class OriginClient<Body, Socket = never> {
   }
 
   /** Sends a request to the origin. Never rejects because of an origin, a network or a client. */
-  async request(asked: OriginRequest<Body>): Promise<OriginOutcome<Body, Socket>> {
+  async request(asked: OriginRequest<Body>): Promise<OriginOutcome<Socket>> {
     this.#ports.count("request");
     const refusal = this.#breaker.refusal(this.#ports.now());
     if (refusal !== undefined) return this.#fail("breaker-open", refusal.retryIn);
@@ -218,7 +218,7 @@ export class OriginClient<Body, Socket = never> {
     }
   }
 
-  #refuse(reason: Exclude<SlotOutcome["kind"], "admitted">): OriginOutcome<Body, Socket> {
+  #refuse(reason: Exclude<SlotOutcome["kind"], "admitted">): OriginOutcome<Socket> {
     switch (reason) {
       case "queue-timeout":
         return this.#fail("connection_limit_reached", this.#queueTimeout);
@@ -244,7 +244,7 @@ export class OriginClient<Body, Socket = never> {
     return names.map((name) => ({ name, most, mostWaiting }));
   }
 
-  async #attemptTwice(asked: OriginRequest<Body>): Promise<Attempt<Body, Socket>> {
+  async #attemptTwice(asked: OriginRequest<Body>): Promise<Attempt<Socket>> {
     // Fields may be readable only once, and a retry sends them again.
     const request = { ...asked, fields: [...asked.fields] };
     const headerBy = this.#ports.now() + this.#origin.headerTimeoutSeconds * 1000;
@@ -258,7 +258,7 @@ export class OriginClient<Body, Socket = never> {
     return second.kind === "failed" && second.error === "breaker-open" ? first : second;
   }
 
-  async #attempt(request: OriginRequest<Body>, headerBy: number, attempt: 1 | 2): Promise<Attempt<Body, Socket>> {
+  async #attempt(request: OriginRequest<Body>, headerBy: number, attempt: 1 | 2): Promise<Attempt<Socket>> {
     const permit = this.#breaker.ask(this.#ports.now());
     if (permit.kind === "open") return { kind: "failed", error: "breaker-open", retryIn: permit.retryIn };
     const standing = this.#standing.ask(this.#ports.now());
@@ -367,7 +367,7 @@ export class OriginClient<Body, Socket = never> {
     if (transition !== "unchanged") this.#ports.count(`breaker-${transition}`);
   }
 
-  #fail(error: OriginError, retryIn?: Millis): OriginOutcome<Body, Socket> {
+  #fail(error: OriginError, retryIn?: Millis): OriginOutcome<Socket> {
     this.#ports.count(error);
     return originFailure(error, retryIn === undefined ? undefined : wholeSeconds(retryIn));
   }
@@ -377,10 +377,7 @@ export class OriginClient<Body, Socket = never> {
  * Whether the slot stays taken while the body is read. Event streams and upgraded connections last for hours and would
  * block the origin.
  */
-function holdsSlotAfterHeader<Body, Socket>(
-  request: OriginRequest<Body>,
-  outcome: OriginOutcome<Body, Socket>,
-): boolean {
+function holdsSlotAfterHeader<Body, Socket>(request: OriginRequest<Body>, outcome: OriginOutcome<Socket>): boolean {
   if (outcome.kind === "failure" || outcome.body === null || request.holdSlot === "header") return false;
   return outcome.status !== 101 && !isEventStream(contentTypeOf(outcome.fields));
 }

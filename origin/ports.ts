@@ -1,4 +1,4 @@
-// The origin client's values and ports, with `Body` for the shell's stream type and `Socket` for an upgraded
+// The origin client's values and ports, with `Body` for the shell's type of upload and `Socket` for an upgraded
 // connection. Fields are end-to-end: the caller has removed hop-by-hop fields (RFC 9110 section 7.6.1) and added those
 // that the origin should get.
 
@@ -63,13 +63,20 @@ export interface OriginRequest<Body> {
   readonly rank?: number | undefined;
 }
 
+/** The body of a response. `read` returns the next chunk, or undefined at the end; it rejects if the body fails. */
+export interface OriginBody {
+  read(): Promise<Uint8Array | undefined>;
+  /** Aborts the exchange. */
+  cancel(): void;
+}
+
 /** The shell's answer to `send`. Expected failures are values: the promise never rejects. */
-export type OriginReply<Body, Socket> =
+export type OriginReply<Socket> =
   | {
       readonly kind: "reply";
       readonly status: number;
       readonly fields: readonly (readonly [string, string])[];
-      readonly body: Body | null;
+      readonly body: OriginBody | null;
       /** See `takesWhole`. */
       readonly whole?: Uint8Array;
       readonly socket?: Socket;
@@ -89,8 +96,8 @@ export type UploadState =
   | { readonly kind: "broken" | "too-slow" };
 
 /** A request that was sent. `cancel` aborts it, also while its body is read, and may be called at any time. */
-export interface Sending<Body, Socket> {
-  readonly reply: Promise<OriginReply<Body, Socket>>;
+export interface Sending<Socket> {
+  readonly reply: Promise<OriginReply<Socket>>;
   upload(): UploadState;
   cancel(): void;
 }
@@ -112,18 +119,18 @@ export interface OriginPorts<Body, Socket> {
   /** Reads an upload until `LIMITS.uploadHeadBytes`, or all of it, have arrived. */
   gather(body: Body): Gathering<Body>;
   /** Sends once; never retries, and follows no redirect. */
-  send(request: OriginRequest<Body>): Sending<Body, Socket>;
+  send(request: OriginRequest<Body>): Sending<Socket>;
   readonly after: After;
   /** Counts one event, for metrics. */
   count(metric: OriginMetric): void;
 }
 
-export interface OriginResponse<Body, Socket> {
+export interface OriginResponse<Socket> {
   readonly kind: "response";
   readonly status: number;
   readonly fields: readonly (readonly [string, string])[];
   /** Null if there is none. It must be read to its end or cancelled; until then it holds a slot (`holdSlot`). */
-  readonly body: Body | null;
+  readonly body: OriginBody | null;
   /** All of the body, if the request `takesWhole` and it arrived with the header; `body` is null then. */
   readonly whole?: Uint8Array;
   /** The accepted connection of a 101. */
@@ -135,4 +142,4 @@ export interface OriginResponse<Body, Socket> {
   readonly retried: boolean;
 }
 
-export type OriginOutcome<Body, Socket> = OriginResponse<Body, Socket> | OriginFailure;
+export type OriginOutcome<Socket> = OriginResponse<Socket> | OriginFailure;

@@ -6,8 +6,8 @@ import { errorOfReply, type OriginError } from "./failure.ts";
 import { ORIGIN_LIMITS } from "./limits.ts";
 import type { OriginPorts, OriginReply, OriginRequest, UploadState } from "./ports.ts";
 
-interface Sent<Body, Socket> {
-  readonly reply: OriginReply<Body, Socket>;
+interface Sent<Socket> {
+  readonly reply: OriginReply<Socket>;
   readonly upload: UploadState;
   readonly cancel: () => void;
 }
@@ -27,7 +27,7 @@ interface Patience<Body, Socket> {
 export function sendInTime<Body, Socket>(
   request: OriginRequest<Body>,
   { ports, allowed, isAlive }: Patience<Body, Socket>,
-): Promise<Sent<Body, Socket>> {
+): Promise<Sent<Socket>> {
   const { signal } = request;
   if (signal?.aborted)
     return Promise.resolve({
@@ -40,7 +40,7 @@ export function sendInTime<Body, Socket>(
     let cancelTimer: () => void = () => undefined;
     let cancelCheck: () => void = () => undefined;
     let isWaiting = true;
-    const finish = (reply: OriginReply<Body, Socket>) => {
+    const finish = (reply: OriginReply<Socket>) => {
       isWaiting = false;
       cancelTimer();
       cancelCheck();

@@ -273,8 +273,7 @@ export class ProbeObject {
     const reply = await sending.reply;
     cancelTimer();
     if (reply.kind === "error") return { fault: reply.error === "cancelled" ? "no response in time" : reply.error };
-    // A body that has already failed needs no cancelling.
-    await reply.body?.cancel().catch(() => undefined);
+    reply.body?.cancel();
     const reported = reply.fields.filter(([name]) => PROBED_FIELDS.some((field) => field === name));
     return { status: reply.status, fields: Object.fromEntries(reported) };
   }

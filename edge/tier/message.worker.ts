@@ -144,24 +144,11 @@ export function readNodeAnswer(
   };
 }
 
-/**
- * A native stream as a tier's body, which is either opened by a reader or passed on natively; or the bytes of a short
- * one.
- */
-export function bodyOf(stream: ReadableStream<Uint8Array> | Uint8Array | null, contentLength: string | null): Body {
+/** A native stream as a tier's body, which is either opened by a reader or passed on natively. */
+export function bodyOf(stream: ReadableStream<Uint8Array> | null, contentLength: string | null): Body {
   if (stream === null) return { kind: "none" };
-  if (stream instanceof Uint8Array) return { kind: "bytes", bytes: stream };
   const length = contentLength !== null && /^\d{1,15}$/.test(contentLength) ? Number(contentLength) : undefined;
   return { kind: "stream", length, native: stream, open: () => sourceOf(stream, length) };
-}
-
-/**
- * The same for a stream that a script has made. The runtime would send it in chunks, whatever `Content-Length` says, so
- * it is passed on natively only if its length is unknown.
- */
-export function scriptBodyOf(...message: Parameters<typeof bodyOf>): Body {
-  const body = bodyOf(...message);
-  return body.kind === "stream" && body.length !== undefined ? { ...body, native: undefined } : body;
 }
 
 /** A body that code will read: as a value if it is short and all of it arrives with its header. */

@@ -13,10 +13,10 @@ import { countFailure, countReply, countTransition } from "../../origin/count.ts
 import { askWithFailover, type Tried } from "../../origin/failover.ts";
 import { FAILURES } from "../../origin/failure.ts";
 import type { WorkerOriginClient } from "../../origin/fetch.worker.ts";
-import type { OriginCheck, OriginMetric, OriginRequest } from "../../origin/ports.ts";
+import type { OriginCheck, OriginMetric, OriginRequest, OriginResponse } from "../../origin/ports.ts";
 import { resendable } from "../../origin/resend.worker.ts";
 import { hostOf } from "../../origin/resolve-origin.ts";
-import { discard } from "../body/source.ts";
+import { type Body, discard, NO_BODY } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
 import { PSEUDONYM, via } from "../http/forwardable.ts";
 import { adoptTags } from "../http/tags.ts";
@@ -26,7 +26,6 @@ import { forwardedFields } from "../request/forwarded.ts";
 import { originPath } from "../request/rewrite.ts";
 import { nameSite, presentAsSameOrigin } from "../request/site-names.ts";
 import { originFailed } from "../tier/failures.ts";
-import { scriptBodyOf } from "../tier/message.worker.ts";
 import type { UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
 import { clientToCharge, rankOf } from "./demand.ts";
 import { orderKey, originOrder } from "./origin-order.ts";
@@ -176,7 +175,7 @@ async function attempt(
     kind: "answer",
     status: outcome.status,
     fields,
-    body: scriptBodyOf(outcome.whole ?? outcome.body, fields.get("content-length") ?? null),
+    body: bodyOf(outcome, fields),
     requestAt: outcome.requestAt,
     responseAt: outcome.responseAt,
     timings: { origin: millis(outcome.responseAt - sentAt) },
@@ -184,6 +183,14 @@ async function attempt(
   } as const;
   const { failoverStatuses } = config.origins[route.origin] as Origin;
   return { answer, elsewhere: failoverStatuses.includes(outcome.status) ? "safe" : "none" };
+}
+
+/** The body of a response. Its `Content-Length` is valid, if it has one (origin/framing.ts). */
+function bodyOf({ whole, body }: OriginResponse<unknown>, fields: Fields): Body {
+  if (whole !== undefined) return { kind: "bytes", bytes: whole };
+  if (body === null) return NO_BODY;
+  const length = fields.get("content-length");
+  return { kind: "stream", length: length === undefined ? undefined : Number(length), open: () => body };
 }
 
 /**

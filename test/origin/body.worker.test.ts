@@ -14,12 +14,11 @@ afterEach(() => {
 });
 
 /** An origin whose body never ends. */
-function endless() {
+const endless = () => watchedWith((controller) => controller.enqueue(new Uint8Array(1_024)));
+
+function watchedWith(pull: (controller: ReadableByteStreamController) => void) {
   const stop = vi.fn();
-  const source = new ReadableStream({
-    type: "bytes",
-    pull: (controller: ReadableByteStreamController) => controller.enqueue(new Uint8Array(1_024)),
-  });
+  const source = new ReadableStream({ type: "bytes", pull });
   const watched = watchBody(source.getReader({ mode: "byob" }), {
     idle: millis(30_000),
     length: Number.POSITIVE_INFINITY,
@@ -28,7 +27,7 @@ function endless() {
   });
   const rests = vi.fn();
   void watched.resting.then(rests);
-  return { ...watched, reader: watched.body.getReader(), stop, rests };
+  return { ...watched, reader: watched.body, stop, rests };
 }
 
 test("a reader that pauses counts as resting, and can continue", async () => {
@@ -38,7 +37,7 @@ test("a reader that pauses counts as resting, and can continue", async () => {
   expect(rests).not.toHaveBeenCalled();
   await vi.advanceTimersByTimeAsync(1);
   expect(rests).toHaveBeenCalled();
-  expect((await reader.read()).done).toBe(false);
+  expect(await reader.read()).toHaveLength(1_024);
   expect(stop).not.toHaveBeenCalled();
 });
 
@@ -67,4 +66,22 @@ test("a body that is never read is cancelled within the origin's own time limit"
   await vi.advanceTimersByTimeAsync(30_000);
   await ended;
   expect(stop).toHaveBeenCalledOnce();
+});
+
+test("a body that is cancelled during a read does not seem complete, and leaves no timer", async () => {
+  const { reader, stop } = watchedWith(() => undefined);
+  const read = reader.read();
+  reader.cancel();
+  await expect(read).rejects.toThrow("gave up");
+  expect([stop.mock.calls.length, vi.getTimerCount()]).toEqual([1, 0]);
+});
+
+test("cancelling a body after its end does not abort the exchange", async () => {
+  const { reader, stop } = watchedWith((controller) => {
+    controller.close();
+    controller.byobRequest?.respond(0);
+  });
+  expect(await reader.read()).toBeUndefined();
+  reader.cancel();
+  expect(stop).not.toHaveBeenCalled();
 });

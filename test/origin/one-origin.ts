@@ -16,7 +16,7 @@ export const lost = { kind: "error", error: "connection_terminated" } as const;
 
 /** Starts a request and runs everything that is ready. `outcome` is set once there is one. */
 export async function start(world: World, client: OriginClient<FakeBody>, request = get()) {
-  const started: { outcome?: OriginOutcome<FakeBody, never> } = {};
+  const started: { outcome?: OriginOutcome<never> } = {};
   void client.request(request).then((outcome) => {
     started.outcome = outcome;
   });

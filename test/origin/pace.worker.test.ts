@@ -158,9 +158,8 @@ describe("with a clock", () => {
       after,
     });
     void watched.dripping.then(drips);
-    const reader = watched.body.getReader();
     for (let piece = 0; piece < pieces; piece += 1) {
-      const read = reader.read();
+      const read = watched.body.read();
       await vi.advanceTimersByTimeAsync(every);
       await read;
     }

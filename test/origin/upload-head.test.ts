@@ -15,7 +15,7 @@ const upload = (path: string): OriginRequest<FakeBody> => ({ method: "POST", pat
 function setUp() {
   const world = new World();
   const client = new OriginClient<FakeBody>("shop", originSchema.parse({ url: "http://shop.example" }), world.ports);
-  const outcomes: OriginOutcome<FakeBody, never>[] = [];
+  const outcomes: OriginOutcome<never>[] = [];
   const start = (request: OriginRequest<FakeBody>) => {
     void client.request(request).then((outcome) => outcomes.push(outcome));
   };

@@ -7,7 +7,7 @@ import type { OriginMetric, OriginPorts, OriginReply, OriginRequest, UploadState
 export interface FakeBody {
   readonly text: string;
 }
-type Reply = OriginReply<FakeBody, never>;
+type Reply = OriginReply<never>;
 
 /** A request that the fake origin has received. */
 export interface Received {
@@ -97,7 +97,7 @@ export function answer(
   if (text === null) ended.resolve();
   const resting = Promise.withResolvers<void>();
   const dripping = Promise.withResolvers<void>();
-  const body = text === null ? null : { text };
+  const body = text === null ? null : { text, read: async () => undefined, cancel: () => undefined };
   const reply: Reply = {
     kind: "reply",
     status,

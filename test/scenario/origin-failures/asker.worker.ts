@@ -5,6 +5,7 @@
 import { DurableObject } from "cloudflare:workers";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 import { timersOfObject } from "../../../config/runtime/node/timers.worker.ts";
+import { streamOf } from "../../../edge/tier/message.worker.ts";
 import { createOriginClient, type WorkerOriginClient } from "../../../origin/fetch.worker.ts";
 
 interface Env extends Environment {
@@ -41,7 +42,8 @@ export class Asker extends DurableObject<Env> {
       signal: request.signal,
     });
     if (outcome.kind === "failure") return Response.json(outcome, { status: outcome.status });
-    const { body, socket, ...head } = outcome;
+    const { body: source, socket, ...head } = outcome;
+    const body = source && streamOf({ kind: "stream", length: undefined, open: () => source });
     if (socket !== undefined) return new Response(null, { status: 101, webSocket: socket });
     if (url.pathname.startsWith("/through/")) return new Response(body, { status: outcome.status });
     if (url.pathname.startsWith("/forget/")) return Response.json(head);
