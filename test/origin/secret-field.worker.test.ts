@@ -41,3 +41,22 @@ test("only Meridian's own value arrives, in a single spelling", async () => {
     "x-origin-secrets": "other",
   });
 });
+
+test("the other fields arrive with all their lines, whatever their names", async () => {
+  const fields = [
+    ["X-List", "a"],
+    ["x-list", "b"],
+    ["constructor", "c"],
+  ] as const;
+  expect(await sent(fields)).toMatchObject({ "x-list": "a, b", constructor: "c" });
+});
+
+test.each([
+  ["x bad", "value"],
+  ["x-bad", "two\r\nlines"],
+])("a request with the field %j: %j is not sent", async (name, value) => {
+  const environment = { ORIGIN_SHOP: { fetch: () => expect.unreachable() }, ORIGIN_SECRET: "right" };
+  const send = originSender(environment as unknown as Environment, "shop", ORIGIN, after);
+  const { reply } = send({ method: "GET", path: "/", fields: [[name, value]] });
+  expect(await reply).toEqual({ kind: "error", error: "not-configured" });
+});
