@@ -2,8 +2,9 @@
 // door, which stays up while one region is; and the direct door, which leads to the origin without the CDN.
 // Distances are those of a connection that is already open: setting one up costs no extra round trip here.
 
-import { createHmac, randomUUID } from "node:crypto";
+import { createHmac, createSecretKey, type KeyObject, randomUUID } from "node:crypto";
 import type { IncomingMessage, Server } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 import { LIMITS } from "../../../../config/limits.ts";
 import { CLIENT_FIELD, formatClientAssertion, signedText } from "../../../../config/runtime/node/client-assertion.ts";
 import { DATA_CENTRE_FIELD } from "../../../../config/runtime/node/emulated-edges.ts";
@@ -16,7 +17,7 @@ import { createDoor } from "./door.node.ts";
 import { type Atlas, type Door, nearestFirst, placeClient } from "./nearest.ts";
 import type { Handed, ProxyTarget } from "./proxy.node.ts";
 import { purgeCounter } from "./refused-purges.node.ts";
-import { RegionQueue } from "./region-queue.ts";
+import { PROBE_PAUSE_MILLIS, RegionQueue } from "./region-queue.ts";
 import { answersProbe } from "./sign-of-life.node.ts";
 
 /** The doors' view of the run; read for each request, because regions come and go. */
@@ -54,6 +55,7 @@ export function createFrontDoor(
   surroundings: Surroundings,
   onHanded?: (request: IncomingMessage, handed: Handed) => void,
 ): Server {
+  const clusterKey = createSecretKey(surroundings.clusterKey, "utf8");
   /** Until when each unresponsive port is tried last; at most one entry per region. */
   const silentUntil = new Map<number, number>();
   const isSilent = ({ port }: ProxyTarget): boolean => (silentUntil.get(port) ?? 0) > Date.now();
@@ -61,7 +63,7 @@ export function createFrontDoor(
   const queues = new Map<number, RegionQueue>();
   const queueOf = (port: number): RegionQueue => {
     const probe = () => answersProbe({ host: "127.0.0.1", port }, PATIENCE_MILLIS);
-    const queue = queues.get(port) ?? new RegionQueue(now, probe);
+    const queue = queues.get(port) ?? new RegionQueue(now, probe, () => sleep(PROBE_PAUSE_MILLIS));
     queues.set(port, queue);
     return queue;
   };
@@ -82,7 +84,7 @@ export function createFrontDoor(
         silentUntil.set(port, Date.now() + LOCAL_LIMITS.silentEdgeMillis);
       };
       const address = request.socket.remoteAddress ?? "127.0.0.1";
-      const client = signClient(surroundings.clusterKey, address, Date.now());
+      const client = signClient(clusterKey, address, Date.now());
       const fields: [string, string][] = [[CLIENT_FIELD, client]];
       if (centre !== undefined) fields.push([DATA_CENTRE_FIELD, centre.code]);
       return { targets, fields, drop: INTERNAL, onSilent };
@@ -145,7 +147,7 @@ export function createDirectDoor(surroundings: Surroundings, origin: DirectOrigi
  * The value of `Meridian-Internal-Client` for a client at `address`, signed at `nowMillis`. Edges verify it
  * (config/runtime/node/client-assertion.ts).
  */
-export function signClient(clusterKey: string, address: string, nowMillis: number): string {
+export function signClient(clusterKey: KeyObject | string, address: string, nowMillis: number): string {
   // A dual-stack socket reports IPv4 clients as mapped IPv6 addresses; a zone has no meaning beyond this machine.
   const plain = address.replace(/^::ffff:(?=\d+\.)/i, "").replace(/%.*$/, "");
   const assertion = { address: plain, timestampMillis: nowMillis, nonce: randomUUID() };

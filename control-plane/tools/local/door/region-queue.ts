@@ -26,6 +26,12 @@ export const REGION_QUEUE_MILLIS = 600;
  * stall before it counts as unresponsive.
  */
 export const REGION_OVERLOAD_MILLIS = 3_000;
+/**
+ * A probe costs as much as several hits. So it waits while answers free places: until a pause of this length passes
+ * without one, but for no more than so many pauses.
+ */
+export const PROBE_PAUSE_MILLIS = 5;
+export const PROBE_PAUSES = 20;
 /** So many requests for one URL that wait for an origin are a crowd. Hits rarely wait, and never so many. */
 const CROWD_REQUESTS = 64;
 /** So is one such request, if so many more for its URL wait at the door. */
@@ -73,6 +79,7 @@ interface OfOneUrl {
 export class RegionQueue {
   readonly #now: () => EpochMillis;
   readonly #probe: () => Promise<boolean>;
+  readonly #pause: () => Promise<void>;
   /** Requests that were sent, and may still need the process; false once their client has left. */
   readonly #sent = new Map<Queued, boolean>();
   /** Oldest first; at most one for each connection of the door. */
@@ -83,11 +90,17 @@ export class RegionQueue {
   /** When the region last kept up with its clients: only late requests were waiting, or none. */
   #keptUpAt: EpochMillis;
   #isProbing = false;
+  /** Whether an answer has freed a place since the last probe or pause began. */
+  #isMoving = false;
 
-  /** `probe` sends a request that needs only the process. It returns whether the process has answered in time. */
-  constructor(now: () => EpochMillis, probe: () => Promise<boolean>) {
+  /**
+   * `probe` sends a request that needs only the process. It returns whether the process has answered in time. `pause`
+   * waits for PROBE_PAUSE_MILLIS.
+   */
+  constructor(now: () => EpochMillis, probe: () => Promise<boolean>, pause: () => Promise<void>) {
     this.#now = now;
     this.#probe = probe;
+    this.#pause = pause;
     this.#keptUpAt = now();
   }
 
@@ -114,6 +127,7 @@ export class RegionQueue {
       },
       answered: () => {
         isAnswered = true;
+        this.#isMoving ||= this.#sent.has(queued);
         if (this.#sent.delete(queued) || this.#unpark(queued)) this.#advance();
       },
     };
@@ -183,6 +197,11 @@ export class RegionQueue {
 
   async #waitForProcess(): Promise<void> {
     this.#isProbing = true;
+    for (let pauses = 0; this.#isMoving && pauses < PROBE_PAUSES; pauses += 1) {
+      this.#isMoving = false;
+      await this.#pause();
+    }
+    this.#isMoving = false;
     const before = [...this.#sent.keys()];
     const isAlive = await this.#probe();
     this.#isProbing = false;

@@ -5,6 +5,8 @@ import { describe, expect, test } from "vitest";
 import { type EpochMillis, epochMillis } from "../../../../../config/runtime/units.ts";
 import {
   CROWD_PARKED_REQUESTS,
+  PROBE_PAUSE_MILLIS,
+  PROBE_PAUSES,
   type QueuePlace,
   REGION_OVERLOAD_MILLIS,
   REGION_QUEUE_MILLIS,
@@ -16,7 +18,9 @@ import {
 const COST_MILLIS = 20;
 const CAPACITY = 1_000 / COST_MILLIS;
 const PATIENCE_MILLIS = 2_000;
-const STEP_MILLIS = 5;
+const STEP_MILLIS = PROBE_PAUSE_MILLIS;
+
+const noPause = async (): Promise<void> => undefined;
 
 class World {
   now: EpochMillis = epochMillis(0);
@@ -24,9 +28,11 @@ class World {
   #arrived: (() => void)[] = [];
   #round: (() => void)[] = [];
   #probes: (() => void)[] = [];
+  readonly #pauses: (() => void)[] = [];
   readonly queue = new RegionQueue(
     () => this.now,
     () => new Promise((resolve) => this.#probes.push(() => resolve(true))),
+    () => new Promise((resolve) => this.#pauses.push(resolve)),
   );
 
   /** Sends a request to the process. Resolves when it is processed. */
@@ -36,6 +42,7 @@ class World {
   async pass(millis: number, each: () => void = () => undefined): Promise<void> {
     for (const end = this.now + millis; this.now < end; this.now = epochMillis(this.now + STEP_MILLIS)) {
       each();
+      for (const end of this.#pauses.splice(0)) end();
       if (this.now >= this.#freeAt) {
         for (const done of [...this.#round, ...this.#probes.splice(0)]) done();
         this.#round = this.#arrived.splice(0);
@@ -173,7 +180,7 @@ describe("a crowd", () => {
     let now = epochMillis(0);
     let probes = 0;
     const probe = () => (probes++ === 0 ? Promise.resolve(true) : new Promise<boolean>(() => undefined));
-    const queue = new RegionQueue(() => now, probe);
+    const queue = new RegionQueue(() => now, probe, noPause);
     const turns = new Set<Turn>();
     for (; now < 2 * REGION_OVERLOAD_MILLIS; now = epochMillis(now + 500)) {
       for (let count = 0; count < 1_000; count += 1) void queue.enter("/cold").turn.then((turn) => turns.add(turn));
@@ -186,6 +193,7 @@ describe("a crowd", () => {
     const queue = new RegionQueue(
       () => epochMillis(0),
       async () => true,
+      noPause,
     );
     const sent: QueuePlace[] = [];
     const enter = (url: string): void => {
@@ -208,9 +216,11 @@ describe("a place at the region", () => {
   /** A queue whose region answers only probes, and these when told to. */
   function fill(requests: number) {
     const probes: ((isAlive: boolean) => void)[] = [];
+    const pauses: (() => void)[] = [];
     const queue = new RegionQueue(
       () => epochMillis(0),
       () => new Promise((resolve) => probes.push(resolve)),
+      () => new Promise((resolve) => pauses.push(resolve)),
     );
     const turns: Turn[] = [];
     const places = Array.from({ length: requests }, () => {
@@ -222,8 +232,43 @@ describe("a place at the region", () => {
       probes.shift()?.(isAlive);
       await new Promise(setImmediate);
     };
-    return { places, turns, probed };
+    const paused = async () => {
+      pauses.shift()?.();
+      await new Promise(setImmediate);
+    };
+    return { places, turns, probes, probed, paused };
   }
+
+  /** A queue after a probe during which one request was answered. `answer` answers the newest one at the region. */
+  async function moving() {
+    const filled = fill(10 * REGION_REQUESTS);
+    const answer = async () => {
+      await new Promise(setImmediate);
+      filled.places[filled.turns.length - 1]?.answered();
+    };
+    await answer();
+    await filled.probed(true);
+    return { ...filled, answer };
+  }
+
+  test("is not probed for while answers free places, but after one pause without an answer", async () => {
+    const { probes, paused, answer } = await moving();
+    await answer();
+    await paused();
+    expect(probes).toHaveLength(0);
+    await paused();
+    expect(probes).toHaveLength(1);
+  });
+
+  test("is probed for in the end, even if answers keep freeing another one", async () => {
+    const { probes, paused, answer } = await moving();
+    for (let count = 0; count < PROBE_PAUSES; count += 1) {
+      expect(probes).toHaveLength(0);
+      await answer();
+      await paused();
+    }
+    expect(probes).toHaveLength(1);
+  });
 
   test("is free again once the process has done what it could, however long the origin takes", async () => {
     const { turns, probed } = fill(3 * REGION_REQUESTS);
