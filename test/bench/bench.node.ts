@@ -28,15 +28,19 @@ const HELP = `Usage: npm run bench -- [part] [options]
   deploy      what clients and the origin notice when all objects of three regions are reset by a deployment
   connections ten thousand connections at once to a running front door (--url)
   alarms      how often saved runs of \`meridian latency\` that should be equal differ (files)
-  door        what the local front door takes of the processor for each request`;
+  door        what a hit through the local front door costs in all processes, beside a bare Worker
+  downloads   what a cold download of 50 MiB and the second one cost, beside their floor
+  at-rest     how long the local run takes to start, and its memory before the first request`;
 
 /** By name: the script, and its default options, which precede the given ones. */
 const PARTS: Readonly<Record<string, readonly [script: string, ...options: string[]]>> = {
   alarms: ["./equal-runs.node.ts"],
+  "at-rest": ["./at-rest.node.ts"],
   connections: ["./connections.node.ts"],
   crowd: ["./crowd.node.ts"],
   deploy: ["./deploy.node.ts"],
   door: ["./door.node.ts"],
+  downloads: ["./downloads.node.ts"],
   "first-page": ["./first-page.node.ts"],
   "healthy-origin": ["./healthy-origin.node.ts"],
   hits: ["./hits-under-purges.node.ts"],

@@ -1,0 +1,60 @@
+// Starts `meridian up` as a user does, in a process tree of its own, so that a benchmark can measure all of its
+// processes and none of its own work. The measurements read /proc, so they need Linux.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import type { ConfigInput } from "../../config/schema/schema.ts";
+import { type PortPlan, portPlan } from "../../control-plane/tools/local/prepare/ports.ts";
+import { listProcesses, type Process } from "../../control-plane/tools/local/supervision/processes.node.ts";
+import { moduleFile } from "../../control-plane/tools/package/locations.node.ts";
+import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
+
+export interface LocalRun {
+  readonly ports: PortPlan;
+  /** The launcher, and the processes that it has started and that are still running. */
+  readonly processes: readonly Process[];
+  readonly startMillis: number;
+  stop(): Promise<void>;
+}
+
+/** Starts a run with these options of `up`, and with the example's configuration unless there is an `input`. */
+export async function startLocalRun(options: readonly string[], input?: ConfigInput): Promise<LocalRun> {
+  if (process.platform !== "linux") throw new Error("this benchmark needs Linux");
+  const folder = await mkdtemp(join(tmpdir(), "meridian-bench-"));
+  const ports = portPlan(await freeFrontDoor(19_420));
+  const config = input === undefined ? moduleFile("config/example.config.ts") : join(folder, "config.json");
+  if (input !== undefined) await writeFile(config, JSON.stringify(input));
+  const own = ["--port", `${ports.frontDoor}`, "--state", join(folder, "state"), "--config", config];
+  const startedAt = performance.now();
+  const launcher = spawn(process.execPath, [moduleFile("control-plane/cli/main.node.ts"), "up", ...own, ...options], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const ended = once(launcher, "exit");
+  process.once("exit", () => launcher.kill());
+  await new Promise<void>((resolve, reject) => {
+    createInterface(launcher.stdout).on("line", (line) => line.includes("Meridian is ready") && resolve());
+    void ended.then(() => reject(new Error("the local run did not start")));
+  });
+  return {
+    ports,
+    startMillis: performance.now() - startedAt,
+    processes: (await listProcesses()).filter(({ pid, parent }) => pid === launcher.pid || parent === launcher.pid),
+    async stop() {
+      launcher.kill();
+      await ended;
+      await rm(folder, { recursive: true, force: true });
+    },
+  };
+}
+
+/** A process's memory in MiB. Pages that several processes share are divided among them (PSS). */
+export async function memoryOf({ pid }: Process): Promise<number> {
+  return Number(/^Pss:\s+(\d+)/m.exec(await readFile(`/proc/${pid}/smaps_rollup`, "utf8"))?.[1]) / 1024;
+}
+
+/** Whether a process is a region's. */
+export const isRuntime = ({ command }: Process): boolean => /workerd\S* serve/.test(command);
