@@ -7,15 +7,13 @@ import { CommanderError } from "commander";
 import { printable } from "../../config/runtime/printable.ts";
 import { endWithReader } from "../tools/cli/closed-output.node.ts";
 import { buildProgram } from "../tools/cli/program.node.ts";
-import { IS_CLONE, packageFile } from "../tools/package/locations.node.ts";
+import { COMPILE_CACHE } from "../tools/package/locations.node.ts";
 
 endWithReader();
-// Compiling the commands takes a quarter of the time that `--help` needs. Node's usual folder for the compiled code is
-// in the system's temporary one, where another user could plant code for this one. An installed package
-// has no types to strip, and is never written to.
-if (IS_CLONE) enableCompileCache(packageFile("node_modules/.cache/meridian"));
+// Compiling the commands takes a quarter of the time that `--help` needs.
+if (COMPILE_CACHE !== undefined) enableCompileCache(COMPILE_CACHE);
 try {
-  await (await buildProgram()).parseAsync();
+  await (await buildProgram(process.argv[2])).parseAsync();
 } catch (error) {
   if (error instanceof CommanderError) {
     process.exitCode = error.exitCode === 0 ? 0 : 2;

@@ -1,6 +1,5 @@
 // The Worker script for the local run, where each region is a separate process. An address database places the clients,
-// and the control API and peers have ports of their own instead of a hostname. The database is read from disk instead
-// of being a module, because Miniflare needs a second more to start each process with eight more megabytes of script.
+// and the control API and peers have ports of their own instead of a hostname.
 
 import { WorkerEntrypoint } from "cloudflare:workers";
 import { TOKEN_IMPORT_PATH } from "../../config/legacy/tokens.ts";
@@ -8,42 +7,26 @@ import type { Environment } from "../../config/runtime/node/environment.worker.t
 import { nodesOf, ownRegion } from "../../config/runtime/node/nodes.worker.ts";
 import { verifyMac } from "../../config/runtime/node/peer-signature.worker.ts";
 import { controlFetch } from "../../control-plane/worker.ts";
-import { countryReader } from "../route/geo/database.worker.ts";
 import { explain } from "../serve/explain/explain.worker.ts";
 import { answerOwnRequest, isOwnRequest } from "../serve/own-requests.worker.ts";
 import { serve } from "../serve/serve.worker.ts";
 import { purgedUrls, warm } from "../serve/warm.worker.ts";
+import { addressReader, namesPublicAddress } from "./addresses.worker.ts";
 import { edgeFor } from "./data-centres.worker.ts";
 import { setClock } from "./local-clock.worker.ts";
 
 export { Internal } from "../worker.ts";
 export { LocalHub as Hub, LocalMeter as Meter, LocalShard as Shard } from "./local-clock.worker.ts";
 
-type CountryOf = (address: string) => string | undefined;
-let reader: CountryOf | undefined;
-
-/**
- * The database, read by the first request. Concurrent requests read it too, because the requests of an isolate cannot
- * wait for each other. The launcher sends each region a request before it opens the front door, so that there are
- * hardly any.
- */
-async function addressReader(env: Environment): Promise<CountryOf> {
-  if (reader === undefined) {
-    const answer = await env.GEO?.fetch("http://disk/addresses.mmdb");
-    if (!answer?.ok) throw new Error("the local launcher provided no address database");
-    reader = countryReader(await answer.arrayBuffer());
-  }
-  return reader;
-}
+const nowhere = (): undefined => undefined;
 
 export class Control extends WorkerEntrypoint<Environment> {
   override async fetch(request: Request): Promise<Response> {
     const changed = (await setClock(request, this.env)) ?? (await importToken(request, this.env));
     if (changed !== undefined) return changed;
-    const countryOf = await addressReader(this.env);
     return controlFetch(request, this.env, this.ctx, {
-      explain: (query) => explain(this.env, query, countryOf),
-      warm: (query) => warm(this.env, query, countryOf),
+      explain: async (query) => explain(this.env, query, await addressReader(this.env)),
+      warm: async (query) => warm(this.env, query, await addressReader(this.env)),
       purgedUrls: (url) => purgedUrls(this.env, url),
       probe: async (region, urls) => (await import("../serve/probe.worker.ts")).probe(this.env, region, urls),
     });
@@ -53,7 +36,8 @@ export class Control extends WorkerEntrypoint<Environment> {
 export default {
   async fetch(request, env, ctx) {
     if (isOwnRequest(request)) return answerOwnRequest(request, env);
-    return serve(request, edgeFor(request, env), (work) => ctx.waitUntil(work), await addressReader(env));
+    const countryOf = namesPublicAddress(request.headers) ? await addressReader(env) : nowhere;
+    return serve(request, edgeFor(request, env), (work) => ctx.waitUntil(work), countryOf);
   },
 } satisfies ExportedHandler<Environment>;
 

@@ -33,8 +33,11 @@ const COMMANDS = [
   "completion",
 ];
 
-/** The program with every command. Usage errors throw a `CommanderError` instead of ending the process. */
-export async function buildProgram(): Promise<Command> {
+/**
+ * The program with every command, or only with `wanted` if that is one: loading the others takes time and memory. Usage
+ * errors throw a `CommanderError` instead of ending the process.
+ */
+export async function buildProgram(wanted = ""): Promise<Command> {
   const { version } = JSON.parse(readFileSync(packageFile("package.json"), "utf8")) as {
     readonly version: string;
   };
@@ -42,7 +45,8 @@ export async function buildProgram(): Promise<Command> {
     .description("Run, purge, measure and operate a Meridian CDN.")
     .version(version, "-V, --version", "print the version")
     .showHelpAfterError("(see --help)");
-  for (const name of COMMANDS) {
+  // `completion` lists the other commands.
+  for (const name of COMMANDS.includes(wanted) && wanted !== "completion" ? [wanted] : COMMANDS) {
     const command = (await import(`./commands/${name}.node.ts`)) as { readonly register: (program: Command) => void };
     command.register(program);
   }

@@ -5,7 +5,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { moduleFile } from "../package/locations.node.ts";
+import { COMPILE_CACHE, moduleFile } from "../package/locations.node.ts";
 import { becomesFree, PortInUse } from "./prepare/free-ports.node.ts";
 import type { Child } from "./supervision/supervised.node.ts";
 
@@ -77,6 +77,7 @@ export class ExampleOrigin implements Child {
     const output = log ?? "ignore";
     const child = spawn(process.execPath, [MAIN, "--port", `${port}`, "--copy-port", `${copyPort}`], {
       stdio: ["ignore", output, output, "ipc"],
+      env: { NODE_COMPILE_CACHE: COMPILE_CACHE, ...process.env },
     });
     if (log !== undefined) closeSync(log);
     return child;

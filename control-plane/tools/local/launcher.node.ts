@@ -75,7 +75,7 @@ export interface LaunchOptions {
   readonly geoDatabase?: string;
   /** Another script for the regions, for tests of the launcher itself. */
   readonly workerEntry?: string;
-  /** Replaces the bundler, for tests that share one bundle among many runs. */
+  /** Replaces `bundleProject`. Tests share one bundle among many runs. */
   readonly bundle?: (entry: string, configFile: string | undefined) => Promise<string>;
   readonly onEvent?: (event: LaunchEvent) => void;
 }
@@ -119,20 +119,22 @@ async function start(plan: Plan): Promise<Cluster> {
   // Read before the long part of a start, so that faults show at once.
   const [token] = await Promise.all([plan.folder.token(), plan.folder.clusterKey()]);
   const unreachable = checkOrigins(othersOrigins(plan));
-  const [script, findAddress] = await Promise.all([
-    (plan.options.bundle ?? bundleProject)(plan.options.workerEntry ?? LOCAL_ENTRY, plan.options.configFile),
-    openGeoDatabase(plan.geoDatabase).catch((error: Error) => {
-      throw new CannotLaunch(2, `${plan.geoDatabase} is not an address database: ${error.message}`);
-    }),
-  ]);
-  step(`bundled the Worker (${Math.round(script.length / 1024)} KiB) and read the address database`);
+  const findAddress = await openGeoDatabase(plan.geoDatabase).catch((error: Error) => {
+    throw new CannotLaunch(2, `${plan.geoDatabase} is not an address database: ${error.message}`);
+  });
 
   const cluster = new Cluster({ ...plan, token });
   try {
-    if (plan.wantsExample) {
-      await addExampleOrigin(cluster, plan);
-      step(`started the example origin on ${cluster.origin?.url}`);
-    }
+    const originStarted = plan.wantsExample ? addExampleOrigin(cluster, plan) : undefined;
+    const bundled = (plan.options.bundle ?? bundleProject)(
+      plan.options.workerEntry ?? LOCAL_ENTRY,
+      plan.options.configFile,
+    );
+    // If one fails, the other must have ended before the run is stopped.
+    await Promise.allSettled([originStarted, bundled]);
+    const [script] = await Promise.all([bundled, originStarted]);
+    step(`bundled the Worker (${Math.round(script.length / 1024)} KiB) and read the address database`);
+    if (cluster.origin !== undefined) step(`started the example origin on ${cluster.origin.url}`);
     await addRegions(cluster, plan, script);
     const { frontDoor, control } = plan.ports;
     const at = (port: number): string => `http://127.0.0.1:${port}`;

@@ -7,7 +7,7 @@ import { statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { convertV4MiniflareOptions, LogLevel, Miniflare, Log as RuntimeLog } from "miniflare";
+import { convertV4MiniflareOptions, LogLevel, Miniflare, Response, Log as RuntimeLog } from "miniflare";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { packageFile } from "../package/locations.node.ts";
 import { LOCAL_LIMITS } from "./limits.ts";
@@ -198,10 +198,12 @@ export class LocalRegion {
       resourcePersistencePath: stateFolder,
       unsafeHandleRuntimeRestart: onLost,
       handleStructuredLogs: (line) => this.#heard(line),
+      unsafeModuleFallbackService: ({ url }: { readonly url: string }) => moduleAt(url, script),
       workers: [
         {
           name: "meridian",
-          modules: [{ type: "ESModule", path: "worker.js", contents: script }],
+          modules: [{ type: "ESModule", path: "main.js", contents: MAIN_MODULE }],
+          unsafeUseModuleFallbackService: true,
           compatibilityDate: COMPATIBILITY.date,
           compatibilityFlags: [...COMPATIBILITY.flags],
           bindings: { ...bindings, MERIDIAN_STARTED_AT: String(Date.now()) },
@@ -224,6 +226,18 @@ export class LocalRegion {
       ],
     });
   }
+}
+
+/**
+ * The runtime fetches the script while it starts. As a part of its configuration, the script would be copied up to a
+ * hundred times, once for each piece that Miniflare appends, and this process would keep much of that memory.
+ */
+const MAIN_MODULE = 'export * from "./worker.js"; export { default } from "./worker.js";';
+
+/** Answers the runtime's request for a module that its configuration lacks. */
+function moduleAt(url: string, script: string): Response {
+  const isScript = new URL(url).searchParams.get("specifier") === "/worker.js";
+  return isScript ? Response.json({ name: "worker.js", esModule: script }) : new Response(null, { status: 404 });
 }
 
 /**

@@ -40,6 +40,12 @@ const installedAt = upwardFrom(process.cwd())
 /** Whether the project is a clone of Meridian's repository. */
 export const IS_CLONE: boolean = !IS_COMPILED && installedAt === undefined;
 
+/**
+ * The folder for Node's compiled code. Node's usual one is in the system's temporary folder, where another user could
+ * plant code for this one. An installed package has no types to strip, and is never written to.
+ */
+export const COMPILE_CACHE: string | undefined = IS_CLONE ? packageFile("node_modules/.cache/meridian") : undefined;
+
 function isProject(folder: string): boolean {
   if (configurationIn(folder) !== undefined) return true;
   const file = join(folder, "package.json");

@@ -26,6 +26,7 @@ beforeAll(async () => {
       regions: { weur: {} },
       routes: [
         { name: "private", match: { paths: ["/private"] }, origin: "site", mode: "bypass" },
+        { name: "japan", match: { paths: ["/near"], when: { countries: ["JP"] } }, origin: "site", mode: "bypass" },
         { name: "all", origin: "site" },
       ],
     },
@@ -60,6 +61,11 @@ test("only a hit at the edge is spared the way to the region", async () => {
     expect(cache).toMatch(/^meridian-edge;hit/);
     expect(took).toBeLessThan(away("BR"));
   }, PATIENTLY);
+});
+
+test("the first requests that name an address are all placed by it", async () => {
+  const answers = await Promise.all(Array.from({ length: 20 }, () => get("/near", "133.11.0.1")));
+  for (const { cache } of answers) expect(cache).toMatch(/bypass/);
 });
 
 test("a data centre has neither the copies nor the store of another in the same process", async () => {

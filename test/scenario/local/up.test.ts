@@ -15,7 +15,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { runIn } from "../../../control-plane/tools/cli/local-run.node.ts";
 import { isFree } from "../../../control-plane/tools/local/prepare/free-ports.node.ts";
 import { portPlan } from "../../../control-plane/tools/local/prepare/ports.ts";
-import { isAlive } from "../../../control-plane/tools/local/supervision/processes.node.ts";
+import { isAlive, listProcesses } from "../../../control-plane/tools/local/supervision/processes.node.ts";
 import { HIT } from "../../fixtures/cluster.node.ts";
 import { FILLED_VERSIONS } from "../../fixtures/filled-versions.ts";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
@@ -70,6 +70,9 @@ describe("meridian up", () => {
 
     const pids = await pidsOfRun();
     expect(pids).not.toContain(0);
+    // The bundler's process is not among them.
+    const children = (await listProcesses()).filter(({ parent }) => parent === child?.pid);
+    expect(new Set(children.map(({ pid }) => pid))).toEqual(new Set(pids));
     const ended = once(child as ChildProcess, "exit");
     process.kill(-(child?.pid ?? 0), signal);
     expect(await ended).toEqual([0, null]);

@@ -68,6 +68,7 @@ async function up(options: UpOptions): Promise<void> {
     import("../../local/prepare/configuration.node.ts"),
     import("../../local/state/state-folder.node.ts"),
   ]);
+  const { bundleAndStop } = await import("../../local/prepare/bundle.node.ts");
   const configFile = resolve(options.config ?? ownOrExample());
   const loaded = await loadConfiguration(configFile);
   if (loaded.kind === "unusable") return fail(2, ...loaded.lines);
@@ -87,6 +88,7 @@ async function up(options: UpOptions): Promise<void> {
       regions: chosen.regions,
       distances: options.delay ? "emulated" : "none",
       frontDoor: options.port,
+      bundle: bundleAndStop,
       onEvent: display.event,
       ...(options.origin === undefined ? {} : { originUrls: options.origin }),
       ...(options.state === undefined ? {} : { stateFolder: options.state }),

@@ -7,7 +7,7 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
-import { type BuildFailure, build, formatMessages, type Plugin } from "esbuild";
+import { type BuildFailure, build, formatMessages, type Plugin, stop } from "esbuild";
 import { isOwnSource, sourceOf, UnreadableSource } from "../../package/import-configuration.node.ts";
 import { BUILT_DASHBOARD, IS_COMPILED, moduleFile } from "../../package/locations.node.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG } from "./configuration.node.ts";
@@ -79,6 +79,9 @@ export function bundleProject(entry: string, configFile: string | undefined, con
     : bundleWorker(entry, [], configuration);
 }
 
+/** Like `bundleProject`, for a process that bundles nothing else. The bundler's own process would stay, with its memory. */
+export const bundleAndStop: typeof bundleProject = (...what) => bundleProject(...what).finally(stop);
+
 /**
  * Bundles `entry` into one ES module; nothing is written. `plugins` take precedence over the usual ones. Throws with
  * the bundler's own messages when the source does not build.
@@ -101,7 +104,7 @@ export async function bundleWorker(
       external: ["node:*", "cloudflare:*", ...NODE_MODULES.split(" ")],
       plugins: [...plugins, texts(configuration)],
       banner: { js: BANNER },
-      // Miniflare's start time grows with the square of the script's size, so it is minified. Names are kept.
+      // Each isolate parses the script before it answers, so it is minified. Names are kept.
       minifyWhitespace: true,
       minifySyntax: true,
       logLevel: "silent",

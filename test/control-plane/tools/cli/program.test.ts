@@ -17,6 +17,13 @@ async function complaint(words: string): Promise<string> {
   return printed.join("");
 }
 
+it("loads only the command that is called, unless all are listed", async () => {
+  const namesFor = async (word?: string) => (await buildProgram(word)).commands.map((command) => command.name());
+  const all = await namesFor();
+  for (const name of all) expect(await namesFor(name)).toEqual(name === "completion" ? all : [name]);
+  for (const word of ["--help", "help", "start", "stats"]) expect(await namesFor(word)).toEqual(all);
+});
+
 it.each([
   ["stats", "unknown command 'stats'\n(Did you mean status?)"],
   ["region drian apac", "unknown command 'drian'\n(Did you mean drain?)"],

@@ -1,0 +1,32 @@
+// The address database in a region's process. It takes more memory than the script, and most runs have only clients on
+// this machine. So it is read from disk for the first request that names a public address.
+
+import { CLIENT_FIELD, parseClientAssertion } from "../../config/runtime/node/client-assertion.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { parseIpAddress } from "../../config/runtime/world/ip-address.ts";
+import { countryReader } from "../route/geo/database.worker.ts";
+import type { Database } from "../route/geo/locate.ts";
+
+/** How long requests wait for the one that reads the database. The runtime ends that one if its client leaves. */
+const DATABASE_READ_MILLIS = 1_000;
+
+let reader: Database["countryOf"] | undefined;
+let readingUntil = 0;
+
+/** The database. One request reads it at a time: a crowd would otherwise hold a copy for each of its requests. */
+export async function addressReader(env: Environment): Promise<Database["countryOf"]> {
+  while (reader === undefined && performance.now() < readingUntil) await scheduler.wait(5);
+  if (reader === undefined) {
+    readingUntil = performance.now() + DATABASE_READ_MILLIS;
+    const answer = await env.GEO?.fetch("http://disk/addresses.mmdb");
+    if (!answer?.ok) throw new Error("the local launcher provided no address database");
+    reader = countryReader(await answer.arrayBuffer());
+  }
+  return reader;
+}
+
+/** Whether the database could know an address in these fields. */
+export function namesPublicAddress(headers: Headers): boolean {
+  const addresses = [headers.get("meridian-from"), parseClientAssertion(headers.get(CLIENT_FIELD) ?? "")?.address];
+  return addresses.some((address) => address && parseIpAddress(address.trim())?.lookup !== undefined);
+}
