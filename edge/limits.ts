@@ -89,6 +89,8 @@ export const EDGE_LIMITS = {
   // --- bodies and keys
   /** Chunk size for reading another node's body: sixteen times the runtime's default, for an eighth of the work. */
   bodyReadBytes: 64 * KiB,
+  /** Chunk size for a large object from its origin, and for stored segments. A shard's streams come in smaller chunks. */
+  segmentReadBytes: 256 * KiB,
 
   /** The largest object that is stored whole. A larger one without segments is forwarded and not stored. */
   entryBytes: 8 * MiB,

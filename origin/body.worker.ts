@@ -5,12 +5,12 @@
 
 import type { After } from "../config/runtime/timers.ts";
 import { KiB, type Millis, millis } from "../config/runtime/units.ts";
-import { withoutSlack } from "./chunks.ts";
+import { chunksOf } from "./chunks.ts";
 import type { BytesReader } from "./early-body.worker.ts";
 import { Pace } from "./pace.ts";
 import type { OriginBody } from "./ports.ts";
 
-/** Chunk size for reading an origin's body: large for speed. Smaller chunks are kept small. */
+/** Chunk size for reading an origin's body, unless its reader asks for another one. */
 const ORIGIN_READ_BYTES = 64 * KiB;
 /**
  * A reader that takes nothing from an origin's body for this long loses its slot: a few such readers could occupy
@@ -49,7 +49,7 @@ export function watchBody(reader: BytesReader, watch: Watch): WatchedBody {
   const rest = Promise.withResolvers<void>();
   const drip = Promise.withResolvers<void>();
   const pace = new Pace();
-  const readBytes = watch.length > 0 ? Math.min(ORIGIN_READ_BYTES, watch.length) : ORIGIN_READ_BYTES;
+  const readChunk = chunksOf(reader, watch.length);
   let failure: Error | undefined;
   let isComplete = false;
   const giveUp = (reason: Error) => {
@@ -71,11 +71,11 @@ export function watchBody(reader: BytesReader, watch: Watch): WatchedBody {
   };
 
   const body: OriginBody = {
-    async read() {
+    async read(most = ORIGIN_READ_BYTES) {
       endPause();
       if (failure !== undefined) throw failure;
       const since = Date.now();
-      const result = await readWithin(reader, readBytes, watch);
+      const result = await within(readChunk(most), watch);
       if (result.kind === "failed") giveUp(result.reason);
       // A body that was cancelled during the read must not seem complete.
       if (failure !== undefined) throw failure;
@@ -101,14 +101,13 @@ type Read =
   | { readonly kind: "end" }
   | { readonly kind: "failed"; readonly reason: Error };
 
-async function readWithin(reader: BytesReader, size: number, { idle, after }: Watch): Promise<Read> {
+async function within(reading: Promise<Uint8Array | undefined>, { idle, after }: Watch): Promise<Read> {
   const pause = Promise.withResolvers<Read>();
   const endPause = after(idle, () => {
     pause.resolve({ kind: "failed", reason: new Error(`the origin's body paused for ${idle} ms`) });
   });
-  const read = reader.read(new Uint8Array(size)).then(
-    ({ done, value }): Read =>
-      done || value === undefined ? { kind: "end" } : { kind: "bytes", bytes: withoutSlack(value) },
+  const read = reading.then(
+    (bytes): Read => (bytes === undefined ? { kind: "end" } : { kind: "bytes", bytes }),
     (error: unknown): Read => ({ kind: "failed", reason: error instanceof Error ? error : new Error(String(error)) }),
   );
   const result = await Promise.race([read, pause.promise]);

@@ -1,5 +1,34 @@
-// Chunks of a body in memory.
+// Chunks of a body in memory. Most of the processor time for a body is spent per chunk, not per byte. So a fast body is
+// read in chunks as large as its reader has memory for, and a slow one into buffers that it can fill.
+
+import { KiB } from "../config/runtime/units.ts";
+
+/** A buffer never shrinks below this size because chunks were small. */
+const LEAST_BUFFER_BYTES = 64 * KiB;
 
 /** Copies a small chunk out of a large buffer, which would otherwise stay in memory as long as the chunk. */
-export const withoutSlack = (chunk: Uint8Array): Uint8Array =>
+const withoutSlack = (chunk: Uint8Array): Uint8Array =>
   chunk.byteLength * 2 < chunk.buffer.byteLength ? chunk.slice() : chunk;
+
+/** Reads what has arrived into a buffer, like the runtime's reader of a byte stream. */
+interface BufferReader {
+  read(buffer: Uint8Array): Promise<{ readonly done: boolean; readonly value?: Uint8Array | undefined }>;
+}
+
+/** Returns the next chunk, of at most so many bytes, or undefined at the end. */
+export type ReadChunk = (most: number) => Promise<Uint8Array | undefined>;
+
+/** The chunks of a body. `length` is its announced length in bytes, or infinity. */
+export function chunksOf(reader: BufferReader, length: number): ReadChunk {
+  let left = length;
+  let expected = Number.POSITIVE_INFINITY;
+  return async (most) => {
+    // The read that finds the end needs a buffer too, and it must not be empty.
+    const size = Math.min(most, expected, left < 0 ? most : Math.max(1, left));
+    const { done, value } = await reader.read(new Uint8Array(size));
+    if (done || value === undefined) return undefined;
+    left -= value.byteLength;
+    expected = Math.max(LEAST_BUFFER_BYTES, 2 * value.byteLength);
+    return withoutSlack(value);
+  };
+}

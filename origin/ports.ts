@@ -65,7 +65,8 @@ export interface OriginRequest<Body> {
 
 /** The body of a response. `read` returns the next chunk, or undefined at the end; it rejects if the body fails. */
 export interface OriginBody {
-  read(): Promise<Uint8Array | undefined>;
+  /** `most`: the size of the largest chunk, in bytes. */
+  read(most?: number): Promise<Uint8Array | undefined>;
   /** Aborts the exchange. */
   cancel(): void;
 }

@@ -162,8 +162,8 @@ export function sending(loan: Loan<Sending>, length: number): ByteSource {
 export function collecting(source: ByteSource, loan: Loan<Uint8Array>, keep: (bytes: Uint8Array) => void): ByteSource {
   let filled = 0;
   return {
-    async read() {
-      const piece = await source.read().catch((cause) => {
+    async read(most) {
+      const piece = await source.read(most).catch((cause) => {
         loan.end();
         throw cause;
       });

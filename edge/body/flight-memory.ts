@@ -73,6 +73,11 @@ export class FlightMemory {
   get readBytes(): Bytes {
     return bytes(Math.max(LEAST_READ_BYTES, Math.min(EDGE_LIMITS.bodyReadBytes, this.allowance)));
   }
+
+  /** The same for a large object: larger, while flights hold less than half of their share. */
+  get segmentReadBytes(): Bytes {
+    return 2 * this.#held < this.#shares.flights ? bytes(EDGE_LIMITS.segmentReadBytes) : this.readBytes;
+  }
 }
 
 /** All flights of this isolate. */

@@ -30,19 +30,20 @@ interface ReceiverPorts {
 
 /**
  * The bytes of a body that comes from this origin, or from a tier that asked it. After a pause that is too long, the
- * read rejects and the source is cancelled.
+ * read rejects and the source is cancelled. `size` selects the size of its chunks.
  */
 export function received(
   body: Extract<Body, { kind: "stream" }>,
   origin: string,
   { config, after, hold }: ReceiverPorts,
+  size: "readBytes" | "segmentReadBytes" = "readBytes",
 ): ByteSource {
   const source = body.open();
   const silence = silenceOf(origin, config);
   return {
     read: () =>
       new Promise((resolve, reject) => {
-        let buffer: number = flightMemory.readBytes;
+        let buffer: number = flightMemory[size];
         hold(buffer);
         const release = (): void => {
           hold(-buffer);
@@ -58,7 +59,7 @@ export function received(
           stopTimer();
           release();
         };
-        source.read().then(
+        source.read(buffer).then(
           (chunk) => {
             ended();
             resolve(chunk);

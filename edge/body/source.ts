@@ -4,7 +4,8 @@ import type { ByteRange } from "../http/range.ts";
 
 /** The bytes of a body. `read` returns the next chunk, or undefined at the end; it rejects if the body fails. */
 export interface ByteSource {
-  read(): Promise<Uint8Array | undefined>;
+  /** `most`: the bytes that a chunk from another process may take. A reader that asks for more than usual counts them. */
+  read(most?: number): Promise<Uint8Array | undefined>;
   /** Ends the reading. */
   cancel(): void;
 }

@@ -6,6 +6,7 @@
 import { flightMemory } from "../body/flight-memory.ts";
 import type { ByteSource } from "../body/source.ts";
 import type { ByteRange } from "../http/range.ts";
+import { EDGE_LIMITS } from "../limits.ts";
 import type { UpstreamFailure } from "../tier/tier.ts";
 import type { SegmentSet } from "../tier/wire.ts";
 import { rangeOf, segmentsOf } from "./segments.ts";
@@ -80,6 +81,8 @@ export function assemble(
   let toSend = range.first;
   let current: CurrentSegment | undefined;
   let isClosed = false;
+  /** What this body has counted in `readAheadBytes` for the chunk that its reader is sending. */
+  let chunkBytes = 0;
 
   const request = (need: Need): void => {
     const opening = open(toRead + ahead.length, need);
@@ -104,9 +107,14 @@ export function assemble(
     if (segment.need === "ahead") readAheadBytes -= set.size;
     return segment;
   };
+  const countChunk = (size: number): void => {
+    readAheadBytes += size - chunkBytes;
+    chunkBytes = size;
+  };
   const close = (): void => {
     if (isClosed) return;
     isClosed = true;
+    countChunk(0);
     current?.source.cancel();
     while (ahead.length > 0) void take().opened.then(({ source }) => source.cancel(), noLongerNeeded);
     onClose(sent);
@@ -137,7 +145,10 @@ export function assemble(
   };
   /** Reads a chunk of a segment, and returns its bytes that are due: none if they lie before `toSend`. */
   const readFrom = async (segment: CurrentSegment): Promise<Uint8Array> => {
-    const chunk = await segment.source.read();
+    // A reader that has taken a whole segment gets large chunks, while half of the share is left for reading ahead.
+    const isLarge = segment.isStored && segment.index > wanted.first && 2 * readAheadBytes < flightMemory.share;
+    countChunk(isLarge ? EDGE_LIMITS.segmentReadBytes : 0);
+    const chunk = await segment.source.read(isLarge ? chunkBytes : undefined);
     if (chunk === undefined) throw new Error("a segment ended before its last byte");
     const start = segment.position;
     const { last } = rangeOf(set, segment.index);
@@ -194,7 +205,7 @@ const noLongerNeeded = (): void => undefined;
 async function buffered({ source, isStored }: OpenedSegment, size: number): Promise<OpenedSegment> {
   const chunks: Uint8Array[] = [];
   for (let length = 0; length <= size; ) {
-    const chunk = await source.read();
+    const chunk = await source.read(isStored ? EDGE_LIMITS.segmentReadBytes : undefined);
     if (chunk === undefined) return { source: { read: async () => chunks.shift(), cancel: noLongerNeeded }, isStored };
     chunks.push(chunk);
     length += chunk.byteLength;

@@ -4,12 +4,11 @@
 
 import type { After } from "../../config/runtime/timers.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { withoutSlack } from "../../origin/chunks.ts";
+import { chunksOf } from "../../origin/chunks.ts";
 import { type BytesReader, isShort, readEarly } from "../../origin/early-body.worker.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import type { Body, ByteSource } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
-import { EDGE_LIMITS } from "../limits.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer } from "./tier.ts";
 import {
   CONTEXT_FIELD,
@@ -176,13 +175,9 @@ function sourceOf(stream: ReadableStream<Uint8Array>, length: number | undefined
 }
 
 function sourceFrom(reader: BytesReader, length: number | undefined): ByteSource {
-  // The final read needs a buffer too, and it must not be empty.
-  const most = Math.max(1, length ?? EDGE_LIMITS.bodyReadBytes);
+  const readChunk = chunksOf(reader, length ?? Number.POSITIVE_INFINITY);
   return {
-    async read() {
-      const { done, value } = await reader.read(new Uint8Array(Math.min(most, flightMemory.readBytes)));
-      return done || value === undefined ? undefined : withoutSlack(value);
-    },
+    read: (most = flightMemory.readBytes) => readChunk(most),
     // See above.
     cancel: () => void reader.cancel().catch(() => undefined),
   };

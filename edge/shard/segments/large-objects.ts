@@ -67,7 +67,7 @@ export class LargeObjects {
     // The next tier has the segments, and their owners will ask it. This body has not been opened.
     if (above !== undefined || answer.body.kind !== "stream") return;
     if (isUnranged) this.#bodies.markUnranged(wanted);
-    const source = received(answer.body, object.route.origin, this.#ports);
+    const source = received(answer.body, object.route.origin, this.#ports, "segmentReadBytes");
     this.#bodies.take(wanted, { source, covered, stamp: { seen: head.seen, bornAt: head.response.terms.bornAt } });
   }
 

@@ -174,7 +174,7 @@ export class StreamingBodies {
       const covered = mayBeStored(wanted, answer) ? coveredBy(answer, segment) : undefined;
       if (answer.body.kind === "stream" && covered !== undefined && covered.first <= first && covered.last >= last) {
         const stamp = { seen: answer.facts?.seen ?? request.vector, bornAt: bornAtOfAnswer(answer) };
-        const source = received(answer.body, route.origin, this.#ports);
+        const source = received(answer.body, route.origin, this.#ports, "segmentReadBytes");
         return this.#from(this.take(wanted, { source, covered, stamp }), wanted);
       }
       discard(answer.body);

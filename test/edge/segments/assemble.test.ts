@@ -5,6 +5,7 @@
 import { describe, expect, test } from "vitest";
 import { once } from "../../../edge/body/body-parts.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
+import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { assemble, type OpenedSegment, SEGMENTS_AHEAD, SegmentError } from "../../../edge/segments/assemble.ts";
 import { SEGMENT_BYTES } from "../../../edge/segments/segments.ts";
 import type { SegmentSet } from "../../../edge/tier/wire.ts";
@@ -110,6 +111,32 @@ describe("segments are requested", () => {
     expect(line.asked.at(-1)?.need).toBe("ahead");
     body.cancel();
   });
+});
+
+test("stored segments are read in large chunks after the first, by as many bodies as have memory for that", async () => {
+  /** A body at its second segment, and the chunk sizes that it has asked for. */
+  async function begun() {
+    const sizes: (number | undefined)[] = [];
+    const read = async (most?: number) => {
+      sizes.push(most);
+      return new Uint8Array(4);
+    };
+    const open = async () => ({ source: { read, cancel: () => undefined }, isStored: true });
+    const body = assemble({ ...setOf(1), size: 4, total: 12 }, { first: 0, last: 11 }, open, () => undefined);
+    await body.read();
+    await body.read();
+    return { body, sizes };
+  }
+  const large = EDGE_LIMITS.segmentReadBytes;
+  const held = [];
+  for (let count = 0; count < flightMemory.share / 2 / large; count += 1) held.push(await begun());
+  for (const { sizes } of held) expect(sizes).toEqual([undefined, large]);
+  const oneMore = await begun();
+  expect(oneMore.sizes).toEqual([undefined, undefined]);
+  for (const { body } of [...held, oneMore]) body.cancel();
+  const later = await begun();
+  expect(later.sizes).toEqual([undefined, large]);
+  later.body.cancel();
 });
 
 test("sent bytes are counted by their source, exactly as many as the reader took", async () => {
