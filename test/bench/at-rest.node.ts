@@ -24,7 +24,7 @@ const table = new Table({
   colAligns: ["left", "right", "right", "right", "right"],
   style: { head: [], border: [] },
 });
-for (const regions of ["enam", "wnam,enam,weur,apac,oc"]) {
+for (const regions of ["weur", "wnam,enam,weur,apac,oc"]) {
   const starts: (readonly number[])[] = [];
   for (let round = 0; round < ROUNDS; round += 1) starts.push(await measure(regions));
   const columns = [0, 1, 2, 3].map((column) => starts.map((start) => start[column] as number));
