@@ -5,8 +5,8 @@
 
 import { FILL_AGENT } from "../../../../../config/runtime/browser-fields.ts";
 import { explainCause } from "../../../../../config/runtime/causes.ts";
+import { parseSetCookie } from "../../../cookie-jar.ts";
 import { type CheckResult, problem, warning } from "../check-result.ts";
-import { parseSetCookie } from "./cookie-jar.ts";
 import { missCauseOf } from "./misses.ts";
 import {
   hostsOfSite,

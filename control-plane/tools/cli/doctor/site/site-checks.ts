@@ -3,9 +3,9 @@
 // without an end. Whatever could not be compared is reported as such, and never counts as equal.
 
 import type { ConnectionFault } from "../../../connection-faults.ts";
+import { parseSetCookie } from "../../../cookie-jar.ts";
 import { type CheckResult, ok, problem, warning } from "../check-result.ts";
 import { adviceForFault } from "../origin-checks.ts";
-import { parseSetCookie } from "./cookie-jar.ts";
 import { contentPatterns, differencesOf, isComparable } from "./differences.ts";
 import { missCauseOf, missesOf } from "./misses.ts";
 import {

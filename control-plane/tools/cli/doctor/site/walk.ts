@@ -5,7 +5,7 @@
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE, type Destination } from "../../../../../config/runtime/browser-fields.ts";
 import type { EpochMillis } from "../../../../../config/runtime/units.ts";
 import type { ConnectionFault } from "../../../connection-faults.ts";
-import { CookieJar } from "./cookie-jar.ts";
+import { CookieJar } from "../../../cookie-jar.ts";
 import { differencesOf } from "./differences.ts";
 import {
   hostAtOrigin,

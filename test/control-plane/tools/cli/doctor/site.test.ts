@@ -2,10 +2,10 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../../../config/runtime/units.ts";
-import { CookieJar } from "../../../../../control-plane/tools/cli/doctor/site/cookie-jar.ts";
 import { missCauseOf } from "../../../../../control-plane/tools/cli/doctor/site/misses.ts";
 import { linksOfPage } from "../../../../../control-plane/tools/cli/doctor/site/page-links.ts";
 import { departureFrom, wordsOf } from "../../../../../control-plane/tools/cli/doctor/site/stable-text.ts";
+import { CookieJar } from "../../../../../control-plane/tools/cookie-jar.ts";
 
 const followed = (html: string): string[] =>
   linksOfPage(html, new URL("https://a.example/blog/")).flatMap(({ url, isAction }) =>

@@ -1,8 +1,8 @@
 // One visitor's cookies for one site (RFC 6265 section 5.3), as far as a visit of a minute needs them: a cookie has a
-// name, a path and a value, and may be deleted. Domains are not enforced: `site-checks.ts` reports a wrong one once,
+// name, a path and a value, and may be deleted. Domains are not enforced: `meridian doctor` reports a wrong one once,
 // and its consequences would only repeat that.
 
-import type { EpochMillis } from "../../../../../config/runtime/units.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 
 /** Cookies of one visitor: browsers keep at least as many for a site (RFC 6265 section 6.1). */
 const COMPARED_COOKIES = 50;
