@@ -61,7 +61,7 @@ describe("limits", () => {
 });
 
 describe("the page of limits", () => {
-  test("has the values of the code (`npm run limits` writes it)", () => {
+  test("has the values of the code (`npm run pages` writes it)", () => {
     expect(readFileSync(ROOT + LIMITS_PAGE, "utf8")).toBe(limitsPage());
   });
 

@@ -13,7 +13,7 @@ const page = (schema: z.ZodObject, ...lines: string[]): string =>
   settingsPage([{ title: "A", constant: "a", schema }], file(...lines));
 
 describe("settings", () => {
-  test("are all listed on one page (`npm run settings` writes it)", () => {
+  test("are all listed on one page (`npm run pages` writes it)", () => {
     expect(readFileSync(ROOT + SETTINGS_PAGE, "utf8")).toBe(settingsPage(SECTIONS, readTree(".ts")));
   });
 

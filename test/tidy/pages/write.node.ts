@@ -1,0 +1,18 @@
+// Writes the pages that are generated from the code (`npm run pages`).
+
+import { writeFileSync } from "node:fs";
+import { buildProgram } from "../../../control-plane/tools/cli/program.node.ts";
+import { LIMITS_PAGE, limitsPage } from "../limits-page.ts";
+import { SECTIONS, SETTINGS_PAGE, settingsPage } from "../settings/settings-page.ts";
+import { ROOT, readTree } from "../source-tree.ts";
+import { COMMANDS_PAGE, commandsPage } from "./commands-page.ts";
+
+const pages = {
+  [COMMANDS_PAGE]: commandsPage(await buildProgram()),
+  [LIMITS_PAGE]: limitsPage(),
+  [SETTINGS_PAGE]: settingsPage(SECTIONS, readTree(".ts")),
+};
+for (const [path, text] of Object.entries(pages)) {
+  writeFileSync(ROOT + path, text);
+  console.log(`${path} is up to date.`);
+}
