@@ -20,7 +20,7 @@ const HELP = `Usage: npm run bench -- locality [options]
 
   --millions N   requests a month, in millions (default 100)
   --minutes N    virtual time, of which the second half counts (default 120)
-  --lease N      the route's edgeLeaseSeconds; may be repeated (default 1, 15 and 60)
+  --lease N      the route's edgeLeaseSeconds; may be repeated (default 1 and 60)
   --help         show this`;
 
 const REGIONS = ["enam", "wnam", "weur", "apac", "oc"] as const;
@@ -36,7 +36,7 @@ const { values } = parseArgs({
   options: {
     millions: { type: "string", default: "100" },
     minutes: { type: "string", default: "120" },
-    lease: { type: "string", multiple: true, default: ["1", "15", "60"] },
+    lease: { type: "string", multiple: true, default: ["1", "60"] },
     help: { type: "boolean", short: "h" },
   },
 });
