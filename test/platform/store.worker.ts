@@ -1,7 +1,7 @@
 // The deployed script, patient with everything but its data centre's store. Its pause outlasts any test.
 
 import { EDGE_LIMITS } from "../../edge/limits.ts";
-import { bePatient } from "../fixtures/patience.ts";
+import { bePatient } from "../../edge/local/patience.ts";
 
 export * from "../../edge/worker.ts";
 export { default } from "../../edge/worker.ts";

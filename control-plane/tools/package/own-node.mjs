@@ -32,15 +32,26 @@ export function ownNode() {
   return program && findDependency(program);
 }
 
+const IS_NEW_ENOUGH = Number.parseInt(process.versions.node, 10) >= LEAST_NODE;
+
+/** The path of this Node if it is new enough, otherwise of the one from the dependencies. Throws if that is missing. */
+export function suitableNode() {
+  const node = IS_NEW_ENOUGH ? process.execPath : ownNode();
+  if (node !== undefined) return node;
+  throw new Error(
+    `Meridian needs Node ${LEAST_NODE}; this is ${process.version}, and the Node from its dependencies is missing.\n` +
+      `Use Node ${LEAST_NODE} or newer, or install optional dependencies:  npm install --include=optional`,
+  );
+}
+
 /** Runs the module at `url` with this process's arguments: here if this Node is new enough, otherwise in a child. */
 export async function runModule(url) {
-  if (Number.parseInt(process.versions.node, 10) >= LEAST_NODE) return import(url);
-  const node = ownNode();
-  if (node === undefined) {
-    console.error(
-      `Meridian needs Node ${LEAST_NODE}; this is ${process.version}, and the Node from its dependencies is missing.\n` +
-        `Use Node ${LEAST_NODE} or newer, or install optional dependencies:  npm install --include=optional`,
-    );
+  if (IS_NEW_ENOUGH) return import(url);
+  let node;
+  try {
+    node = suitableNode();
+  } catch (error) {
+    console.error(error.message);
     process.exit(1);
   }
   const child = spawn(node, [fileURLToPath(url), ...process.argv.slice(2)], { stdio: "inherit" });

@@ -3,8 +3,8 @@
 // how many answers each shard has got from its hub.
 
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
+import { bePatient } from "../../../edge/local/patience.ts";
 import edge, { Shard as RealShard } from "../../../edge/worker.ts";
-import { bePatient } from "../../fixtures/patience.ts";
 
 export { Hub, Meter } from "../../../edge/worker.ts";
 

@@ -2,7 +2,7 @@
 
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
 
-export * from "../../fixtures/patient.worker.ts";
-export { default } from "../../fixtures/patient.worker.ts";
+export * from "../../../edge/local/patient.worker.ts";
+export { default } from "../../../edge/local/patient.worker.ts";
 
 Object.assign(EDGE_LIMITS, { originCheckMillis: 0 });

@@ -5,6 +5,7 @@
 
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import type { Readable } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import { type Millis, millis } from "../../../../config/runtime/units.ts";
 import { connectionFault } from "../../connection-faults.ts";
@@ -36,6 +37,9 @@ export interface LinkOptions extends OriginAddress {
   readonly reportsRefusal?: boolean;
 }
 
+/** Listens to what the caller of a new connection sends, before TLS is added. */
+export type Tap = (sent: Readable) => void;
+
 interface Connection {
   readonly near: Socket;
   readonly oneWay: Millis;
@@ -54,6 +58,7 @@ function reportFailure({ near }: Connection, status: number): void {
 
 /** One direction of requests between two places; answers return over the same connections. */
 export class Link {
+  tap: Tap | undefined;
   readonly #options: LinkOptions;
   readonly #servers: Server[] = [];
   readonly #connections = new Set<Connection>();
@@ -185,6 +190,7 @@ export class Link {
     };
     this.#watch(connection, readOnAfterFailedWrite(far), onBroken);
     connection.near.pipe(connection.outward);
+    this.tap?.(connection.near);
     connection.outward.pipe(far, { end: false });
     // A caller that closes has given up: workerd never closes one direction only. The far end is reset, because
     // workerd, as a server, would treat a close as the end of the request and continue the work.

@@ -46,7 +46,7 @@ export async function holdPorts(
 
 /** A failure to start, worded for the user. */
 export function cannotLaunch(error: unknown): unknown {
-  if (error instanceof PortInUse) return new CannotLaunch(1, error.message);
+  if (error instanceof PortInUse) return Object.assign(new CannotLaunch(1, error.message), { cause: error });
   const words = error instanceof CannotLaunch ? undefined : describeFileFault(error as FileFault);
   return words === undefined ? error : new CannotLaunch(1, words);
 }

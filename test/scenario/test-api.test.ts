@@ -1,0 +1,147 @@
+// `meridian/test` as a team's tests use it, from the source. test/package/tutorial.test.ts uses the installed package.
+
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { type Cdn, startCdn } from "../../control-plane/tools/testing/cdn.node.ts";
+
+const LONG = "A page that is long enough to be compressed. ".repeat(100);
+let edition = 1;
+
+const site = createServer(async (request, response) => {
+  const { method, url = "", headers } = request;
+  const page = { "content-type": "text/html", "cache-control": "max-age=600", "surrogate-key": "pages" };
+  if (method === "POST") {
+    const cookie = `session=${new URLSearchParams(await text(request)).get("user")}; Path=/; HttpOnly`;
+    response.writeHead(303, { location: "/account", "set-cookie": cookie }).end();
+  } else if (url === "/account") response.writeHead(200, { "cache-control": "private" }).end(headers.cookie ?? "guest");
+  else if (url === "/behind")
+    response.writeHead(200, { "cache-status": "other;hit", "cache-control": "no-store" }).end();
+  else response.writeHead(200, page).end(url === "/long" ? LONG : `${url} ${edition}`);
+});
+let origin: string;
+let cdn: Cdn;
+
+beforeAll(async () => {
+  await once(site.listen(0, "127.0.0.1"), "listening");
+  origin = `http://127.0.0.1:${(site.address() as AddressInfo).port}`;
+  const config = {
+    origins: { site: { url: "https://origin.shop.example", shield: "weur" as const } },
+    regions: { enam: {}, weur: {}, apac: {} },
+    routes: [
+      { name: "api", match: { hosts: ["api.shop.example"] }, origin: "site", ttl: { maxSeconds: 60 } },
+      { name: "live", match: { paths: ["/live"] }, origin: "site", mode: "bypass" as const },
+      { name: "pages", origin: "site" },
+    ],
+  };
+  cdn = await startCdn({ config, origin, regions: ["weur", "apac"] });
+});
+afterAll(async () => {
+  await cdn?.stop();
+  site.close();
+});
+
+test("a page's second request is a hit, without any wait in the test", async () => {
+  for (let page = 0; page < 10; page += 1) {
+    const [first, second] = [await cdn.fetch(`/page/${page}`), await cdn.fetch(`/page/${page}`)];
+    expect(first.cache).toMatchObject({ outcome: "miss", tier: "origin", reason: "new", region: "weur" });
+    expect(second.cache).toMatchObject({ outcome: "hit", reason: undefined });
+    expect(await second.text()).toBe(`/page/${page} 1`);
+  }
+});
+
+test("a visitor from Japan gets from the shield what Europe has cached, until a purge of its path", async () => {
+  await cdn.cached("/moved");
+  expect((await cdn.fetch("/moved", { from: "JP" })).cache).toMatchObject({ tier: "shield", region: "apac" });
+  edition = 2;
+  expect(await cdn.purge({ urls: ["/moved"] })).toMatchObject({ state: "complete" });
+  expect(await (await cdn.fetch("/moved", { from: "JP" })).text()).toBe("/moved 2");
+});
+
+test("the origin's requests are listed with their headers, including those in the background", async () => {
+  await cdn.fetch("/listed?a=1", { headers: { cookie: "_ga=1" } });
+  await cdn.fetch("/listed-too");
+  const requests = await cdn.originRequests("/listed");
+  expect(requests.map(({ origin, method, path, headers }) => [origin, method, path, headers.cookie])).toEqual([
+    ["site", "GET", "/listed?a=1", "_ga=1"],
+    ["site", "GET", "/listed?a=1", undefined],
+  ]);
+});
+
+test("a crowd costs the origin two requests", async () => {
+  await Promise.all(Array.from({ length: 20 }, () => cdn.fetch("/crowd")));
+  expect(await cdn.originRequests("/crowd")).toHaveLength(2);
+});
+
+test("each visitor keeps its own cookies, and redirects are not followed", async () => {
+  const [ada, bob] = [cdn.visitor({ from: "JP" }), cdn.visitor()];
+  expect((await ada.fetch("/login", { method: "POST", body: new URLSearchParams({ user: "ada" }) })).status).toBe(303);
+  const pages = await Promise.all([ada, bob, cdn].map((visitor) => visitor.fetch("/account")));
+  expect(await Promise.all(pages.map((page) => page.text()))).toEqual(["session=ada", "guest", "guest"]);
+  expect(pages.map(({ cache }) => cache.region)).toEqual(["apac", "weur", "weur"]);
+  expect(await cdn.originRequests("/login")).toMatchObject([{ method: "POST" }]);
+});
+
+test("a URL selects the route of its host, and a purge of that URL finds it", async () => {
+  const url = "https://api.shop.example/prices";
+  expect((await cdn.cached(url)).cache.ttlSeconds).toBeLessThanOrEqual(60);
+  await cdn.purge({ urls: [url] });
+  expect((await cdn.fetch(url)).cache.outcome).toBe("miss");
+});
+
+test("a compressed body is decoded, and the response to HEAD has none", async () => {
+  const response = await cdn.cached("/long");
+  expect([response.headers.get("content-encoding"), await response.text()]).toEqual(["br", LONG]);
+  expect((await cdn.fetch("/long", { method: "HEAD" })).body).toBeNull();
+});
+
+test.each([
+  ["/account", {}, /^\/account is not cached \(status 200, private\): \w/],
+  ["/behind", {}, /^\/behind is not cached \(status 200, no-store\): \w/],
+  ["/live", {}, /^\/live is not cached \(status 200, /],
+  ["/page", { from: "Atlantis" }, /Meridian answers 400 itself.*must be a country/s],
+])("waiting for %s with %j to be cached fails with the reason", async (path, init, reason) => {
+  await expect(cdn.cached(path, init)).rejects.toThrow(reason);
+});
+
+test.each([
+  [{ region: ["weur"] }, "startCdn has no option region. It takes config, origin, regions."],
+  [{ regions: ["europe"] }, 'regions is ["europe"], but must list some of '],
+  [{ origin: "localhost:3000" }, 'origin is "localhost:3000", but must be scheme, host and port'],
+  [{ config: { origins: {}, routes: 7 } }, "config is not a valid configuration:"],
+])("%j is refused", async (options, message) => {
+  await expect(startCdn(options as never)).rejects.toThrow(message);
+});
+
+describe("beside another CDN, in a process of its own", () => {
+  const API = new URL("../../control-plane/tools/testing/cdn.node.ts", import.meta.url).href;
+
+  test.each([
+    ["is killed", 'process.kill(process.pid, "SIGKILL")', null],
+    ["ends without stopping it", "", 0],
+  ])("nothing is left of a CDN whose test %s", async (_how, end, code) => {
+    const folder = mkdtempSync(join(tmpdir(), "meridian-api-"));
+    const script = `const cdn = await (await import("${API}")).startCdn({ origin: "${origin}", regions: ["weur"] });
+      console.log(cdn.url, (await cdn.fetch("/long")).cache.outcome); ${end}`;
+    const env = { ...process.env, TMPDIR: folder };
+    const child = spawn(process.execPath, ["--input-type=module", "-e", script], { env, detached: true });
+    const [said, [ended]] = await Promise.all([text(child.stdout), once(child, "exit")]);
+    expect([said.trim().split(" ")[1], ended]).toEqual(["miss", code]);
+    expect(said).not.toContain(cdn.url);
+    const group = () => execFileSync("ps", ["-eo", "pgid=,stat="], { encoding: "utf8" });
+    await expect.poll(group).not.toMatch(new RegExp(`^ *${child.pid} +[^Z ]`, "m"));
+    expect(readdirSync(folder).filter((name) => existsSync(join(folder, name, "token")))).toEqual([]);
+    rmSync(folder, { recursive: true });
+  });
+});
+
+test("a stopped CDN says so", async () => {
+  await cdn[Symbol.asyncDispose]();
+  await expect(cdn.fetch("/")).rejects.toThrow("The CDN has been stopped.");
+});
