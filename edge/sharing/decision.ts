@@ -1,4 +1,4 @@
-// What a request on a cached route may share, and who may share its response. docs/caching.md shows it as a table.
+// What a request on a cached route may share, and who may share its response. docs/caching-rules.md has the rules.
 // Two rules pull against each other. A shared response must be made from the key alone, or one client could poison the
 // cache. A private response must be made from the whole request, or the site would behave differently. Only a response
 // shows which of the two a URL has. So the first request for an unknown URL goes whole, as a *scout*, and its response

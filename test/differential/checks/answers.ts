@@ -9,7 +9,7 @@ import type { Site } from "../sites/site.ts";
 
 /**
  * `wrong`: the answer differs from the origin's. `foreign`: it has a cookie or an echoed value that was made for
- * somebody else. `excepted`: a limit that docs/caching.md states, at a site without `Vary`. A member got the guests'
+ * somebody else. `excepted`: a limit in docs/caching-rules.md, at a site without `Vary`. A member got the guests'
  * script, style sheet or image, or a visitor got what a request without a needed field gets, with the same status and type.
  */
 export interface Difference {
