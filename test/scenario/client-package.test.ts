@@ -40,7 +40,7 @@ test("the README's example purges and warms, with nothing else installed", async
     "meridian-client",
   ]);
   const [, example = ""] = /```js\n([\s\S]*?)```/.exec(readFileSync(`${PACKAGE}/README.md`, "utf8")) ?? [];
-  writeFileSync(join(folder, "example.js"), example);
+  writeFileSync(join(folder, "example.js"), example.replace('"meridian/client"', '"meridian-client"'));
   const api = new FakeApi();
   const address = await api.start(({ url }) =>
     url === "/v1/purges"

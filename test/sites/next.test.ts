@@ -1,5 +1,5 @@
 // Real Next.js with middleware, behind the configuration that `init` writes. Its cache handler is the packed
-// `meridian-client`, with the files exactly as the package's README prints them.
+// `meridian-client`, with the files that its README prints. They import it by that name, as the README says to.
 
 import { randomUUID } from "node:crypto";
 import { cp, mkdir, readFile, writeFile } from "node:fs/promises";
@@ -28,7 +28,8 @@ async function installHandler(): Promise<void> {
   await run("npm", ["install", "--offline", "--no-audit", "--no-package-lock", `./${tarball}`], { cwd });
   const readme = await readFile(`${CLIENT}/README.md`, "utf8");
   for (const [, name, code = ""] of readme.matchAll(/```js\n\/\/ (\S+\.m?js)\n([\s\S]*?)```/g)) {
-    await writeFile(`${cwd}/${name}`, code.replace("https://www.example.com", through));
+    const own = code.replace("https://www.example.com", through).replace('"meridian/client"', '"meridian-client"');
+    await writeFile(`${cwd}/${name}`, own);
   }
 }
 

@@ -40,7 +40,7 @@ async function writeSecrets(file: string): Promise<void> {
   await folder.prepare();
   const [key, record] = [await folder.clusterKey(), await folder.adminRecord()];
   const text = [
-    "# Secrets of `npx wrangler dev`, made from .meridian/ at its first start. To make them again, delete this file.",
+    "# Secrets of `npx meridian wrangler dev`, made from .meridian/ at its first start. To renew them, delete this file.",
     `CLUSTER_KEY="${key}"`,
     `API_TOKENS='${JSON.stringify([record])}'`,
     "",
