@@ -1,5 +1,6 @@
 // References in documents and comments: named files, folders and documents exist, and links have a target.
 
+import { matchesGlob } from "node:path";
 import type { Rule, SourceFile } from "./source-tree.ts";
 
 /** Names with a folder or a known ending, as documents and comments write them. */
@@ -41,6 +42,22 @@ export const deadReferences =
       if (file.path.endsWith(".md")) for (const target of deadLinks(file, text, paths, headings)) dead.add(target);
       return [...dead].map((path) => `${file.path} names ${path}, which is not in this repository`);
     });
+  };
+
+/** Links that are dead in the installed package. `patterns`: `files` of package.json. npm adds three files by itself. */
+export const unshippedLinks =
+  (paths: readonly string[], patterns: readonly string[]): Rule =>
+  (pages) => {
+    const globs = ["README.md", "LICENSE", "package.json", ...patterns.flatMap((one) => [one, `${one}/**`])];
+    const isShipped = (path: string): boolean => globs.some((glob) => matchesGlob(path, glob));
+    const shippedPaths = paths.filter(isShipped);
+    const shippedPages = pages.filter(({ path }) => isShipped(path));
+    const headings = new Map(shippedPages.map((page) => [page.path, anchorsOf(page.text)]));
+    return shippedPages.flatMap((page) =>
+      deadLinks(page, prose(page), shippedPaths, headings).map(
+        (target) => `${page.path} links to ${target}, which is not in the package`,
+      ),
+    );
   };
 
 /** `hub/log/ledger.ts` may be called `log/ledger.ts` or `ledger.ts`. */

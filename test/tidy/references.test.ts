@@ -1,8 +1,9 @@
-// Everything that documents and comments name is in the repository.
+// Everything that documents and comments name is in the repository, and what shipped pages link to is in the package.
 
+import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { deadReferences } from "./reference-rules.ts";
-import { filePaths, readTree } from "./source-tree.ts";
+import { deadReferences, unshippedLinks } from "./reference-rules.ts";
+import { filePaths, ROOT, readTree } from "./source-tree.ts";
 
 describe("references", () => {
   test("lead to files and headings that exist", () => {
@@ -26,5 +27,28 @@ describe("references", () => {
     ["a code block, which shows a user's files", "README.md", "```\ncat gone.ts\n```", 0],
   ])("are read in %s", (_what, path, text, count) => {
     expect(dead([{ path, text }])).toHaveLength(count);
+  });
+});
+
+describe("the package's pages", () => {
+  test("link only to files of the package", () => {
+    const { files } = JSON.parse(readFileSync(`${ROOT}package.json`, "utf8")) as { files: string[] };
+    expect(unshippedLinks(filePaths(), files)(readTree(".md"))).toEqual([]);
+  });
+
+  const unshipped = unshippedLinks(["docs/a.md", "edge/a.css", "edge/a.ts", "test/a.md"], ["docs", "edge/*.css"]);
+  test.each([
+    ["a shipped file", "docs/a.md", "[style](../edge/a.css)", 0],
+    ["a file that only a clone has", "docs/a.md", "[code](../edge/a.ts)", 1],
+    ["a picture that only a clone has", "README.md", "![picture](edge/a.ts)", 1],
+    ["anything, from a page that is not shipped", "test/a.md", "[code](../edge/a.ts)", 0],
+  ])("are checked for a link to %s", (_what, path, text, count) => {
+    expect(unshipped([{ path, text }])).toHaveLength(count);
+  });
+
+  test("never tell a user to run wrangler without Meridian, which could act on the site's own Worker", () => {
+    const bare = /npx wrangler\b|(?<!meridian )\bwrangler (?:rollback|secret|deploy|delete)\b/;
+    const pages = readTree(".md", ".yaml").filter(({ path }) => !path.startsWith("test/"));
+    expect(pages.filter(({ text }) => bare.test(text.replaceAll(/\s+/g, " "))).map(({ path }) => path)).toEqual([]);
   });
 });
