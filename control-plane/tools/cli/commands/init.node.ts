@@ -3,13 +3,11 @@
 
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { type Command, InvalidArgumentError } from "commander";
 import { lossText, lostFields } from "../../../../config/runtime/lost-fields.ts";
-import { readTextLeniently } from "../../../../config/runtime/read-text.node.ts";
 import { DEFAULT_CONFIG, EXAMPLE_CONFIG, loadConfiguration } from "../../local/prepare/configuration.node.ts";
-import { DEFAULT_FRONT_DOOR } from "../../local/prepare/ports.ts";
+import { DEFAULT_FRONT_DOOR, portPlan } from "../../local/prepare/ports.ts";
 import {
   CONFIG_NAME,
   IS_CLONE,
@@ -24,12 +22,17 @@ import { EXIT } from "../exit-codes.ts";
 import { adviceOn } from "../init/advice.ts";
 import { configurationText } from "../init/configuration-text.ts";
 import { isFixedHost } from "../init/find-host.ts";
+import { otherNode, servedState } from "../init/folder-warnings.node.ts";
 import { askerOf } from "../init/look.node.ts";
+import { summaryOf } from "../init/summary.ts";
 import { survey } from "../init/survey.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 
 /** How long the whole look of `init` may take. */
 const WHOLE_LOOK_MILLIS = 120_000;
+
+/** The front door for a site that has a port of the default run itself, as one under `wrangler dev` does. */
+const OTHER_FRONT_DOOR = 9787;
 
 interface InitOptions {
   readonly host?: string;
@@ -80,34 +83,43 @@ async function init(
     return fail(`${CONFIG_NAME} is no longer the example's: use --force to replace it, or --print`);
   }
   const ask = askerOf(url.origin, AbortSignal.timeout(WHOLE_LOOK_MILLIS));
-  const found = await survey(ask, url, `127.0.0.1:${DEFAULT_FRONT_DOOR}`, host);
+  const port = frontDoorBeside(url);
+  const found = await survey(ask, url, `127.0.0.1:${port}`, host);
   if (found.kind === "failed") return fail(found.reason);
+  if (isLoopback(url.hostname) && /\bmeridian/i.test(found.seen[0]?.fields["cache-status"] ?? "")) {
+    return fail(`${url.origin} is a local run of Meridian: give the address of the server behind it`);
+  }
   const advice = adviceOn(found);
   const configuration = withDocumentPaths(configurationText(advice, IS_CLONE ? "./schema/schema.ts" : "meridian"));
+  // With --print, the output is the configuration alone.
+  const say = print === true ? terminal.err : terminal.out;
+  for (const line of summaryOf(found, advice)) say(line);
   if (print === true) terminal.out(configuration.trimEnd());
   else {
     await writeFile(DEFAULT_CONFIG, configuration);
     makeStateFolder();
     const written = addWranglerFile();
-    if (written !== undefined) terminal.out(`Wrote ${shown(written)}, for deployments.`);
-    terminal.out(`Wrote ${CONFIG_NAME}. Its comments say what to decide. To run it:  npx meridian up`);
+    if (written !== undefined) say(`Wrote ${shown(written)}, for deployments.`);
+    const up = `npx meridian up${port === DEFAULT_FRONT_DOOR ? "" : ` --port ${port}`}`;
+    say(`Wrote ${CONFIG_NAME}. Its comments say what to decide. To run it:  ${up}`);
   }
   const losses = lostFields(found.seen.map(({ fields }) => ({ get: (name) => fields[name] })))
     .map(lossText)
     .map(({ finding, advice }) => `The site ${finding}. ${advice}.`);
-  for (const warning of [...advice.warnings, ...losses, ...otherNode()])
+  const { folder } = PROJECT;
+  const ofFolder = IS_CLONE
+    ? []
+    : [...(await servedState(ask, found, folder)), ...otherNode(folder, process.env.npm_config_user_agent)];
+  for (const warning of [...advice.warnings, ...losses, ...ofFolder])
     terminal.err(withDocumentPaths(`warning: ${warning}`));
   terminal.exit(EXIT.done);
 }
 
-/** npm puts the Node from Meridian's dependencies on the search path of all of a project's scripts. */
-function otherNode(): string[] {
-  const [, usual] = /^npm\/\S+ node\/v(\d+)/.exec(process.env.npm_config_user_agent ?? "") ?? [];
-  const [own] = process.versions.node.split(".");
-  const manifest = join(PROJECT.folder, "package.json");
-  const hasScripts = existsSync(manifest) && /"(?:build|dev|start)"\s*:/.test(readTextLeniently(manifest));
-  if (IS_CLONE || !hasScripts || usual === undefined || usual === own) return [];
-  return [`npm runs this project's scripts with Meridian's Node ${own}. To keep Node ${usual}, see docs/installing.md`];
+/** The port for a local run in front of the site at `url`. */
+export function frontDoorBeside(url: URL): number {
+  const { edges, ...others } = portPlan(DEFAULT_FRONT_DOOR);
+  const isTaken = isLoopback(url.hostname) && Object.values({ ...edges, ...others }).includes(Number(url.port));
+  return isTaken ? OTHER_FRONT_DOOR : DEFAULT_FRONT_DOOR;
 }
 
 function parseHost(text: string): string {

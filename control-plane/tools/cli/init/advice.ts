@@ -3,10 +3,13 @@
 // the same for all visitors: files, and the pages that WordPress shows to guests.
 
 import { isFromFileServer } from "../../../../config/runtime/file-server.ts";
-import { FRAMEWORKS, type Framework, READS_FORWARDED_HOST } from "../../../../config/schema/frameworks.ts";
+import { FRAMEWORKS, type Framework } from "../../../../config/schema/frameworks.ts";
 import { whyReserved } from "../../../../config/schema/reserved-fields.ts";
 import type { ConfigInput } from "../../../../config/schema/schema.ts";
-import { controlOf, cookiesSetBy, FILE_ENDINGS, isFile, pathOnly, type Seen, variesBy } from "./seen.ts";
+import { filesNeverFresh, isPrivate, purgeWarnings, saysHowLong } from "./lifetimes.ts";
+import { type OriginAdvice, originAdvice } from "./origin-advice.ts";
+import { type Recognized, recognize } from "./programs.ts";
+import { controlOf, cookiesSetBy, FILE_ENDINGS, isFile, listed, pathOnly, type Seen, variesBy } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 
 type RouteInput = ConfigInput["routes"][number];
@@ -17,14 +20,17 @@ interface AdvisedRoute {
   readonly notes: readonly string[];
 }
 
-/** The origin `site` and its routes. */
-export interface Advice {
-  readonly origin: ConfigInput["origins"][string];
-  readonly originNotes: readonly string[];
-  /** What the user has to change outside the configuration. */
-  readonly warnings: readonly string[];
+/** A site's routes, and the responses of the look whose lifetime they change. */
+interface RouteAdvice {
   readonly routes: readonly AdvisedRoute[];
+  /** These get the short lifetime. */
+  readonly shortLived: readonly Seen[];
+  /** These lose theirs. */
+  readonly capped: readonly Seen[];
 }
+
+/** The origin `site` and its routes, for a site that is made with the programs in `names`. */
+export interface Advice extends OriginAdvice, RouteAdvice, Pick<Recognized, "names"> {}
 
 /** Short enough for a site that does not purge yet. */
 const SHORT_LIFE_SECONDS = 300;
@@ -33,80 +39,37 @@ const FOR_FILES = { fileSeconds: SHORT_LIFE_SECONDS } as const;
 /** Parameters of campaigns do not change a page. */
 const KEY = { query: { except: ["utm_*", "fbclid", "gclid"] } };
 
-const SIGNS: readonly (readonly [Framework, (seen: Seen) => boolean])[] = [
-  ["next", ({ fields, text }) => /next\.js/i.test(fields["x-powered-by"] ?? "") || text.includes("/_next/")],
-  [
-    "wordpress",
-    ({ fields, text }) => /api\.w\.org/.test(fields.link ?? "") || /\/wp-(?:includes|content\/themes)\//.test(text),
-  ],
-  ["inertia", ({ fields, text }) => /x-inertia/i.test(fields.vary ?? "") || /<div id="app" data-page=/.test(text)],
-  ["rails", ({ fields, text }) => fields["x-runtime"] !== undefined && text.includes("csrf-param")],
-  ["htmx", ({ text }) => /\shx-(?:get|post|boost)=/.test(text)],
-];
-
 /** The settings for a site. */
 export function adviceOn(survey: SiteSurvey): Advice {
-  // A linked page may belong to another program, such as a blog beside a shop. WordPress's lifetime must not spread.
-  const framework = SIGNS.find(([name, has]) =>
-    survey.seen.slice(0, name === "wordpress" ? 1 : undefined).some(has),
-  )?.[0];
-  return { ...originAdvice(survey, framework), routes: routesFor(survey, framework) };
+  const { seen } = survey;
+  const site = recognize(seen);
+  const isForge = site.programs.has("Gitea or Forgejo");
+  const origin = originAdvice(survey, site);
+  return {
+    ...origin,
+    ...(isForge ? routesForForge(seen) : routesFor(survey, site.framework)),
+    names: site.names,
+    warnings: [...origin.warnings, ...(isForge ? [] : purgeWarnings(seen, site))],
+  };
 }
 
-function originAdvice(survey: SiteSurvey, framework: Framework | undefined): Omit<Advice, "routes"> {
-  const { origin: url, host, door, naming, seen } = survey;
-  const origin: Advice["origin"] = { url };
-  const originNotes: string[] = [];
-  const warnings: string[] = [];
-  const isOwn = host === new URL(url).host;
-  if (isOwn && naming === "host") {
-    origin.host = "client";
-    originNotes.push(
-      "The site makes its links from the Host that it gets. Before you deploy, set `host` to the site's public name.",
-    );
-  } else if (!isOwn) {
-    origin.host = host;
-    originNotes.push(`The server knows the site as ${host}, so it gets that Host.`);
-  }
-  if (naming === "forwarded") {
-    origin.originHeader = "site";
-    originNotes.push("The site takes its name from X-Forwarded-Host, so forms reach it under the public name.");
-  } else if (framework === "next" && seen.some(({ fields }) => fields["x-vercel-id"] !== undefined)) {
-    origin.originHeader = "host";
-    originNotes.push("Vercel replaces X-Forwarded-Host, so forms reach the site under its name there.");
-  } else if (origin.host === undefined && !READS_FORWARDED_HOST.has(framework)) {
-    origin.originHeader = "host";
-    originNotes.push('Forms reach the site under its own name. If it is configured with the public one, set "site".');
-  }
-  if (naming === "refused") {
-    warnings.push(
-      `The site refuses requests with X-Forwarded-Host: ${door}. Add that host and the public name to the hosts that it allows (config.hosts in Rails, ALLOWED_HOSTS in Django).`,
-    );
-  } else if (naming === "fixed" || (naming === "host" && !isOwn)) warnings.push(...linkWarnings(survey, framework));
-  if (seen.some(isFromCache)) {
-    originNotes.push(
-      "Another cache answers for this site. After a purge it may still return old responses: if you can, use the address of the server behind it.",
-    );
-  }
-  return { origin, originNotes, warnings };
+/** Gitea gives six hours to raw files, which no first page links to. */
+function routesForForge(seen: readonly Seen[]): RouteAdvice {
+  const folders = ["/assets/", "/avatars/"];
+  const match = { paths: folders.map((folder) => `${folder}*`) };
+  const why =
+    "The site gives raw files a lifetime of hours, and never purges. Without maxSeconds, guests would get them after a push, and after their repository has become private.";
+  return {
+    routes: [
+      { route: { name: "files", match, origin: "site", key: KEY }, notes: ["These get another URL when they change."] },
+      { route: { name: "all", origin: "site", key: KEY, ttl: { maxSeconds: 0 } }, notes: [why] },
+    ],
+    shortLived: [],
+    capped: seen.filter(({ path }) => !folders.some((folder) => path.startsWith(folder))),
+  };
 }
 
-/** What to do about pages whose links always name one host. */
-function linkWarnings({ origin, host, door }: SiteSurvey, framework: Framework | undefined): readonly string[] {
-  const isOwn = host === new URL(origin).host;
-  const [, port] = /^(?:localhost|127\.0\.0\.1):(\d+)$/.exec(host) ?? [];
-  if (port !== undefined && !isOwn) {
-    return door.endsWith(`:${port}`)
-      ? []
-      : [`The site links to ${host}. Run Meridian there: npx meridian up --port ${port}`];
-  }
-  const setting = framework === "wordpress" ? "WP_HOME and WP_SITEURL in wp-config.php" : "the site's base URL";
-  return [
-    `The site's pages link to ${host}, and Meridian does not rewrite pages: these links lead past the CDN unless it is deployed under that name. To try it here, set ${setting} to http://${door}, and run init again with --force.`,
-  ];
-}
-
-function routesFor({ seen, byLanguage }: SiteSurvey, framework: Framework | undefined): readonly AdvisedRoute[] {
+function routesFor({ seen, byLanguage }: SiteSurvey, framework: Framework | undefined): RouteAdvice {
   const silent = seen.filter((one) => one.status === 200 && !saysHowLong(one));
   const isSilentWordPress = framework === "wordpress" && silent.some((one) => one === seen[0]);
   const onDisk = isSilentWordPress ? [] : silent.filter(isPageOnDisk);
@@ -156,7 +119,7 @@ function routesFor({ seen, byLanguage }: SiteSurvey, framework: Framework | unde
     varying.length > 0 && `Responses vary by ${varying.join(", ")}: detectVary stores each variant.`,
     ...reasonsForMisses(seen, unknown),
   );
-  return routes;
+  return { routes, shortLived: silent.filter((one) => !unknown.includes(one)), capped: [] };
 }
 
 /** Notes on what the site could change for more hits. `silent` responses have no lifetime, and get none here. */
@@ -164,31 +127,26 @@ function reasonsForMisses(seen: readonly Seen[], silent: readonly Seen[]): reado
   const good = seen.filter(({ status }) => status === 200);
   const refused = good.filter(isPrivate);
   const unstored = good.filter((one) => variesBy(one).includes("*"));
+  const checked = filesNeverFresh(seen);
   const cookies = [...new Set(good.filter((one) => !isPrivate(one)).flatMap(cookiesSetBy))];
   return [
     silent.length > 0 &&
       `Responses without a lifetime: ${listed(silent)}. Add Cache-Control there, or set ttl.defaultSeconds here if none of them belongs to one visitor. Until then, pages are fetched for each request. A static file is stored for a tenth of its age, at most a day: purge it after a change, or set ttl.fileSeconds.`,
     refused[0] !== undefined &&
       `Responses that the site forbids to store: ${listed(refused)} (${controlOf(refused[0])}). If one is the same for all visitors, send Cache-Control: public, max-age=60 there, or more.`,
+    checked[0] !== undefined &&
+      `Files that are checked with the site for each request: ${listed(checked)} (${controlOf(checked[0])}). Give them a lifetime there, such as express.static(folder, { maxAge: "5m" }) in Express.`,
     unstored.length > 0 &&
-      `Vary: * keeps these out of the cache: ${listed(unstored)}. Name the request fields that matter there.`,
+      `Vary: * keeps these out of the cache: ${listed(unstored)}. Name the request headers that matter there.`,
     seen.some((one) => variesBy(one).includes("user-agent")) &&
       "Responses vary by User-Agent, but Meridian stores one for all browsers. If telephones get other pages, set key.device.",
     cookies.length > 0 &&
-      `Pages set cookies (${cookies.join(", ")}). A cookie is never stored: a visitor who lacks it gets the page from the site.`,
+      `Pages set cookies (${cookies.join(", ")}). A cookie is never stored: a visitor who lacks it gets the page from the site. If it is a session cookie, so does a visitor who has it: start sessions only at login.`,
   ];
 }
 
-const saysHowLong = (one: Seen): boolean =>
-  one.fields.expires !== undefined || /max-?age|no-store|no-cache|private/i.test(controlOf(one));
-
-const isPrivate = (one: Seen): boolean => /no-store|private/i.test(controlOf(one));
-
 const mayBeStored = (one: Seen): boolean =>
   !isPrivate(one) && (saysHowLong(one) || one.fields["last-modified"] !== undefined);
-
-const isFromCache = ({ fields }: Seen): boolean =>
-  fields.age !== undefined || /^(?:hit|stale)/i.test(fields["cf-cache-status"] ?? fields["x-cache"] ?? "");
 
 /** File servers know nothing of cookies. */
 const isPageOnDisk = (one: Seen): boolean =>
@@ -221,9 +179,4 @@ function otherVariants(seen: readonly Seen[], framework: Framework | undefined):
   const preset = framework === undefined ? [] : FRAMEWORKS[framework].variantHeaders;
   const known = new Set([...HANDLED, ...preset.map((name) => name.toLowerCase())]);
   return [...new Set(seen.flatMap(variesBy))].filter((name) => !known.has(name) && whyReserved(name) === undefined);
-}
-
-function listed(seen: readonly Seen[]): string {
-  const paths = seen.map(({ path }) => path);
-  return paths.length <= 3 ? paths.join(", ") : `${paths.slice(0, 3).join(", ")} and ${paths.length - 3} more`;
 }

@@ -2,9 +2,10 @@
 // right one gives a page whose links do not lead past the CDN. The server's own name is preferred: it needs no setting,
 // and can always be deployed. Other names come from the server's redirects and from WordPress's link to its API.
 
+import { isLoopback } from "../../../../config/runtime/spelling/loopback.ts";
 import { originSchema } from "../../../../config/schema/origin-schema.ts";
 import { CLI_LIMITS } from "../limits.ts";
-import { type AskSite, redirectOf, referencesIn, resolved, type Seen } from "./seen.ts";
+import { type AskSite, mentions, redirectOf, resolved, type Seen } from "./seen.ts";
 
 /** A first page, the redirects that led to it, and the `Host` with which they were requested. */
 export interface FirstPage {
@@ -12,12 +13,6 @@ export interface FirstPage {
   readonly page: Seen;
   readonly redirects: readonly Seen[];
 }
-
-/**
- * Where the links of a site lead: wherever the page is (`relative`), to the name in `X-Forwarded-Host` (`forwarded`) or
- * in `Host` (`host`), or always to one name (`fixed`). `refused`: the site rejects an unknown `X-Forwarded-Host`.
- */
-export type Naming = "relative" | "forwarded" | "host" | "fixed" | "refused";
 
 /** Whether a text can be an origin's fixed `host`. */
 export const isFixedHost = (text: string): boolean =>
@@ -27,12 +22,14 @@ export const isFixedHost = (text: string): boolean =>
 async function visit(ask: AskSite, start: URL, host: string): Promise<FirstPage> {
   const site = new URL(`${start.protocol}//${host}`);
   // nginx joins the name in `Host` with the port on which it listens.
-  const own = [site.origin, `${start.protocol}//${site.hostname}:${start.port}`];
+  const own = [site.host, `${site.hostname}:${start.port}`];
   const redirects: Seen[] = [];
   let page = await ask(start.pathname + start.search, { host });
   while (redirects.length < CLI_LIMITS.lookedAt) {
     const next = redirectOf(page, site.origin);
-    if (next === undefined || !own.includes(next.origin)) break;
+    if (next === undefined || !own.includes(next.host)) break;
+    // A site behind a proxy names its public scheme. It demands that scheme only if nothing else changes.
+    if (next.protocol !== site.protocol && next.pathname + next.search === page.path) break;
     redirects.push(page);
     page = await ask(next.pathname + next.search, { host });
   }
@@ -48,7 +45,7 @@ export async function findHost(ask: AskSite, start: URL, given?: string): Promis
     if (host === undefined || !isFixedHost(host) || visits.some((earlier) => earlier.host === host)) break;
     // A server may refuse a name by closing the connection.
     const next = await visit(ask, start, host).catch(() => undefined);
-    if (next === undefined) break;
+    if (next === undefined || !isSameSite(last, next, start)) break;
     last = next;
   }
   return visits.findLast(({ page }) => page.status < 300) ?? first;
@@ -56,27 +53,23 @@ export async function findHost(ask: AskSite, start: URL, given?: string): Promis
 
 function suggestedHost({ host, page }: FirstPage, start: URL): string | undefined {
   const site = `${start.protocol}//${host}`;
-  const isLoopback = start.hostname === "127.0.0.1" || start.hostname === "[::1]";
-  if (page.status >= 400) return isLoopback ? start.host.replace(start.hostname, "localhost") : undefined;
+  const isAddressHere = start.hostname === "127.0.0.1" || start.hostname === "[::1]";
+  if (page.status >= 400) return isAddressHere ? start.host.replace(start.hostname, "localhost") : undefined;
   const target = redirectOf(page, site);
-  // Another path at another host is another site, such as a login service.
-  if (target !== undefined) return target.pathname === new URL(site + page.path).pathname ? target.host : undefined;
+  if (target !== undefined) return target.host;
   const [, api] = /<([^<>]+)>; rel="https:\/\/api\.w\.org\/"/.exec(page.fields.link ?? "") ?? [];
   return api === undefined ? undefined : resolved(api, site)?.host;
 }
 
-/** Repeats a visit as Meridian would make it for a client of the host `door`, and sees where the links lead. */
-export async function namingOf(ask: AskSite, { host, page }: FirstPage, door: string): Promise<Naming> {
-  const linksTo = (name: string, seen: Seen | undefined): boolean =>
-    seen?.status === page.status &&
-    referencesIn(seen).some((link) => resolved(link, "http://relative.invalid")?.host === name);
-  if (page.text === "") return "relative";
-  const askAs = (name: string): Promise<Seen | undefined> =>
-    ask(page.path, { host: name, "x-forwarded-host": door }).catch(() => undefined);
-  const forwarded = await askAs(host);
-  if (forwarded !== undefined && [400, 403, 404, 421].includes(forwarded.status)) return "refused";
-  if (!linksTo(host, page)) return "relative";
-  if (linksTo(door, page)) return "fixed";
-  if (linksTo(door, forwarded)) return "forwarded";
-  return linksTo(door, await askAs(door)) ? "host" : "fixed";
+/**
+ * Whether the visit `next`, with a suggested host, is to the site of `last`. A redirect to another path at another host
+ * may lead to another site, such as a login service, and a server may answer for any name. The same site repeats the
+ * redirect under its own name, which is one of this machine or appears in its page.
+ */
+function isSameSite(last: FirstPage, next: FirstPage, { protocol }: URL): boolean {
+  const site = `${protocol}//${last.host}`;
+  const target = redirectOf(last.page, site);
+  if (target === undefined || target.pathname === new URL(site + last.page.path).pathname) return true;
+  const isNamed = isLoopback(target.hostname) || mentions(next.page, next.host);
+  return isNamed && next.redirects.some((one) => redirectOf(one, `${protocol}//${next.host}`)?.href === target.href);
 }

@@ -28,7 +28,9 @@ export const askerOf =
         isLate = true;
         answer.body.destroy();
       }, bodyMillis);
-      const isText = /^text\/html/i.test(String(answer.headers["content-type"]));
+      const type = String(answer.headers["content-type"]);
+      const isPage = /^text\/html/i.test(type);
+      const isText = isPage || /^(?:text|application)\/(?:\w+\+)?xml/i.test(type);
       const decoder = new TextDecoder();
       try {
         for await (const piece of answer.body) {
@@ -42,7 +44,8 @@ export const askerOf =
         clearTimeout(timer);
       }
       const start = text.slice(0, LOOK_CHARACTERS);
-      return { path, status: answer.statusCode, fields: Object.fromEntries(fields), text: start };
+      const body = isPage ? { text: start } : { text: "", xml: start };
+      return { path, status: answer.statusCode, fields: Object.fromEntries(fields), ...body };
     } finally {
       await agent.destroy();
     }

@@ -7,6 +7,8 @@ export interface Seen {
   readonly status: number;
   readonly fields: Readonly<Record<string, string | undefined>>;
   readonly text: string;
+  /** The beginning of an XML body, such as a feed's. */
+  readonly xml?: string;
 }
 
 /** Requests a path from the site's server, with further fields such as `host`. Rejects if there is no response. */
@@ -30,6 +32,30 @@ export function referencesIn({ text }: Seen): readonly string[] {
   return [...used.matchAll(/\s(?:href|src|action)=["']?([^"'#\s<>&]+(?:&#?[^"'#\s<>&]*)*)/gi)].map(([, link = ""]) =>
     link.replace(/&(?:amp|#0?38);/g, "&"),
   );
+}
+
+/** The attributes of a page's `link` or `meta` tags. */
+export const tagsOf = ({ text }: Seen, element: "link" | "meta"): readonly Record<string, string | undefined>[] =>
+  [...text.matchAll(new RegExp(`<${element}\\s[^<>]*>`, "gi"))].map(([tag]) =>
+    Object.fromEntries(
+      [...tag.matchAll(/\s([\w-]+)=(?:"([^"]*)"|'([^']*)'|([^\s>]+))/g)].map(([, name = "", ...value]) => [
+        name.toLowerCase(),
+        value.join("").replace(/&(?:amp|#0?38);/g, "&"),
+      ]),
+    ),
+  );
+
+/** Whether a page or feed has a URL with this host anywhere, also with the escaped slashes of a script. */
+export const mentions = ({ text, xml = "" }: Seen, host: string): boolean =>
+  [...(text + xml).matchAll(/\/\\?\/([\w.:[\]-]+)/g)].some(([, name]) => name?.toLowerCase() === host);
+
+/** The path of the first feed that a page of `site` announces on its own host. */
+export function feedOf(page: Seen, site: string): string | undefined {
+  const feed = tagsOf(page, "link")
+    .filter(({ type = "" }) => /(?:rss|atom)\+xml/i.test(type))
+    .map(({ href = "" }) => resolved(href, site + page.path))
+    .find((url) => url?.host === new URL(site).host);
+  return feed && feed.pathname + feed.search;
 }
 
 /** The paths on its own host that a page of `site` refers to. */
@@ -65,3 +91,9 @@ export const cookiesSetBy = ({ fields }: Seen): readonly string[] =>
 
 /** The request fields that a response names in `Vary`, in lower case. */
 export const variesBy = ({ fields }: Seen): readonly string[] => fields.vary?.toLowerCase().match(/[\w*-]+/g) ?? [];
+
+/** The paths of some responses, for a sentence. */
+export function listed(seen: readonly Seen[]): string {
+  const paths = seen.map(({ path }) => path);
+  return paths.length <= 3 ? paths.join(", ") : `${paths.slice(0, 3).join(", ")} and ${paths.length - 3} more`;
+}

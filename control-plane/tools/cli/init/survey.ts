@@ -4,22 +4,24 @@
 import { connectionFault } from "../../connection-faults.ts";
 import { looksLikeAction } from "../doctor/site/page-links.ts";
 import { CLI_LIMITS } from "../limits.ts";
-import { type FirstPage, findHost, type Naming, namingOf } from "./find-host.ts";
-import { type AskSite, cookiesSetBy, isFile, linksIn, redirectOf, type Seen, variesBy } from "./seen.ts";
+import { type FirstPage, findHost } from "./find-host.ts";
+import { namingOf, type SiteNaming } from "./naming.ts";
+import { type AskSite, cookiesSetBy, feedOf, isFile, linksIn, redirectOf, type Seen, variesBy } from "./seen.ts";
 
 /** How many linked pages `init` requests, each up to four times: enough for a site's main navigation. */
 const LOOKED_AT_PAGES = 12;
 
 /** What a look has found. */
-export interface SiteSurvey {
+export interface SiteSurvey extends SiteNaming {
   readonly kind: "survey";
   /** Scheme and host of the server. */
   readonly origin: string;
+  /** The address that the user gave. */
+  readonly start: string;
   /** The `Host` with which it serves the site. */
   readonly host: string;
   /** The host of the local run's front door. */
   readonly door: string;
-  readonly naming: Naming;
   /** The first page comes first. */
   readonly seen: readonly Seen[];
   /** Responses that depend on `Accept-Language`, although their `Vary` does not say so. */
@@ -45,8 +47,7 @@ export async function survey(ask: AskSite, start: URL, door: string, host?: stri
   }
   const { page } = visit;
   const site = `${start.protocol}//${visit.host}`;
-  if (page.status >= 300) return { kind: "failed", reason: `${start.href} ${whyNoPage(page, site)}` };
-  const naming = await namingOf(ask, visit, door);
+  if (page.status >= 300) return { kind: "failed", reason: `${start.href} ${whyNoPage(page, site, start, host)}` };
   const tryTo: Try = (path, fields) => ask(path, { host: visit.host, ...fields }).catch(() => undefined);
   const seen: Seen[] = [];
   const byLanguage: Seen[] = [];
@@ -69,7 +70,12 @@ export async function survey(ask: AskSite, start: URL, door: string, host?: stri
     const isFolder = one !== undefined && redirectOf(one, site)?.pathname === `${path}/`;
     await note(isFolder ? await tryTo(`${path}/`) : one);
   }
-  return { kind: "survey", origin: start.origin, host: visit.host, door, naming, seen, byLanguage };
+  const feedPath = feedOf(page, site);
+  const feed = feedPath === undefined ? undefined : await tryTo(feedPath);
+  const names = { origin: start.origin, host: visit.host, door };
+  const bodies = [...seen.slice(1), ...(feed ? [feed] : [])].filter(({ status }) => status === 200);
+  const naming = await namingOf(ask, names, [page, ...bodies]);
+  return { kind: "survey", ...names, ...naming, start: start.href, seen, byLanguage };
 }
 
 /** Like `AskSite`, for a request without which the look continues. */
@@ -77,11 +83,18 @@ type Try = (...request: Parameters<AskSite>) => Promise<Seen | undefined>;
 
 const NAME_IT = "If the server knows the site by another name, give that to init: --host www.my-site.example";
 
-function whyNoPage(page: Seen, site: string): string {
+function whyNoPage(page: Seen, site: string, start: URL, given?: string): string {
   const { status } = page;
   const target = redirectOf(page, site);
   if (target?.origin === site) return "redirects without end: give the address of a page";
-  if (target !== undefined) return `redirects to ${target.href}: give that address, or that of the server behind it`;
+  if (target !== undefined) {
+    const redirect = `redirects to ${target.href}`;
+    if (given !== undefined && target.host !== given) return `${redirect}, which is not ${given}: leave --host out`;
+    const tls = `https://${start.hostname}${given === undefined ? "" : ` --host ${given}`}`;
+    return target.protocol === "https:" && target.host === new URL(site).host
+      ? `${redirect}: give the server's HTTPS address, such as ${tls}, or turn that redirect off`
+      : `${redirect}: if that is your site, give that address, or add --host ${target.host} if this server has it. If it is a login, give the address of a page that every visitor gets`;
+  }
   if (status >= 500) return `answers ${status}: try again when the site works`;
   const wanted = status === 401 || status === 403 ? "every visitor gets" : "exists";
   return `answers ${status}: give the address of a page that ${wanted}. ${NAME_IT}`;

@@ -1,20 +1,22 @@
 // `meridian init`: what it finds out about a site, and that its configurations are valid.
 
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { dirname, join } from "node:path";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import example from "../../../../config/example.config.ts";
 import { validate } from "../../../../config/schema/validate.ts";
-import { mayReplace, register } from "../../../../control-plane/tools/cli/commands/init.node.ts";
+import { frontDoorBeside, mayReplace, register } from "../../../../control-plane/tools/cli/commands/init.node.ts";
 import { adaptExample } from "../../../../control-plane/tools/cli/init/adapt-example.node.ts";
 import { type Advice, adviceOn } from "../../../../control-plane/tools/cli/init/advice.ts";
 import { configurationText } from "../../../../control-plane/tools/cli/init/configuration-text.ts";
+import { otherNode, servedState } from "../../../../control-plane/tools/cli/init/folder-warnings.node.ts";
 import { askerOf } from "../../../../control-plane/tools/cli/init/look.node.ts";
-import type { Seen } from "../../../../control-plane/tools/cli/init/seen.ts";
-import { survey } from "../../../../control-plane/tools/cli/init/survey.ts";
+import type { AskSite, Seen } from "../../../../control-plane/tools/cli/init/seen.ts";
+import { summaryOf } from "../../../../control-plane/tools/cli/init/summary.ts";
+import { type SiteSurvey, survey } from "../../../../control-plane/tools/cli/init/survey.ts";
 import { runCommand } from "./run-command.ts";
 
 const SITE = "https://site.test";
@@ -34,10 +36,21 @@ function evaluated(text: string): unknown {
 const DOOR = "127.0.0.1:8787";
 type Site = (fields: Readonly<Record<string, string>>, path: string) => Seen;
 
-/** The advice for a site, after a check that its text is a valid configuration with the same routes. */
-async function advised(site: Site, host?: string): Promise<Advice> {
-  const found = await survey(async (path, fields = {}) => ({ ...site(fields, path), path }), new URL(SITE), DOOR, host);
+const LOCAL = "http://127.0.0.1:3000";
+
+const asking =
+  (site: Site): AskSite =>
+  async (path, fields = {}) => ({ ...site(fields, path), path });
+
+async function surveyed(site: Site, host?: string, url = SITE): Promise<SiteSurvey> {
+  const found = await survey(asking(site), new URL(url), DOOR, host);
   if (found.kind === "failed") throw new Error(found.reason);
+  return found;
+}
+
+/** The advice for a site, after a check that its text is a valid configuration with the same routes. */
+async function advised(site: Site, host?: string, url = SITE): Promise<Advice> {
+  const found = await surveyed(site, host, url);
   const advice = adviceOn(found);
   const written = evaluated(configurationText(advice));
   expect(validate(written)).toMatchObject({ kind: "valid" });
@@ -103,6 +116,171 @@ describe("the origin's host", () => {
 
   test("is not searched for ever", async () => {
     await expect(advised(({ host }) => redirect(`https://a.${host}/`))).rejects.toThrow("to https://a.site.test/");
+  });
+});
+
+describe("the addresses of a site on this machine", () => {
+  const canonical = (host = ""): Seen => seen(`<link rel="canonical" href="http://${host}/"><a href="/a">`);
+  const DJANGO = '<input name="csrfmiddlewaretoken"><input type="password">';
+  const FEED = '<link rel="alternate" type="application/rss+xml" href="/feed?a=1&amp;b=2">';
+  const [OWN, CLIENT] = [{ originHeader: "host" }, { host: "client" }];
+
+  test.each<[string, Site, object, RegExp?]>([
+    ["a canonical URL from Host", ({ host }) => canonical(host), CLIENT],
+    ["one from X-Forwarded-Host", (sent) => canonical(sent["x-forwarded-host"] ?? sent.host), { originHeader: "site" }],
+    ["one on a linked page", ({ host }, path) => (path === "/" ? seen('<a href="/a">') : canonical(host)), CLIENT],
+    [
+      "a feed from Host",
+      ({ host }, path) =>
+        path === "/feed?a=1&b=2" ? { ...seen(""), xml: `<link>http://${host}/</link>` } : seen(FEED),
+      CLIENT,
+    ],
+    ["a canonical URL that is fixed", () => canonical("127.0.0.1:3000"), OWN, /canonical URLs.*mails.*base URL/],
+    ["a script with its other name", () => seen('{"url":"http:\\/\\/localhost:3000\\/"}'), OWN, /canonical URLs/],
+    ["a mention of another port", () => seen("http://127.0.0.1:30001/"), OWN],
+    ["Django's forms", () => seen(DJANGO), CLIENT],
+    ["Django's list of hosts", ({ host }) => (host === DOOR ? refusal : seen(DJANGO)), OWN, /mails.*8787\)\.$/],
+    ["a login", () => seen('<a href="/users/sign_in">'), OWN, /mails.*127\.0\.0\.1:3000.*host: "client"/],
+    ["a login and a public name", () => seen(`${canonical("www.test").text}<a href="/login">`), OWN],
+    ["links to the port that it has itself", () => wordPress("localhost:3000"), { host: "localhost:3000" }, /WP_HOME/],
+  ])("are right, or get a warning, with %s", async (_, site, settings, warning) => {
+    const { origin, warnings } = await advised(site, undefined, LOCAL);
+    expect(origin).toEqual({ url: LOCAL, ...settings });
+    expect(warnings).toEqual(warning === undefined ? [] : [expect.stringMatching(warning)]);
+  });
+
+  /** A site that redirects to its main page under its base URL, whatever the Host. */
+  const wiki =
+    (base: string, page = seen(`<meta name="generator" content="MediaWiki 1.39"><a href="${base}/Main">`)): Site =>
+    (_, path) =>
+      path === "/" ? redirect(`${base}/Main`) : page;
+
+  test.each([
+    [LOCAL, undefined, undefined],
+    ["https://wiki.test", undefined, "wiki.test"],
+    ["https://wiki.test", "wiki.test", "wiki.test"],
+  ])("lead to the CDN after the advice for the base URL %s is followed (--host %s)", async (base, given, host) => {
+    const { origin, warnings } = await advised(wiki(base), given, LOCAL);
+    expect(origin.host).toBe(host);
+    const [, next = "", url] =
+      /\$wgServer .* to (\S+), and run: npx meridian init (\S+) --force$/.exec(`${warnings}`) ?? [];
+    expect(await advised(wiki(next), undefined, url)).toMatchObject({ origin: { host: DOOR }, warnings: [] });
+  });
+
+  test("get a warning if only a redirect names HTTPS", async () => {
+    const site = wiki("https://wiki.test", seen("<p>"));
+    await expect(advised(site, undefined, LOCAL)).rejects.toThrow("add --host wiki.test");
+    const { warnings } = await advised(site, "wiki.test", LOCAL);
+    expect(warnings).toEqual([expect.stringContaining("redirects / to HTTPS")]);
+  });
+
+  test.each<[string, Site, string | undefined, string]>([
+    [
+      "a login service on the same server",
+      ({ host }) => (host === "login.test" ? linking(host) : redirect("http://login.test/form")),
+      undefined,
+      "If it is a login",
+    ],
+    ["an outdated --host", wiki(`http://${DOOR}`), "wiki.test", "leave --host out"],
+    ["a demand for HTTPS", () => redirect("https://www.test/"), "www.test", "https://127.0.0.1 --host www.test"],
+  ])("are not guessed from %s", async (_, site, host, advice) => {
+    await expect(advised(site, host, LOCAL)).rejects.toThrow(advice);
+  });
+
+  test("have another port if the site has one of the local run", () => {
+    const urls = ["http://localhost:8787", "http://127.0.0.1:8786", LOCAL, "http://site.test:8787"];
+    expect(urls.map((url) => frontDoorBeside(new URL(url)))).toEqual([9787, 9787, 8787, 8787]);
+  });
+});
+
+describe("a long lifetime", () => {
+  const DAY = { "cache-control": "max-age=86400" };
+  const withFile =
+    (file: string, fields: Seen["fields"]): Site =>
+    (_, path) =>
+      path === "/" ? seen(`<img src="${file}">`) : seen("", fields);
+  const EXPIRES = { date: "Tue, 01 Dec 2026 10:00:00 GMT", expires: "Tue, 08 Dec 2026 10:00:00 GMT" };
+
+  test.each<[string, Site, RegExp?]>([
+    ["a page", () => seen("<p>", { "cache-control": "max-age=0, s-maxage=18000" }), /5 hours: \/\. .*purge --prefix/],
+    ["a page of Next.js", () => seen("/_next/", DAY), /cache handler/],
+    ["a file with Expires", withFile("/logo.png", EXPIRES), /7 days: \/logo\.png/],
+    ["the files of a listing", () => seen("<title>Index of /pool/</title>", {}), /up to a day.*fileSeconds/],
+    ["a page with less than an hour", () => seen("<p>", { "cache-control": "max-age=3599" })],
+    ["a private page", () => seen("<p>", { "cache-control": "private, max-age=86400" })],
+    ["a page with tags", () => seen("<p>", { ...DAY, "surrogate-key": "home" })],
+    ["a file with a hash", withFile("/app-4f9a1c2e.js", DAY)],
+    ["a file with a version", withFile("/app.js?v=2", DAY)],
+    ["an immutable file", withFile("/app.js", { "cache-control": "max-age=86400, immutable" })],
+  ])("gets a warning only if a change would stay unseen: %s", async (_, site, warning) => {
+    expect((await advised(site)).warnings).toEqual(warning === undefined ? [] : [expect.stringMatching(warning)]);
+  });
+
+  test("is left only to the assets and avatars of Gitea, whose repositories may become private", async () => {
+    const routes = await routesOf(() => seen("<script>window.config = {\n appUrl: '/' }</script><img src=/a.png>", {}));
+    expect(routes.map(({ match, ttl }) => [match?.paths, ttl])).toEqual([
+      [["/assets/*", "/avatars/*"], undefined],
+      [undefined, { maxSeconds: 0 }],
+    ]);
+  });
+});
+
+test("the summary names the programs, the host, and what is cached", async () => {
+  const home = '<meta name="generator" content="Astro v7.5"><a href=/me><a href=/new><img src=/a.png><img src=/b.css>';
+  const pages: Record<string, Seen> = {
+    "/": seen(home, { "cache-control": "s-maxage=60", "x-powered-by": "Express", server: "nginx/1.22.1" }),
+    "/me": seen("<p>", { "cache-control": "private" }),
+    "/new": seen("<p>", {}),
+    "/b.css": seen("", { "cache-control": "public, max-age=0" }),
+  };
+  const found = await surveyed((_, path) => pages[path] ?? seen("", {}));
+  const advice = adviceOn(found);
+  expect(summaryOf(found, advice)).toEqual([
+    "Site:       https://site.test: Astro, Express, nginx",
+    "Host:       the site gets its own name, site.test",
+    "Cached:     / (for as long as the site says)",
+    "Cached:     /a.png (for five minutes, because the site gives no lifetime)",
+    "Checked:    /b.css (with the site for each request; a max-age above 0 would save that)",
+    "Not cached: /me (the site forbids it)",
+    "Not cached: /new (the site gives no lifetime: send Cache-Control: public, max-age=60)",
+  ]);
+  expect(advice.routes.at(-1)?.notes).toContainEqual(expect.stringMatching(/\/b\.css .*express\.static/));
+});
+
+describe("the project's folder", () => {
+  function folderWith(files: Readonly<Record<string, string>>): string {
+    const folder = mkdtempSync(join(tmpdir(), "meridian-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    for (const [path, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(folder, path)), { recursive: true });
+      writeFileSync(join(folder, path), text);
+    }
+    return folder;
+  }
+  const VITE = '<script type="module" src="/_nuxt/@vite/client">';
+  const serving =
+    (served: RegExp, page = "<p>"): Site =>
+    (_, path) =>
+      served.test(path) ? seen("", { "content-length": "2" }) : seen(page, { "content-length": "300" });
+
+  test.each<[string, Site, string | undefined, RegExp?]>([
+    ["a file server", serving(/^\/\.meridian\//), undefined, /3000 serves \.meridian\/.*outside/],
+    ["Vite behind a framework", serving(/^\/_nuxt\/@fs\/.*\.meridian/, VITE), undefined, /server\.fs\.deny/],
+    ["Vite, which is not running", serving(/^$/), "{}", /^Vite's development server serves/],
+    ["Vite, which denies it", serving(/^$/), '{ deny: ["**/.meridian/**"] }'],
+    ["Vite, which has not served it", serving(/^$/, VITE), "{}"],
+    ["an application that answers every path", serving(/^$/), undefined],
+  ])("gets a warning only if its token can be fetched: %s", async (_, site, vite, warning) => {
+    const folder = folderWith({ ".meridian/.gitignore": "*\n", ...(vite && { "vite.config.ts": vite }) });
+    const warnings = await servedState(asking(site), await surveyed(site, undefined, LOCAL), folder);
+    expect(warnings).toEqual(warning === undefined ? [] : [expect.stringMatching(warning)]);
+  });
+
+  test("gets a warning about Node only if npm has linked Meridian's", () => {
+    const site = { "package.json": '{ "scripts": { "build": "vite build" } }' };
+    const warnings = (files: Record<string, string>) => otherNode(folderWith(files), "npm/11 node/v22.1.0", "24.0.0");
+    expect(warnings({ ...site, "node_modules/.bin/node": "" })).toEqual([expect.stringContaining("To keep Node 22")]);
+    expect(warnings(site)).toEqual([]);
   });
 });
 
@@ -232,6 +410,8 @@ describe("the command", () => {
       if (request.url === "/none") response.writeHead(404).end();
       else if (request.url === "/old") response.writeHead(301, { location: "https://new.test/" }).end();
       else if (request.url === "/start") response.writeHead(302, { location: "/en?a=b" }).end();
+      else if (request.url === "/cdn") response.writeHead(200, { "cache-status": "meridian-weur;hit" }).end();
+      else if (request.url === "/feed") response.writeHead(200, { "content-type": "application/rss+xml" }).end("<rss>");
       else if (request.url === "/loop") response.writeHead(302, { location: "/loop" }).end();
       else if (request.url === "/endless") response.writeHead(200, { "content-type": "text/html" }).write("<p>");
       else response.writeHead(200, { "content-type": "text/html" }).end('<a href="/login">Log in</a>');
@@ -242,8 +422,8 @@ describe("the command", () => {
   afterAll(() => void site.close());
 
   test("prints a configuration that can be used as it is", async () => {
-    const { out, exit } = await runCommand(register, ["init", address, "--print"]);
-    expect(exit).toBe(0);
+    const { out, err, exit } = await runCommand(register, ["init", address, "--print"]);
+    expect([exit, err]).toEqual([0, expect.stringContaining("Not cached: /, /login")]);
     expect(validate(evaluated(out)).kind).toBe("valid");
     expect(out).toContain("without a lifetime: /, /login");
   });
@@ -268,6 +448,16 @@ describe("the command", () => {
     expect([exit, err]).toEqual([1, expect.stringContaining("redirects without end")]);
   });
 
+  test("refuses a local run as its own origin", async () => {
+    const { err, exit } = await runCommand(register, ["init", `${address}/cdn`, "--print"]);
+    expect([exit, err]).toEqual([1, expect.stringContaining("is a local run of Meridian")]);
+  });
+
+  test("reads a feed, and does not take it for a page", async () => {
+    const feed = await askerOf(`http://${address}`, new AbortController().signal)("/feed");
+    expect(feed).toMatchObject({ text: "", xml: "<rss>" });
+  });
+
   test("judges a page that never ends by its beginning", async () => {
     const page = await askerOf(`http://${address}`, new AbortController().signal, 50)("/endless");
     expect(page).toMatchObject({ status: 200, text: "<p>" });
@@ -276,7 +466,10 @@ describe("the command", () => {
   test("gives `up --origin` its routes, under the example's names", async () => {
     const { config, notices } = await adaptExample(example, `http://${address}`, 8787);
     expect(config?.routes).toMatchObject([{ name: "pages", origin: "shop" }]);
-    expect(notices).toEqual([expect.stringContaining(`meridian init http://${address}`)]);
+    expect(notices).toEqual([
+      expect.stringContaining("links in its mails"),
+      expect.stringContaining(`meridian init http://${address}`),
+    ]);
   });
 
   test("refuses a URL as a host", async () => {

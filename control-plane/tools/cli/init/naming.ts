@@ -1,0 +1,54 @@
+// Finds from what a site makes its own addresses, by repeating a request as Meridian would send it. Links decide, because
+// visitors follow them. If they are relative, any other mention of the server's address does: a canonical URL, a feed
+// or a script's setting. A site makes the links in its mails in the same way.
+
+import { type AskSite, mentions, referencesIn, resolved, type Seen } from "./seen.ts";
+
+/**
+ * What the addresses of a site name: nothing (`relative`), the name in `X-Forwarded-Host` (`forwarded`) or in `Host`
+ * (`host`), or always one name (`fixed`). `refused`: the site rejects an unknown `X-Forwarded-Host`.
+ */
+type Naming = "relative" | "forwarded" | "host" | "fixed" | "refused";
+
+/** How a site names itself. */
+export interface SiteNaming {
+  readonly naming: Naming;
+  /** Where that showed: in the first page's links, or elsewhere in a page or feed. */
+  readonly namedIn: "links" | "text";
+  /** Whether the server gives its first page for the front door's `Host` too. */
+  readonly takesDoor: boolean;
+}
+
+/** The hosts by which the server at `origin` may call itself. */
+export function namesOf(origin: string): readonly string[] {
+  const { host, hostname } = new URL(origin);
+  const here = ["localhost", "127.0.0.1", "[::1]"];
+  return here.includes(hostname) ? here.map((name) => host.replace(hostname, name)) : [host];
+}
+
+const linksTo = (page: Seen, host: string): boolean =>
+  referencesIn(page).some((link) => resolved(link, "http://relative.invalid")?.host === host);
+
+/** The naming of the site at `origin`, which gave `seen` for `host`, when its clients ask for the host `door`. */
+export async function namingOf(
+  ask: AskSite,
+  { origin, host, door }: { readonly origin: string; readonly host: string; readonly door: string },
+  seen: readonly [Seen, ...Seen[]],
+): Promise<SiteNaming> {
+  const [page] = seen;
+  const askAs = (name: string, { path }: Seen): Promise<Seen | undefined> =>
+    ask(path, { host: name, "x-forwarded-host": door }).catch(() => undefined);
+  if (page.text === "") return { naming: "relative", namedIn: "links", takesDoor: false };
+  const namedIn = linksTo(page, host) ? "links" : "text";
+  const witness = namedIn === "links" ? page : seen.find((one) => namesOf(origin).some((name) => mentions(one, name)));
+  const asked = witness ?? page;
+  const namesDoor = (one: Seen | undefined): boolean =>
+    one?.status === asked.status && (namedIn === "links" ? linksTo : mentions)(one, door);
+  const [forwarded, atDoor] = [await askAs(host, asked), await askAs(door, asked)];
+  const found = (naming: Naming): SiteNaming => ({ naming, namedIn, takesDoor: atDoor?.status === asked.status });
+  if (forwarded !== undefined && [400, 403, 404, 421].includes(forwarded.status)) return found("refused");
+  if (witness === undefined) return found("relative");
+  if (namesDoor(witness)) return found("fixed");
+  if (namesDoor(forwarded)) return found("forwarded");
+  return found(namesDoor(atDoor) ? "host" : "fixed");
+}
