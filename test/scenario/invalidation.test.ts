@@ -4,7 +4,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { type Cdn, startCdn } from "../../control-plane/tools/testing/cdn.node.ts";
 
 let version = 1;
 /** Every page belongs to the group "prices" and is fresh for an hour. A POST invalidates that group. */
@@ -16,14 +16,14 @@ const origin = createServer((request, response) => {
     response.writeHead(200, { "cache-control": "max-age=3600", "cache-groups": '"prices"' }).end(`version ${version}`);
   }
 });
-let cdn: Running;
+let cdn: Cdn;
 
 beforeAll(async () => {
   await new Promise<void>((resolve) => {
     origin.listen(0, "127.0.0.1", resolve);
   });
-  cdn = await startCdn(25_887, {
-    input: {
+  cdn = await startCdn({
+    config: {
       origins: { shop: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}`, shield: "enam" } },
       regions: { weur: {}, enam: {}, apac: {} },
       routes: [
@@ -34,31 +34,30 @@ beforeAll(async () => {
   });
 });
 afterAll(async () => {
-  await cdn?.end();
+  await cdn?.stop();
   origin.close();
 });
 
-const get = (region: "weur" | "apac", path: string, headers: Record<string, string> = {}) =>
-  cdn.prime(`${cdn.cluster.edges[region]}${path}`, undefined, { headers });
+const textOf = async (response: Promise<Response>) => (await response).text();
 
 test("a group is invalidated at once in its region and at the shield, and expires elsewhere", async () => {
-  const before = (await get("weur", "/a")).text;
-  expect((await get("apac", "/a")).text).toBe(before);
-  const posted = await cdn.ask(`${cdn.cluster.edges.weur}/order`, { method: "POST" });
-  expect(posted.text).toBe("changed");
-  const after = await get("weur", "/a");
-  expect(after.text).not.toBe(before);
-  expect(cacheStatusOf(after)).toMatch(/meridian-shield;fwd=uri-miss.*meridian-shard;fwd=uri-miss/);
-  expect((await get("apac", "/a")).text).toBe(before);
+  const before = await textOf(cdn.cached("/a", { from: "DE" }));
+  expect(await textOf(cdn.cached("/a", { from: "JP" }))).toBe(before);
+  expect(await textOf(cdn.fetch("/order", { method: "POST", from: "DE" }))).toBe("changed");
+  const after = await cdn.fetch("/a", { from: "DE" });
+  expect(await after.text()).not.toBe(before);
+  expect(after.headers.get("cache-status")).toMatch(/meridian-shield;fwd=uri-miss.*meridian-shard;fwd=uri-miss/);
+  expect(await textOf(cdn.fetch("/a", { from: "JP" }))).toBe(before);
 });
 
 test("on a route that says so it is invalidated everywhere, as a purge in the log", async () => {
-  const before = (await get("apac", "/loud/a")).text;
-  await cdn.ask(`${cdn.cluster.edges.weur}/loud/order`, { method: "POST" });
-  const { json } = await cdn.api("/v1/purges");
-  const [purge] = (json as { purges: { id: string; by: string; scopes: Record<string, string[]> }[] }).purges;
+  const before = await textOf(cdn.cached("/loud/a", { from: "JP" }));
+  await cdn.fetch("/loud/order", { method: "POST", from: "DE" });
+  const { api, token } = cdn.control;
+  const listed = await fetch(`${api}/v1/purges`, { headers: { authorization: `Bearer ${token}` } });
+  const [purge] = ((await listed.json()) as { purges: { id: string; by: string; scopes: object }[] }).purges;
   expect(purge?.by).toBe("route:loud");
   expect(JSON.stringify(purge?.scopes)).toContain("prices");
-  const after = await get("apac", "/loud/a", { "meridian-min-purge": purge?.id ?? "" });
-  expect(after.text).not.toBe(before);
+  const demand = { "meridian-min-purge": purge?.id ?? "" };
+  expect(await textOf(cdn.fetch("/loud/a", { from: "JP", headers: demand }))).not.toBe(before);
 });

@@ -2,41 +2,41 @@
 
 import { afterAll, beforeAll, expect, it } from "vitest";
 import projectConfig from "../../config/example.config.ts";
-import { type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { type Cdn, startCdn } from "../../control-plane/tools/testing/cdn.node.ts";
 
-let cdn: Running;
+let cdn: Cdn;
 beforeAll(async () => {
   // One visitor in 10 s: the first two enter, because the room was unused before.
   const waitingRoom = { visitorsPerMinute: 6, page: "<p>{{wait}}</p>" };
-  const input = { ...projectConfig, routes: [{ name: "shop", origin: "shop", actions: { waitingRoom } }] };
-  cdn = await startCdn(25_827, { input, regions: ["weur", "enam"] });
+  const config = { ...projectConfig, routes: [{ name: "shop", origin: "shop", actions: { waitingRoom } }] };
+  cdn = await startCdn({ config, regions: ["weur", "enam"] });
 });
-afterAll(() => cdn?.end());
-
-const cookieOf = ({ headers }: { readonly headers: Record<string, unknown> }): string =>
-  `${[headers["set-cookie"]].flat()[0]}`.split(";")[0] ?? "";
+afterAll(() => cdn?.stop());
 
 it("visitors beyond the rate wait on a page, wherever they are, and those inside stay", async () => {
-  const first = await cdn.visit("/", "DE");
-  expect(first.status).toBe(200);
-  const inside = { headers: { cookie: cookieOf(first) } };
-  expect((await cdn.visit("/", "US")).status).toBe(200);
-  const waiting = await cdn.visit("/", "US", { headers: { accept: "text/html" } });
-  expect([waiting.status, waiting.text]).toEqual([503, expect.stringMatching(/^<p>(?:[1-9]|10) seconds?<\/p>$/)]);
-  expect(Number(waiting.headers["retry-after"])).toBeGreaterThan(0);
+  const [inside, late] = [cdn.visitor(), cdn.visitor()];
+  expect((await inside.fetch("/", { from: "DE" })).status).toBe(200);
+  expect((await cdn.fetch("/", { from: "US" })).status).toBe(200);
+  const waiting = await late.fetch("/", { from: "US" });
+  expect([waiting.status, await waiting.text()]).toEqual([
+    503,
+    expect.stringMatching(/^<p>(?:[1-9]|10) seconds?<\/p>$/),
+  ]);
+  expect(Number(waiting.headers.get("retry-after"))).toBeGreaterThan(0);
   // The place is kept, and a program gets a document.
-  const again = await cdn.visit("/", "DE", { headers: { cookie: cookieOf(waiting), accept: "application/json" } });
-  expect(JSON.parse(again.text)).toMatchObject({ status: 503, title: "Please wait" });
-  expect(again.headers["set-cookie"]).toBeUndefined();
-  const inAgain = await cdn.visit("/", "US", inside);
-  expect([inAgain.status, inAgain.headers["set-cookie"]]).toEqual([200, undefined]);
+  const again = await late.fetch("/", { from: "DE", headers: { accept: "application/json" } });
+  expect(await again.json()).toMatchObject({ status: 503, title: "Please wait" });
+  expect(again.headers.has("set-cookie")).toBe(false);
+  const inAgain = await inside.fetch("/", { from: "US" });
+  expect([inAgain.status, inAgain.headers.has("set-cookie")]).toEqual([200, false]);
 });
 
 it("a visitor who waits is not counted as an error, which would page the team", async () => {
-  const waiting = await cdn.visit("/", "US");
+  const waiting = await cdn.fetch("/", { from: "US" });
   expect(waiting.status).toBe(503);
   const counted = async () => {
-    const { json } = await cdn.api("/v1/stats");
+    const { api, token } = cdn.control;
+    const json = await (await fetch(`${api}/v1/stats`, { headers: { authorization: `Bearer ${token}` } })).json();
     return (json as { regions: { requests: number; errorRatio: number }[] }).regions;
   };
   const total = async () => (await counted()).reduce((sum, { requests }) => sum + requests, 0);
