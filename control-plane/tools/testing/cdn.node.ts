@@ -118,9 +118,9 @@ class RunningCdn implements Cdn {
     const cookies = [...(jar?.pairsFor(pathname) ?? []), request.headers.get("cookie") ?? []].flat();
     if (cookies.length > 0) request.headers.set("cookie", cookies.join("; "));
     if (from !== undefined) request.headers.set("meridian-from", from);
-    await this.#awaitEarlier();
+    const sent = this.#awaitEarlier().then(() => send(this.url, request));
     this.#open += 1;
-    const response = await send(this.url, request).finally(() => {
+    const response = await sent.finally(() => {
       this.#open -= 1;
     });
     jar?.receive(response.headers.getSetCookie(), pathname, epochMillis(Date.now()));
