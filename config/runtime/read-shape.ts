@@ -3,15 +3,22 @@
 // the comparison throws. Such a value is reported as invalid.
 
 import * as z from "zod";
+import { expectationOf } from "./expectation.ts";
 
 export type ReadShape<Value> =
   | { readonly success: true; readonly data: Value }
   | { readonly success: false; readonly error: z.ZodError };
 
+/** The message for a fault whose schema has none of its own. */
+function wordFault(issue: z.core.$ZodRawIssue): string | undefined {
+  const expected = expectationOf(issue);
+  return expected && `${issue.input === undefined ? "is missing; it " : ""}must be ${expected}`;
+}
+
 /** The parsed value, or its faults. Never throws, for any value. */
 export function readShape<Schema extends z.ZodType>(schema: Schema, value: unknown): ReadShape<z.output<Schema>> {
   try {
-    return schema.safeParse(value);
+    return schema.safeParse(value, { error: wordFault });
   } catch (problem) {
     if (!(problem instanceof TypeError)) throw problem;
     const message = "has a member that cannot be read";

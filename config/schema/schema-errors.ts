@@ -2,6 +2,7 @@
 // messages list neither the known fields for an unknown one nor the alternatives of a union.
 
 import type { z } from "zod";
+import { expectationOf } from "../runtime/expectation.ts";
 
 /** One fault. */
 export interface ConfigError {
@@ -59,39 +60,7 @@ const unknownField = (key: string, path: Path, known: readonly string[]): Config
 });
 
 /** The expectation, completing "must be". */
-function expectation(issue: Issue): string {
-  switch (issue.code) {
-    case "invalid_type":
-      return TYPES[issue.expected] ?? issue.expected;
-    case "invalid_value": {
-      const values = issue.values.map((value) => JSON.stringify(value));
-      return values.length === 1 ? `${values[0]}` : `one of ${values.join(", ")}`;
-    }
-    case "too_small":
-      return sized(issue.origin, `${issue.minimum} or more`);
-    case "too_big":
-      return sized(issue.origin, `${issue.maximum} or less`);
-    case "invalid_format":
-      return issue.format === "url" ? 'an http or https URL, such as "https://origin.example"' : issue.message;
-    default:
-      return issue.message;
-  }
-}
-
-const TYPES: Readonly<Record<string, string>> = {
-  array: "a list [...]",
-  boolean: "true or false",
-  int: "a whole number",
-  number: "a number",
-  object: "an object {...}",
-  record: "an object {...}",
-  string: "a text",
-};
-
-function sized(origin: string, amount: string): string {
-  if (origin === "array") return `a list of ${amount}`;
-  return origin === "string" ? `a text of ${amount} characters` : amount;
-}
+const expectation = (issue: Issue): string => expectationOf(issue) ?? issue.message;
 
 /** One alternative of a union, derived from its issues. */
 function alternative(branch: readonly Issue[]): string {

@@ -109,6 +109,6 @@ export async function callApi(
 /** Reports why a command failed, on both streams if `--json` is set, and exits with 1. */
 export function fail(failure: CommandFailure, options: CommonOptions, terminal: Terminal): void {
   if (options.json) terminal.out(JSON.stringify(failureAsJson(failure)));
-  for (const line of describeFailure(failure)) terminal.err(line);
+  for (const line of describeFailure(failure, options)) terminal.err(line);
   terminal.exit(EXIT.failed);
 }

@@ -28,8 +28,8 @@ export type CommandFailure =
 export const OLDER_RELEASE =
   "The CDN may run an older release than this command. Deploy this one, or restart the local run.";
 
-/** What happened and what to do next, one line each, the most important first. */
-export function describeFailure(failure: CommandFailure): string[] {
+/** What happened and what to do next, one line each, the most important first. `options` are the command's. */
+export function describeFailure(failure: CommandFailure, options: object = {}): string[] {
   switch (failure.kind) {
     case "unreachable":
       return describeUnreachable(failure.api, failure.code, failure.detail);
@@ -41,7 +41,7 @@ export function describeFailure(failure: CommandFailure): string[] {
     case "diverted":
       return [failure.summary, failure.advice];
     case "problem":
-      return describeProblem(failure);
+      return faultsOfOptions(failure.problem, options) ?? describeProblem(failure);
     case "not-signed":
       return [
         failure.detail,
@@ -79,6 +79,24 @@ function describeUnreachable(api: string, code: string, detail: string): string[
       return fault.advice === undefined ? [summary] : [summary, fault.advice];
     }
   }
+}
+
+/**
+ * The faults of a refused body or query by the options that the user wrote: `--comment`, not `/comment`. Undefined
+ * unless each fault is in a member that has the name of a given option.
+ */
+function faultsOfOptions(problem: z.output<typeof problemSchema>, options: object): string[] | undefined {
+  const [, parameter, fault = ""] = /^(\w+): (.*)$/.exec(problem.detail) ?? [];
+  const faults = problem.code === "malformed-query" ? [{ pointer: `/${parameter}`, detail: fault }] : problem.errors;
+  const lines = (faults ?? []).flatMap(({ pointer, detail }) => {
+    const [, name, index] = pointer.split("/");
+    const given: unknown = Object.entries(options).find(([option]) => option === name)?.[1];
+    if (name === undefined || given === undefined) return [];
+    const flag = name.replace(/[A-Z]/g, (capital) => `-${capital.toLowerCase()}`);
+    const item = Array.isArray(given) && index !== undefined ? ` ${JSON.stringify(given[Number(index)])}` : "";
+    return `error: --${flag}${item}: ${detail}`;
+  });
+  return lines.length > 0 && lines.length === faults?.length ? lines : undefined;
 }
 
 function describeProblem({ problem, tokenGiven }: Extract<CommandFailure, { kind: "problem" }>): string[] {

@@ -14,16 +14,22 @@ export const wholeNumber =
     return value;
   };
 
-const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000 };
+const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-/** A reader for lengths of time (`30s`, `10m`, `1h`) in milliseconds, within bounds in milliseconds. */
+/** A length of time in the largest unit that it is a whole number of. */
+function written(millis: number): string {
+  const [unit, size] = Object.entries(UNITS).findLast(([, one]) => millis >= one && millis % one === 0) ?? ["s", 1000];
+  return `${millis / size}${unit}`;
+}
+
+/** A reader for lengths of time (`30s`, `10m`, `1h`, `90d`) in milliseconds, within bounds in milliseconds. */
 export const interval =
   ({ least, most }: { readonly least: number; readonly most: number }) =>
   (text: string): number => {
-    const [, amount, unit = ""] = /^(\d{1,6})([smh])$/.exec(text) ?? [];
+    const [, amount, unit = ""] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
     const value = Number(amount) * (UNITS[unit] ?? Number.NaN);
     if (!(value >= least && value <= most)) {
-      throw new InvalidArgumentError(`Must be a time from ${least / 1000}s to ${most / 3_600_000}h, such as 10m.`);
+      throw new InvalidArgumentError(`Must be a time from ${written(least)} to ${written(most)}, such as 10m.`);
     }
     return value;
   };

@@ -2,9 +2,10 @@
 // API. With `--print-record`, `create` makes a record for the deployment's secret API_TOKENS instead, and asks nobody.
 
 import { createHash } from "node:crypto";
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { type Command, Option } from "commander";
 import { ACCESS_SCOPES, type AccessScope } from "../../../../config/schema/control-access.ts";
 import { parseTokens, type TokenRecord } from "../../../api/access/access.ts";
+import { TOKEN_OVERLAP_SECONDS, TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MOST } from "../../../api/access/access-routes.ts";
 import { limitsOf } from "../../../api/access/token-limits.ts";
 import { segmentOfName } from "../../../api/access/token-name.ts";
 import { API_LIMITS } from "../../../api/limits.ts";
@@ -15,6 +16,7 @@ import { makeToken } from "../new-token.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { shellWord } from "../text/shell-word.ts";
 import { drawTable } from "../text/table.node.ts";
+import { interval } from "../whole-number.node.ts";
 
 interface CreateOptions extends CommonOptions {
   readonly name: string;
@@ -39,10 +41,10 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       "after",
       "\nExit codes: 0 done, 1 failed, 2 bad usage, 3 a new token expires sooner than --expires says.",
     );
-  const time = (flags: string, description: string, seconds: number, text: string): Option =>
-    new Option(flags, description).argParser(duration).default(seconds, text);
   const expiry = (): Option =>
-    time("--expires <time>", "how long it is valid: 12h, 90d; at most 366d", API_LIMITS.tokenSecondsDefault, "90d");
+    new Option("--expires <time>", "how long it is valid: 12h, 90d; at most 366d")
+      .argParser(secondsWithin(TOKEN_SECONDS_LEAST, TOKEN_SECONDS_MOST))
+      .default(API_LIMITS.tokenSecondsDefault, "90d");
   addCommonOptions(token.command("create").description("create a token; it is shown once"))
     .requiredOption("--name <name>", "who uses it, as shown in receipts and in the audit log")
     .requiredOption("--scopes <list>", `comma-separated permissions: ${ACCESS_SCOPES.join(", ")}`, parts)
@@ -66,7 +68,9 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .action((_options: unknown, command: Command) => list(command, terminal));
   addCommonOptions(token.command("rotate").description("give a token another secret").argument("<name>"))
     .addOption(
-      time("--overlap <time>", "how long the earlier secret remains valid: 10m, 24h; at most 30d", 0, "not at all"),
+      new Option("--overlap <time>", "how long the earlier secret remains valid: 10m, 24h; at most 30d")
+        .argParser(secondsWithin(0, TOKEN_OVERLAP_SECONDS))
+        .default(0, "not at all"),
     )
     .addOption(expiry())
     .addHelpText("after", "\nExample:\n  npx meridian token rotate ci --overlap 24h")
@@ -186,11 +190,8 @@ async function revoke(name: string, command: Command, terminal: Terminal): Promi
 
 const parts = (text: string): string[] => text.split(",").flatMap((part) => part.trim() || []);
 
-const SECONDS = { s: 1, m: 60, h: 3_600, d: 86_400 } as const;
-
-/** `90d` in seconds. */
-function duration(text: string): number {
-  const [, count, unit] = /^([0-9]{1,6})([smhd])$/.exec(text) ?? [];
-  if (unit === undefined) throw new InvalidArgumentError("Must be a number and s, m, h or d: 12h, 90d.");
-  return Number(count) * SECONDS[unit as keyof typeof SECONDS];
-}
+/** A reader for a length of time such as `90d`. Its bounds and its result are in seconds. */
+const secondsWithin =
+  (least: number, most: number) =>
+  (text: string): number =>
+    interval({ least: least * 1000, most: most * 1000 })(text) / 1000;

@@ -179,3 +179,21 @@ it("the audit log says when --limit has cut it", async () => {
   for (const name of ["one", "two"]) await token("create", "--name", name, "--scopes", "read");
   expect([(await audit("--limit", "1")).err, (await audit()).err]).toEqual([expect.stringContaining("--limit"), ""]);
 });
+
+it.each([
+  ["--expires 367d", 2, "Must be a time from 1m to 366d"],
+  ["--expires 59s", 2, "Must be a time from 1m to 366d"],
+  ["--expires 366d", 0, "It is valid until"],
+  ["--expires 60s", 0, "It is valid until"],
+  ["--scopes read,purges", 1, 'error: --scopes "purges": must be one of "'],
+  ["--scopes ,", 1, "error: --scopes: must be a list of 1 or more"],
+  ["--name a/b", 1, "error: --name: must be 1 to 64 letters"],
+])("token create %s exits with %i and says: %s", async (words, exit, message) => {
+  const run = await token("create", "--name", "ci", "--scopes", "read", ...words.split(" "));
+  expect(run).toMatchObject({ exit, err: expect.stringContaining(message) });
+});
+
+it("an overlap beyond its limit and an unknown region are refused in the words of their options", async () => {
+  expect((await token("rotate", "ci", "--overlap", "31d")).err).toContain("Must be a time from 0s to 30d");
+  expect((await audit("--via", "europe")).err).toMatch(/^error: --via: must be one of .*"weur"/);
+});
