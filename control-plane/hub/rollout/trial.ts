@@ -114,7 +114,7 @@ export function judgeTrial(
   if (proven >= ROLLOUT_LIMITS.trialRequests) return { kind: "passed" };
   if (elapsed < toMillis(duration) * ROLLOUT_LIMITS.trialExtensions) return { kind: "continues" };
   const few = `it had only ${proven} requests, and ${ROLLOUT_LIMITS.trialRequests} are needed to judge it`;
-  return { kind: "failed", reason: few };
+  return { kind: "failed", reason: `${few}. Without traffic, use config apply --canary none` };
 }
 
 /** Whether errors are frequent enough to be no coincidence, and clearly more frequent than usual. */

@@ -1,6 +1,7 @@
 // Formats versions of the configuration: what a file would change, how a change spreads, and the history.
 
 import type { ConfigState, Preview } from "../../../api/rollout/schemas.ts";
+import { ROLLOUT_LIMITS } from "../../../hub/rollout/limits.ts";
 import type { Unapplied } from "../settings-file.node.ts";
 import type { Terminal } from "../terminal.node.ts";
 import type { Difference } from "./config-differences.ts";
@@ -58,6 +59,10 @@ export function progressText({ trial, regions, version, versions, changes }: Con
     if (lost !== undefined) return `${start}, but ${lost.reason}`;
     if (counted === undefined) return start;
     const { region, others } = counted;
+    if (region.requests === 0) {
+      const remedy = "Without traffic: npx meridian config rollback, then config apply --canary none";
+      return `${start}: no requests yet, and it needs ${ROLLOUT_LIMITS.trialRequests}. ${remedy}`;
+    }
     const errors = (ratio: number | null): string => (ratio === null ? "no requests" : `${formatShare(ratio)} errors`);
     return `${start}: ${region.requests} requests, ${errors(region.errorRatio)}; other regions: ${errors(others.errorRatio)}`;
   }

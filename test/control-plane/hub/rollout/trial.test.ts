@@ -79,3 +79,10 @@ test("errors are statuses from 400 on, and of origins those from 500 on and fail
   };
   expect(countsIn(counters)).toEqual(counted(10, 3, 9, 5));
 });
+
+test("a trial that fails for lack of requests says how to apply a version without one", () => {
+  const reason = expect.stringMatching(/only 0 requests.*--canary none/);
+  const none = { region: counted(0, 0), others: counted(0, 0) };
+  const time = { elapsed: millis(60_000 * trialExtensions), duration: seconds(60), proven: 0 };
+  expect(judgeTrial(none, none, time)).toEqual({ kind: "failed", reason });
+});

@@ -70,6 +70,26 @@ describe("meridian config", () => {
     expect(shown).toMatchObject({ exit: 1, out: `Rolled back to 0: weur tried ${ID}, but ${reason}` });
   });
 
+  test("apply says at once what to do about a trial without requests", async () => {
+    const none = { requests: 0, errorRatio: null };
+    const quiet = { ...state, trial: { ...trial, counted: { region: none, others: none } } };
+    const answering: Answering = ({ method }) =>
+      method === "POST" ? { status: 202, body: quiet } : { status: 200, body: state };
+    const { err } = await run(answering, "apply", fileWith(SETTINGS));
+    expect(err).toMatch(/60 s: no requests yet, and it needs 20\. .*--canary none$/m);
+  });
+
+  test("apply names the limit of redirects, and sends no body that is too large for the API", async () => {
+    const paths = Array.from({ length: 200_000 }, (_, index) => ({ from: `/old/page-${index}`, to: `/new/${index}` }));
+    const file = fileWith({
+      ...SETTINGS,
+      routes: [{ name: "pages", origin: "shop", actions: { redirect: { paths } } }],
+    });
+    const shown = await run(() => problemReply("internal", ""), "apply", file);
+    expect(shown).toMatchObject({ exit: 2, err: expect.stringContaining("redirect.paths: must be a list of 20000") });
+    expect(api.asked).toEqual([]);
+  });
+
   test("apply fails if somebody else has applied another version meanwhile", async () => {
     const answering: Answering = ({ method }) =>
       method === "POST"
