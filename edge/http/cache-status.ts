@@ -84,3 +84,6 @@ export const COLLAPSED_AT_EDGE = "meridian-edge;fwd=uri-miss;collapsed";
 /** Whether a response with these members was taken from another request at its edge. */
 export const isCollapsedAtEdge = (members: readonly string[] | undefined): boolean =>
   members?.at(-1) === COLLAPSED_AT_EDGE;
+
+/** The last member of a response that was fetched under one version of the configuration, and sent under the next. */
+export const VERSION_CHANGED_AT_EDGE = "meridian-edge;fwd=uri-miss;detail=version-changed";

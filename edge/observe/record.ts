@@ -14,7 +14,7 @@ import type { TracedResponse } from "../../config/runtime/traced-response.ts";
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { networkOf } from "../../config/runtime/world/ip-network.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import { isCollapsedAtEdge } from "../http/cache-status.ts";
+import { isCollapsedAtEdge, VERSION_CHANGED_AT_EDGE } from "../http/cache-status.ts";
 import { Fields } from "../http/fields.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { Admitted, RefusedRequest } from "../request/admit.ts";
@@ -111,7 +111,8 @@ export class RequestRecord {
   /**
    * The response as the meter of `region` keeps it for a look-up by request id. An edge has no address at which it
    * could be asked, so this report travels with the counts. There is none:
-   * - for responses of shards, which remember their own, unless the request took another one's at the edge;
+   * - for responses of shards, which remember their own, unless the request took another one's at the edge, or the
+   *   shard knew it by the route of an earlier version;
    * - for hits from an edge's copies, which are the hottest path, and which Cache-Status explains;
    * - if the route's residency excludes the region, or the request was refused before its route was known.
    */
@@ -122,7 +123,9 @@ export class RequestRecord {
     if (admitted.kind === "refused" || admitted.route.residency?.includes(region) === false) return undefined;
     const { cacheStatus = [], timings = {} } = given?.facts ?? {};
     const isAtEdge =
-      isCollapsedAtEdge(cacheStatus) || cacheStatus.every((member) => member.startsWith("meridian-edge;"));
+      isCollapsedAtEdge(cacheStatus) ||
+      cacheStatus.at(-1) === VERSION_CHANGED_AT_EDGE ||
+      cacheStatus.every((member) => member.startsWith("meridian-edge;"));
     if (!isAtEdge) return undefined;
     return {
       requestId,

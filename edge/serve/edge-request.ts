@@ -33,6 +33,7 @@ import type { Joined } from "../coalescing/crowds.ts";
 import type { Lead } from "../coalescing/lead.ts";
 import { mayUseCopies } from "../copies/copy.ts";
 import { CopyLookup } from "../copies/copy-lookup.ts";
+import { VERSION_CHANGED_AT_EDGE } from "../http/cache-status.ts";
 import type { Fields } from "../http/fields.ts";
 import { countForward, forNextNode } from "../http/forwardable.ts";
 import { isSafe } from "../http/invalidate.ts";
@@ -267,7 +268,7 @@ export class EdgeRequest {
     const kept = this.#kept;
     if (kept !== undefined && kept.destination === destinationOf(settled)) {
       this.#kept = undefined;
-      return ending(kept.answer);
+      return ending(fromEarlierVersion(kept.answer));
     }
     const onward = countForward(method, settled.fields);
     if (onward === "final-recipient") return ending(FINAL_RECIPIENT);
@@ -537,6 +538,12 @@ function isOutlived({ isOwn, answer: { facts, requestAt } }: Content | Referral,
 function forClient({ answer, region }: Accepted, fields = answer.fields): ClientAnswer {
   const { status, body, facts, upgrade, requestAt, responseAt } = answer;
   return { kind: "response", status, fields, body, facts, upgrade, region, took: between(requestAt, responseAt) };
+}
+
+/** The shard's member of `Cache-Status` gives the earlier route's reason, so the edge adds why that still applied. */
+function fromEarlierVersion(answer: ClientAnswer): ClientAnswer {
+  const { facts } = answer;
+  return { ...answer, facts: facts && { ...facts, cacheStatus: [...facts.cacheStatus, VERSION_CHANGED_AT_EDGE] } };
 }
 
 /** Equal under two versions if both send the request to the same origin, with the same changes. */

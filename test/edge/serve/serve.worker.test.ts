@@ -116,6 +116,12 @@ test.each([
   expect(await (await ask("old.example", {}, CACHED)).text()).toContain(text);
 });
 
+test("a page that was fetched under the version before says so", async () => {
+  useShards("old.example", CACHED);
+  const { headers } = await ask("old.example", {}, CACHED);
+  expect(headers.get("cache-status")).toBe("meridian-edge;fwd=uri-miss;detail=version-changed");
+});
+
 test("a request that is served again is counted once by rate limits and waiting rooms", async () => {
   const rateLimit = { requests: 1, perSeconds: 60, binding: "RATE" };
   const route = { ...CACHED, actions: { rateLimit, waitingRoom: { visitorsPerMinute: 10 } } };
