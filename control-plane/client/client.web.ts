@@ -35,13 +35,13 @@ export { type NextHandlerOptions, nextCacheHandler } from "./next-handler.web.ts
 export { MeridianError };
 
 export interface MeridianOptions {
-  /** The control API's address: scheme, host and port. */
-  readonly api: string;
+  /** The control API's address: scheme, host and port. It may be a variable that is not set: then every call throws. */
+  readonly api: string | undefined;
   /**
    * A token of the deployment, with the scopes that the calls need: `purge`, `prefetch`, `read`. It may be omitted if
    * `controlAccess` grants them to the service token.
    */
-  readonly token?: string;
+  readonly token?: string | undefined;
   /** A service token, if Cloudflare Access protects the control API. */
   readonly access?: ServiceToken & {
     /** What error messages call its parts, if your users know them by other names. */
@@ -165,7 +165,7 @@ export class MeridianClient {
   }
 
   #read<Value>({ status, json }: ReadAnswer, member: string & keyof Value): Value {
-    if (!hasMember<Value>(json, member)) throw notTheApi(this.#options.api, status);
+    if (!hasMember<Value>(json, member)) throw notTheApi(`${this.#options.api}`, status);
     return json;
   }
 }
@@ -212,10 +212,12 @@ async function send(
   }
 }
 
-/** Throws if nothing can be sent. In JavaScript, every option may be a variable that is not set. */
-function checkOptions({ api, token, access }: MeridianOptions): void {
-  if (!/^https?:\/\/./i.test(api)) {
-    const message = `api is "${api}", not the control API's address, such as https://cdn-control.example.com`;
+/** Throws if nothing can be sent. The constructor does not, because a build may import a module without its variables. */
+function checkOptions(options: MeridianOptions): asserts options is MeridianOptions & { readonly api: string } {
+  const { api, token, access } = options;
+  if (!/^https?:\/\/./i.test(api ?? "")) {
+    const fault = api ? `is "${api}"` : "is not set (is an environment variable missing?)";
+    const message = `api ${fault}. It must be the control API's address, such as https://cdn-control.example.com`;
     throw new MeridianError("unreachable", message);
   }
   if (token?.trim() && !isTokenText(token.trim())) {

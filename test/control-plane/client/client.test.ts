@@ -136,9 +136,13 @@ describe("an error", () => {
     expect(error).toMatchObject({ code: "not-the-api", message: expect.stringContaining(`status ${status}`) });
   });
 
-  test.each([undefined, "", "localhost:8786"])("names an address that is none: %s", async (api) => {
-    const { error } = await outcomeOf(new MeridianClient({ api: api as string, token: "t" }).status());
-    expect(error).toMatchObject({ code: "unreachable", message: expect.stringContaining(`api is "${api}"`) });
+  test.each([
+    [undefined, "api is not set"],
+    ["", "api is not set"],
+    ["localhost:8786", 'api is "localhost:8786"'],
+  ])("names an address that is none: %s", async (api, message) => {
+    const { error } = await outcomeOf(new MeridianClient({ api, token: "t" }).status());
+    expect(error).toMatchObject({ code: "unreachable", message: expect.stringContaining(message) });
   });
 
   test("is thrown at once if the API asks for a longer pause than a call may take", async () => {
