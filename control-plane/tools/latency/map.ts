@@ -1,4 +1,4 @@
-// The report's map as SVG: the land, the regions, the places that were measured from, and an arc from each place to the
+// The report's map as SVG: the land, the regions that answered, the places that were measured from, and an arc from each place to the
 // region that answered it, coloured by how fast its warm responses were. Colours are CSS classes `speed-0` to
 // `speed-4`, so that light and dark pages define their own. It uses only the report's data.
 
@@ -24,16 +24,16 @@ export const speedOf = (milliseconds: number): number => {
 
 /** The map in a box of `width` by `height`. Places without coordinates are omitted. */
 export function drawMap(outline: Outline, places: readonly PlaceReport[], width: number, height: number): string {
-  const answering = new Set(places.map((place) => place.region));
+  const answering = REGION_IDS.filter((id) => places.some((place) => place.region === id));
   const labels = new MapLabels(width, height);
   const arcs: string[] = [];
   const dots: string[] = [];
   const squares: string[] = [];
-  for (const id of REGION_IDS) {
+  for (const id of answering) {
     const [x, y] = outline.project(REGIONS[id].place);
     labels.occupy(x - 6, y - 6, 12, 12);
     squares.push(
-      `<rect class="region${answering.has(id) ? "" : " idle"}" x="${round(x - 4.5)}" y="${round(y - 4.5)}" width="9" height="9" ` +
+      `<rect class="region" x="${round(x - 4.5)}" y="${round(y - 4.5)}" width="9" height="9" ` +
         `rx="2"><title>${escapeHtml(`${REGIONS[id].name} (${id}), ${REGIONS[id].city}`)}</title></rect>`,
     );
   }
@@ -55,9 +55,7 @@ export function drawMap(outline: Outline, places: readonly PlaceReport[], width:
       labels.place(point, `${report.name}${time}`, "place-label"),
     );
   }
-  for (const id of REGION_IDS) {
-    if (answering.has(id)) squares.push(labels.place(outline.project(REGIONS[id].place), id, "region-label"));
-  }
+  for (const id of answering) squares.push(labels.place(outline.project(REGIONS[id].place), id, "region-label"));
   return (
     `<svg class="map" viewBox="0 0 ${width} ${height}" role="img" aria-label="Places, and the regions that answered them">` +
     `<path class="land" d="${outline.path}"/><g class="arcs">${arcs.join("")}</g>${squares.join("")}${dots.join("")}</svg>`

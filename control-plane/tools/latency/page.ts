@@ -3,7 +3,7 @@
 
 import { millis } from "../../../config/runtime/units.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
-import { drawMap, type Outline, SPEED_BOUNDS } from "./map.ts";
+import { drawMap, type Outline, SPEED_BOUNDS, speedOf } from "./map.ts";
 import { completeness } from "./notes.ts";
 import { PROBE_KINDS, type ProbeKind } from "./plan.ts";
 import type { LatencyReport, PlaceReport, Series } from "./report.ts";
@@ -102,8 +102,17 @@ function mapSection(report: LatencyReport, parts: PageParts, unplaced: readonly 
 <h2>Places and their regions</h2>
 <p class="key">${bounds.map((bound, index) => `<span><i class="speed-${index}"></i>${bound}</span>`).join("")}<span><i class="region-key"></i>region</span></p>
 ${drawMap(parts.outline, report.places, parts.map.width, parts.map.height)}
+<p class="key places">${report.places.map(placeInKey).join("")}</p>
 <p class="small">Each line goes from a place to the region that answered it; its colour is the place&rsquo;s warm p50.</p>${missing}
 </section>`;
+}
+
+/** On a narrow screen, this stands in for the place's label on the map. */
+function placeInKey({ name, place, region, series }: PlaceReport): string {
+  const warm = series.warm?.timeToFirstByte?.p50;
+  if (place === undefined || warm === undefined) return "";
+  const text = `${name}: ${formatMillis(warm)} ms${region === undefined ? "" : ` from ${region}`}`;
+  return `<span><i class="speed-${speedOf(warm)}"></i>${escapeHtml(text)}</span>`;
 }
 
 /** For each place a bar for each kind of probe: solid up to p50, lighter up to p90, lightest up to p99. */
@@ -179,10 +188,13 @@ function row(place: PlaceReport, kind: ProbeKind, series: Series, rowsOfPlace: n
     `<tr${rowsOfPlace === 0 ? "" : ' class="first"'}>${lead}<td class="kind"><i class="${kind}"></i>${kind}</td>` +
     `<td class="number aside">${formatHits(kind, series)}</td>` +
     [...numbers, ...counts].map((text) => `<td class="number">${text}</td>`).join("") +
-    `<td class="timings">${formatSources(series)}</td>` +
-    `<td class="timings">${escapeHtml(formatTimings(series))}</td></tr>`
+    `<td class="timings">${unbroken(formatSources(series))}</td>` +
+    `<td class="timings">${unbroken(formatTimings(series))}</td></tr>`
   );
 }
+
+/** A list such as `edge 3.1, origin 74` whose lines break only at its commas. */
+const unbroken = (list: string): string => escapeHtml(list).replace(/[^ ][^,]*,?/g, "<span>$&</span>");
 
 function method(report: LatencyReport): string {
   const direct =

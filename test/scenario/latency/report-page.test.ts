@@ -15,6 +15,12 @@ import { seriesOf } from "../../control-plane/tools/latency/report-of.ts";
 const BROWSERS = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
 const executablePath = process.env.MERIDIAN_BROWSER ?? BROWSERS.find((path) => existsSync(path));
 
+/** The longest texts of the table's last two columns. */
+const DETAILS = {
+  hitsFrom: { edge: 20, confirmed: 4, region: 6 },
+  serverTimingP50: { edge: millis(3), route: millis(12), shard: millis(4), shield: millis(80), origin: millis(174) },
+};
+
 const report: LatencyReport = {
   v: 1,
   url: "https://cdn.example/",
@@ -28,7 +34,11 @@ const report: LatencyReport = {
   places: Object.entries(PLACE_OF_REGION).map(([region, place], index) => ({
     ...place,
     region,
-    series: { cold: seriesOf(100 + index * 20), warm: seriesOf(5 + index * 30), direct: seriesOf(150) },
+    series: {
+      cold: seriesOf(100 + index * 20),
+      warm: { ...seriesOf(5 + index * 30), ...DETAILS },
+      direct: seriesOf(150),
+    },
   })),
   notes: [],
 };
@@ -50,6 +60,25 @@ describe.skipIf(executablePath === undefined)("the report in a browser (skipped 
     const p50 = await page.locator("thead th", { hasText: "p50" }).boundingBox();
     expect(p50?.x).toBeGreaterThan(0);
     expect((p50?.x ?? 390) + (p50?.width ?? 390)).toBeLessThan(390);
+    await page.close();
+  });
+
+  it("fits its table on a desk, with each heading above its values", async () => {
+    const page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
+    await page.goto(address, { waitUntil: "load" });
+    const hidden = `((box) => box.scrollWidth - box.clientWidth)(document.querySelector(".scroll"))`;
+    expect(await page.evaluate(hidden)).toBe(0);
+    const alignments = (cells: string) =>
+      page.evaluate(`[...document.querySelectorAll("${cells}")].map((cell) => getComputedStyle(cell).textAlign)`);
+    expect(await alignments("thead th")).toEqual(await alignments("tbody tr:first-child > *"));
+    await page.close();
+  });
+
+  it("lists the places on a telephone, where the map's labels would be too small", async () => {
+    const page = await browser.newPage({ viewport: { width: 390, height: 844 } });
+    await page.goto(address, { waitUntil: "load" });
+    expect(await page.locator(".map text:visible").count()).toBe(0);
+    expect(await page.locator(".places span:visible").count()).toBe(report.places.length);
     await page.close();
   });
 

@@ -69,6 +69,10 @@ describe("the drawing", () => {
     expect(svg).not.toContain("XX");
   });
 
+  it("draws only the regions that answered", () => {
+    expect(drawMap(outline, [report("KR", 37.6, 127, "apac")], 360, 180).match(/<rect /g)).toHaveLength(1);
+  });
+
   it("escapes what it writes", () => {
     expect(drawMap(outline, [report("<script>", 0, 0, "afr")], 360, 180)).not.toContain("<script>");
   });
