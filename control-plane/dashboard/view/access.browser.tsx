@@ -37,7 +37,7 @@ const auditTable = (entries: readonly AuditRow[], state: PageState): JSX.Element
     empty: "Nothing was changed yet.",
     columns: [
       { name: "When", cell: ({ at }) => <span title={at}>{formatAgo(instantOf(at), nowOf(state))}</span> },
-      { name: "Who", cell: ({ by = "nobody known" }) => by },
+      { name: "Who", kind: "name", cell: ({ by = "nobody known" }) => by },
       { name: "Action", cell: ({ action }) => action },
       { name: "About", kind: "wide", cell: aboutText },
       {
@@ -58,10 +58,10 @@ const tokenTable = (tokens: readonly TokenRow[]): JSX.Element =>
     keyOf: ({ id, name }) => id ?? name,
     empty: "There are no such tokens.",
     columns: [
-      { name: "Name", cell: ({ name }) => name },
-      { name: "May", cell: ({ scopes }) => scopes.join(", ") },
+      { name: "Name", kind: "name", cell: ({ name }) => name },
+      { name: "May", kind: "name", cell: ({ scopes }) => scopes.join(", ") },
       { name: "Only for", kind: "wide", cell: limitsText },
-      { name: "Created by", cell: ({ createdBy }) => createdBy ?? "the deployment" },
+      { name: "Created by", kind: "name", cell: ({ createdBy }) => createdBy ?? "the deployment" },
       { name: "Expires", cell: ({ expiresAt }) => (expiresAt ? formatDate(instantOf(expiresAt)) : "never") },
     ],
   });

@@ -46,7 +46,7 @@ export function configView(state: PageState): readonly JSX.Element[] {
     panel(
       "version-changes",
       "Changes",
-      answered(config, ({ changes }) =>
+      answered(config, ({ changes, versions }) =>
         table<VersionChange>({
           label: "Changes of the configuration",
           rows: changes,
@@ -56,11 +56,23 @@ export function configView(state: PageState): readonly JSX.Element[] {
             { name: "When", cell: ({ at }) => <span title={at}>{formatAgo(instantOf(at), nowOf(state))}</span> },
             { name: "Region", cell: ({ region }) => region },
             { name: "Version", cell: ({ version }) => <span class="id">{version}</span> },
-            { name: "By", cell: ({ by }) => by },
-            { name: "Why", kind: "wide", cell: ({ reason, isTrial }) => reason ?? (isTrial ? "a trial" : "") },
+            { name: "By", kind: "name", cell: ({ by }) => by },
+            { name: "Why", kind: "wide", cell: (change) => whyOf(change, changes, versions) },
           ],
         }),
       ),
     ),
   ];
+}
+
+/** The version's comment, and what the hub says of the change. */
+function whyOf(change: VersionChange, changes: readonly VersionChange[], versions: ConfigVersions["versions"]): string {
+  const { region, version, reason, isTrial } = change;
+  const before = changes.slice(changes.indexOf(change) + 1).find((earlier) => earlier.region === region);
+  // After a failed trial the region returns to an old version, whose comment does not say why.
+  const isReturn = before?.isTrial === true && before.version !== version && reason !== undefined;
+  const comment = isReturn ? undefined : versions.find(({ id }) => id === version)?.comment;
+  const remark = reason ?? (isTrial ? "a trial" : undefined);
+  if (comment === undefined) return remark ?? "applied without a comment";
+  return remark === undefined ? comment : `${comment} (${remark})`;
 }

@@ -28,7 +28,7 @@ export function originsView({ sample, rates }: PageState): readonly JSX.Element[
         classOf: ({ breakers }) => (breakers.every(({ state }) => state === "closed") ? "good" : "bad"),
         empty: "No shard has contacted an origin in the last minutes.",
         columns: [
-          { name: "Origin", cell: ({ origin }) => origin },
+          { name: "Origin", kind: "name", cell: ({ origin }) => origin },
           { name: "Contacted by", cell: ({ region }) => region },
           {
             name: "Concurrency",

@@ -9,8 +9,8 @@ import { prose } from "./prose.browser.tsx";
 
 export interface PageColumn<Row> {
   readonly name: string;
-  /** `number` is aligned to the right; `wide` takes the remaining width and wraps. */
-  readonly kind?: "number" | "wide";
+  /** `number` is aligned to the right; `wide` takes the remaining width and wraps; `name` wraps if it is long. */
+  readonly kind?: "number" | "wide" | "name";
   readonly cell: (row: Row) => ComponentChildren;
 }
 
@@ -45,11 +45,11 @@ export function table<Row>({ label, columns, rows, keyOf, classOf, empty }: Tabl
         {rows.map((row) => (
           <tr key={keyOf(row)} role="row" class={classOf?.(row)}>
             <th role="rowheader" scope="row" class={first.kind}>
-              {first.cell(row)}
+              {contentOf(first, row)}
             </th>
-            {others.map(({ name, kind, cell }) => (
-              <td key={name} role="cell" class={kind} data-name={name}>
-                {cell(row)}
+            {others.map((column) => (
+              <td key={column.name} role="cell" class={column.kind} data-name={column.name}>
+                {contentOf(column, row)}
               </td>
             ))}
           </tr>
@@ -57,6 +57,11 @@ export function table<Row>({ label, columns, rows, keyOf, classOf, empty }: Tabl
       </tbody>
     </table>
   );
+}
+
+/** A table's cell ignores a maximum width, so a name needs a box of its own. */
+function contentOf<Row>({ kind, cell }: PageColumn<Row>, row: Row): ComponentChildren {
+  return kind === "name" ? <span>{cell(row)}</span> : cell(row);
 }
 
 /** What to show for an answer: its value, why there is none, or that it is awaited. */

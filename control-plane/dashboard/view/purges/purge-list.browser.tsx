@@ -54,7 +54,7 @@ function row(purge: Purge, now: EpochMillis): JSX.Element {
       <p class="when muted">{formatAgo(instantOf(purge.acceptedAt), now)}</p>
       <p class="why muted">
         <span class="id">{purge.id}</span>
-        <span>{`by ${purge.by}`}</span>
+        <span class="by" title={purge.by}>{`by ${purge.by}`}</span>
         {purge.reason && (
           <span class="reason" title={purge.reason}>
             {purge.reason}
