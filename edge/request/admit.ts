@@ -117,7 +117,7 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
   const { fields, config, local } = arrival;
   if (arrival.url.length > LIMITS.urlCharacters) return URL_TOO_LONG;
   if (sizeOf(fields) > REQUEST_FIELD_BYTES) {
-    const detail = `Fields may have ${REQUEST_FIELD_BYTES} bytes together.`;
+    const detail = `Headers may have ${REQUEST_FIELD_BYTES} bytes together.`;
     return refused(431, "fields-too-large", detail);
   }
   const normal = normaliseUrl(arrival.url);
@@ -126,11 +126,11 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
   if (target.length > LIMITS.urlCharacters) return URL_TOO_LONG;
   // The platform builds the URL from this field without checking it: after a slash, a part of it would become the path.
   if (/[\s/?#@\\]/.test(fields.get("host") ?? "")) {
-    return refused(400, "bad-host", "Host holds a host name, and a port if need be (RFC 9110 section 7.2).");
+    return refused(400, "bad-host", "Host must be a host name, with an optional port (RFC 9110 section 7.2).");
   }
   for (const [name, value] of fields) {
     if (!hasControl(value)) continue;
-    const detail = `The field ${name} has a control character (RFC 9110 section 5.5).`;
+    const detail = `The header ${name} has a control character (RFC 9110 section 5.5).`;
     return refused(400, "bad-field", detail);
   }
   if (isPurgeMethod(arrival.method)) return refused(405, PURGE_NOT_HERE, PURGE_REFUSAL);
@@ -240,5 +240,5 @@ const URL_TOO_LONG = refused(414, "url-too-long", `URLs may have ${LIMITS.urlCha
 export const CONTENT_OF_GET = refused(
   400,
   "content-of-get",
-  "Meridian cannot forward the content of a GET or HEAD, which has no meaning of its own: use POST.",
+  "Meridian cannot forward the body of a GET or HEAD, which has no meaning of its own: use POST.",
 );

@@ -25,7 +25,7 @@ export const FAILURES = {
     502,
     "unknown-route",
     "proxy_configuration_error",
-    "This node does not have the request's route.",
+    "This region does not have the request's route yet.",
   ),
   unknownPurge: failure(
     503,
@@ -45,18 +45,18 @@ export const FAILURES = {
     504,
     "not-cached",
     "proxy_internal_response",
-    "The request allows only a stored response, and none is usable.",
+    "The request allows only a cached response, and none is usable.",
   ),
   overloaded: failure(
     503,
     "too-many-fills",
     "connection_limit_reached",
-    "The shard has reached its limit of concurrent fills.",
+    "Too many requests are waiting for the origin. Try again in a moment.",
     1,
   ),
-  broken: failure(502, "fill-broken", "proxy_internal_error", "The next tier's answer could not be read."),
+  broken: failure(502, "fill-broken", "proxy_internal_error", "The answer to the origin request could not be read."),
   crashed: failure(502, "shard-failed", "proxy_internal_error", "A shard failed while it answered this request."),
-  tooLate: failure(504, "fill-timeout", "http_response_timeout", "The next tier did not answer in time."),
+  tooLate: failure(504, "fill-timeout", "http_response_timeout", "The origin request was not answered in time."),
   /** Never sent. */
   clientGone: failure(
     502,

@@ -200,7 +200,13 @@ test("an explanation says what the edge answers by itself, and counts for no cli
 });
 
 test.each([
-  ["a refusal", "/products/1", "KP", "GET", { status: 403, outcome: "refused", cause: "country denied" }],
+  [
+    "a refusal",
+    "/products/1",
+    "KP",
+    "GET",
+    { status: 403, outcome: "refused", cause: "the visitor's country is denied" },
+  ],
   ["a redirect", "/product/3", "DE", "GET", { status: 301, cause: "the route redirects it" }],
   ["an origin's error", "/fail?status=500", "DE", "POST", { status: 500, cause: expect.stringContaining("5xx") }],
   ["a failed POST", "/fail?how=reset", "DE", "POST", { status: 502, cause: expect.stringContaining("the origin") }],

@@ -372,7 +372,7 @@ describe("operations", () => {
     expect(json).toMatchObject({
       url: expect.stringMatching(/\/products\/15$/),
       responses: [
-        { region: "apac", tier: "shard", outcome: "miss", cause: "not stored yet, or not any more" },
+        { region: "apac", tier: "shard", outcome: "miss", cause: "not cached yet, or not any more" },
         { region: "enam", tier: "shield", outcome: "miss" },
       ],
     });

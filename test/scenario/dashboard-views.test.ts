@@ -139,7 +139,7 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
   it("say once what to do about a cause of misses, however many URLs and routes have it", async () => {
     await open();
     await show("caching");
-    expect(await page.getByText("each query is stored by itself").count()).toBe(3);
+    expect(await page.getByText("each query is cached by itself").count()).toBe(3);
     expect(await page.getByText("See key.query.").count()).toBe(1);
     await page.context().close();
   });

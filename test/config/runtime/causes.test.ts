@@ -10,6 +10,7 @@ const HAS_REMEDY: Record<PrivateReason | "scout" | "other-cache", boolean> = {
   cookie: true,
   "cross-origin": true,
   "event-stream": false,
+  "fill-differs": true,
   "fill-fails": true,
   method: false,
   "must-understand": false,
@@ -30,4 +31,9 @@ test.each(Object.entries(HAS_REMEDY))("the cause %s is explained (with a remedy:
   const { text, advice } = explainCause(cause);
   expect(text).not.toBe(cause.replaceAll("-", " "));
   expect(advice !== undefined).toBe(hasRemedy);
+});
+
+test("an error's code is explained like a cause, without its status", () => {
+  expect(explainCause("signature-expired")).toEqual({ text: "the signature has expired", advice: expect.any(String) });
+  expect(explainCause("segment-origin-500").text).toBe("the origin sent an error for a part of the file");
 });

@@ -6,8 +6,10 @@ import { LIMITS_PAGE, limitsPage } from "../limits-page.ts";
 import { SECTIONS, SETTINGS_PAGE, settingsPage } from "../settings/settings-page.ts";
 import { ROOT, readTree } from "../source-tree.ts";
 import { COMMANDS_PAGE, commandsPage } from "./commands-page.ts";
+import { ERRORS_PAGE, errorsPage } from "./errors-page.ts";
 
 const pages = {
+  [ERRORS_PAGE]: errorsPage(),
   [COMMANDS_PAGE]: commandsPage(await buildProgram()),
   [LIMITS_PAGE]: limitsPage(),
   [SETTINGS_PAGE]: settingsPage(SECTIONS, readTree(".ts")),

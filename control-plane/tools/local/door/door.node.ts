@@ -219,10 +219,10 @@ function problemOf(name: string, status: number, detail: string, special?: keyof
 /** The problem for a request that could not be parsed. */
 function faultOf(name: string, { code = "" }: NodeJS.ErrnoException): DoorProblem {
   if (code === "HPE_HEADER_OVERFLOW") {
-    const detail = `The request line and fields exceed ${DOOR_REQUEST_HEAD_BYTES} bytes.`;
+    const detail = `The request line and headers exceed ${DOOR_REQUEST_HEAD_BYTES} bytes.`;
     return problemOf(name, 431, detail);
   }
-  if (code === "ERR_HTTP_REQUEST_TIMEOUT") return problemOf(name, 408, "The request's head did not arrive in time.");
+  if (code === "ERR_HTTP_REQUEST_TIMEOUT") return problemOf(name, 408, "The request's headers did not arrive in time.");
   return problemOf(name, 400, `The request is not valid HTTP (${code}).`);
 }
 
