@@ -85,8 +85,8 @@ export const actionsSchema = z.strictObject({
   access: z.strictObject({ allow: clients.optional(), deny: clients.optional() }).optional(),
   /**
    * How many requests a client (for IPv6, a /64) may send in a burst, and the time in which that allowance is refilled.
-   * Each isolate counts by itself, so the limit is approximate. `binding` names a `[[ratelimits]]` binding of
-   * wrangler.toml, whose limit applies as well: it counts for a whole data centre.
+   * Each running instance of the Worker counts by itself, so the limit is approximate. `binding` names a
+   * `[[ratelimits]]` binding of wrangler.toml, whose limit applies as well: it counts for a whole data centre.
    */
   rateLimit: z
     .strictObject({
@@ -150,7 +150,7 @@ export const actionsSchema = z.strictObject({
     })
     .optional(),
   /**
-   * Which sites' scripts may read the responses (Fetch standard, "CORS protocol"); replaces the origin's own fields.
+   * Which sites' scripts may read the responses (Fetch standard, "CORS protocol"); replaces the origin's own headers.
    */
   cors: z
     .strictObject({
@@ -168,9 +168,9 @@ export const actionsSchema = z.strictObject({
       ]),
       /** Methods that scripts may use. */
       methods: list(z.string().regex(/^[A-Z]+$/, "a method in capital letters, such as GET")).default(["GET", "HEAD"]),
-      /** Request fields that scripts may set, besides the CORS-safelisted ones. */
+      /** Request headers that scripts may set, besides the CORS-safelisted ones. */
       headers: z.array(fieldName).max(LIMITS.actionRules).default([]),
-      /** Response fields that scripts may read, besides the CORS-safelisted ones. */
+      /** Response headers that scripts may read, besides the CORS-safelisted ones. */
       expose: z.array(fieldName).max(LIMITS.actionRules).default([]),
       /** Whether scripts may send cookies and other credentials. */
       credentials: z.boolean().default(false),
@@ -199,9 +199,9 @@ export const actionsSchema = z.strictObject({
    */
   jwt: z
     .strictObject({
-      /** Who issues the tokens: their `iss`. */
+      /** The issuer of the tokens: their `iss`. */
       issuer: z.string().min(1).max(ACTION_VALUE_CHARACTERS),
-      /** For whom: their `aud`. */
+      /** The audience of the tokens: their `aud`. */
       audience: z.string().min(1).max(ACTION_VALUE_CHARACTERS),
       /** The URL of the issuer's public keys (RFC 7517). */
       keys: z.url({ protocol: /^https?$/ }).max(ACTION_VALUE_CHARACTERS),
@@ -213,7 +213,7 @@ export const actionsSchema = z.strictObject({
     .optional(),
   /** Another path for the origin; the first that matches. Keys and purges use the client's path. */
   rewrite: list(z.strictObject({ from: path, to: path }).superRefine(hasItsStar)).optional(),
-  /** The request: `remove` as if the client had not sent it, `set` and `add` towards the origin. */
+  /** Headers of the request: `remove` as if the client had not sent them, `set` and `add` towards the origin. */
   request: z
     .strictObject({
       remove: list(fieldNameUnless(whyNotTaken)).optional(),
@@ -221,7 +221,7 @@ export const actionsSchema = z.strictObject({
       add: fields(whyNotSent, requestValue),
     })
     .optional(),
-  /** The response to the client, stored or not; Meridian's own answers are unchanged. */
+  /** Headers of the response to the client, cached or not. Meridian's own responses are unchanged. */
   response: z
     .strictObject({
       remove: list(fieldNameUnless((name) => whyNotAnswered(name, "remove"))).optional(),
@@ -229,7 +229,9 @@ export const actionsSchema = z.strictObject({
       add: fields((name) => whyNotAnswered(name, "add"), fieldValue),
     })
     .optional(),
-  /** Bodies that replace those of errors, the origin's and ours: `{{status}}` and `{{request-id}}` are filled in. */
+  /**
+   * Bodies that replace those of errors, the origin's and Meridian's: `{{status}}` and `{{request-id}}` are filled in.
+   */
   errorPages: list(
     z.strictObject({
       /** Codes from 400, or all of "4xx" or "5xx". */

@@ -33,9 +33,12 @@ const isHost = (text: string): boolean =>
 export const originSchema = z.strictObject({
   /** Scheme, host and optional port; a path is not allowed. */
   url: z.url({ protocol: /^https?$/, abort: true }).superRefine(rule(whyNoOrigin)),
-  /** Its place, which determines shields and emulated distances. */
+  /** Where the origin runs. This decides its shield and the emulated distances. */
   place: z.union([regionId, coordinates]).optional(),
-  /** Its shield region, and the fallbacks in order. The other regions follow, nearest to the origin first. */
+  /**
+   * The region that sends all origin requests for cached pages, and its fallbacks in order. The other regions follow,
+   * nearest to the origin first.
+   */
   shield: z.union([regionId, z.array(regionId).min(1).superRefine(distinct)]).optional(),
   /** The `Host` that the origin sees: its own by default; "client" forwards the client's. */
   host: z
@@ -43,14 +46,14 @@ export const originSchema = z.strictObject({
     .refine(isHost, 'must be a host with an optional port, such as "shop.example", or "client" for the client\'s')
     .optional(),
   /**
-   * The name in `Origin`, `Referer` and `X-Forwarded-Host` when a page of the site sends an unsafe request or opens a
-   * WebSocket: the origin's `Host` ("host"), or the public name ("site"), for an origin that knows it. By default
-   * "site"; on `localhost` "host", unless the framework is `next` or `rails`.
+   * The name in `Origin`, `Referer` and `X-Forwarded-Host` when a page of the site sends a form (or any POST, PUT or
+   * DELETE) or opens a WebSocket: the origin's `Host` ("host"), or the public name ("site"), for an origin that knows
+   * it. By default "site"; on `localhost` "host", unless the framework is `next` or `rails`.
    */
   originHeader: z.enum(["host", "site"]).optional(),
   /**
-   * A secret field by which the origin recognises requests from Meridian; the value is the environment's secret of this
-   * name.
+   * A secret header by which the origin recognises requests from Meridian; the value is the environment's secret of
+   * this name.
    */
   secretHeader: z
     .strictObject({
@@ -71,32 +74,38 @@ export const originSchema = z.strictObject({
       secretAccessKey: secretName,
     })
     .optional(),
-  /** The most concurrent requests per shield shard. An overloaded origin gets fewer. */
+  /**
+   * The most origin requests at once from each shard of the shield (four shards by default). An overloaded origin gets
+   * fewer.
+   */
   maxConcurrent: z.int().min(1).max(256).default(96),
-  /** Requests queued for a slot, per shield shard; further ones are refused with 503. */
+  /** Requests that may wait beyond `maxConcurrent`, per shield shard; further ones are refused with 503. */
   maxQueued: z.int().min(0).max(10_000).default(1024),
-  /** How long a request may wait for a slot. By default it waits until the queue has not moved for ten seconds. */
+  /** How long a request may wait in that queue. By default it waits until the queue has not moved for ten seconds. */
   queueTimeoutSeconds: durationSeconds.optional(),
-  /** Timeout for the origin's response head. It must exceed the site's long polls. */
+  /** Timeout for the origin's response headers. It must exceed the site's long polls. */
   headerTimeoutSeconds: durationSeconds.default(90),
   /** How long the origin's body may pause. An event stream may pause for ten minutes at least. */
   idleTimeoutSeconds: durationSeconds.default(90),
   /**
-   * The breaker opens after this many consecutive requests without an answer, and tries one request again after
-   * `breakerOpenSeconds`. Failures that one page can cause (a lost connection, a timeout) count only together with
-   * those of two other parts of the site, so that one failing page never blocks the others. As many responses with 502,
-   * 503 or 504 only make the site's other origins come first.
+   * After this many requests in a row without a response, the circuit breaker opens: the origin gets no requests for
+   * `breakerOpenSeconds`, and then one. Lost connections and timeouts open it only if they come from three top-level
+   * paths, such as `/shop`, `/blog` and `/api`. As many responses with 502, 503 or 504 never open it, but make Meridian
+   * ask the site's other origins first.
    */
   breakerFailures: z.int().min(1).max(1000).default(10),
   /** How long an open breaker refuses requests before it tries one. */
   breakerOpenSeconds: durationSeconds.default(5),
-  /** A safe request may be retried once while retries are at most this share of requests. */
+  /**
+   * A request that only reads, such as a GET, is retried once, as long as retries are at most this share of requests.
+   */
   retryBudget: z.number().min(0).max(1).default(0.2),
   /** Other origins of the same site, by their names in `origins`: if this one fails, they are asked in this order. */
   backups: z.array(name).max(LIMITS.originBackups).superRefine(distinct).default([]),
   /**
    * Origins of the same site that share its requests, by weight: `{ shop: 2, "shop-2": 1 }`. It must contain this
-   * origin, and 0 takes one out. Shared fills of one URL always go to the same origin, which keeps entity tags stable.
+   * origin, and 0 takes one out. Requests for one cached URL always go to the same origin, which keeps its `ETag`
+   * stable.
    */
   balance: z.record(name, z.number().min(0).max(100)).optional(),
   /**
@@ -115,11 +124,11 @@ export const originSchema = z.strictObject({
     .regex(/^\/[!-"$-[\]-~]*$/, 'a path such as "/health"')
     .default("/"),
   /**
-   * A new origin to try out: this percentage of GET and HEAD requests is also sent to it, with all their fields.
+   * A new origin to try out: this percentage of GET and HEAD requests is also sent to it, with all their headers.
    * Clients never wait for it or get its responses; `meridian_shadow_requests_total` counts whether their statuses are
    * the same.
    */
   shadow: z.strictObject({ origin: name, percent: z.number().min(0).max(100) }).optional(),
-  /** Statuses after which a safe request is sent to the next origin. */
+  /** Statuses after which a request that only reads, such as a GET, is sent to the next origin. */
   failoverStatuses: z.array(z.int().min(400).max(599)).max(16).default([502, 503, 504]),
 });

@@ -8,21 +8,21 @@ import { cookieName, distinct, distinctFields, durationSeconds, fieldNameUnless,
 
 /** Lifetimes: unset fields leave them to the origin's `Cache-Control`. */
 export const ttlSchema = z.strictObject({
-  /** Overrides the origin's freshness for cacheable successful responses. */
+  /** The lifetime of cacheable 2xx responses, whatever lifetime the origin gives. */
   edgeSeconds: durationSeconds.optional(),
   /**
-   * The longest freshness that an origin can give, by `Cache-Control`, a targeted field, `Expires` or `Last-Modified`.
-   * Browsers still get the origin's fields.
+   * The longest lifetime that an origin can give, by `Cache-Control`, a header such as `CDN-Cache-Control`, `Expires`
+   * or `Last-Modified`. Browsers still get the origin's headers.
    */
   maxSeconds: durationSeconds.optional(),
-  /** Freshness if the origin gives none, also for pages and JSON. */
+  /** The lifetime if the origin gives none, also for pages and JSON. */
   defaultSeconds: durationSeconds.optional(),
   /**
-   * Freshness of static files if neither the origin nor `defaultSeconds` gives one. Without it, a file with
+   * The lifetime of static files if neither the origin nor `defaultSeconds` gives one. Without it, a file with
    * `Last-Modified` is fresh for a tenth of its age, at most a day.
    */
   fileSeconds: durationSeconds.optional(),
-  /** Freshness by status for errors without the origin's own (`{ 404: 5 }`). */
+  /** Lifetimes by status, for errors to which the origin gives none (`{ 404: 5 }`). */
   byStatus: z
     .record(
       z
@@ -35,11 +35,17 @@ export const ttlSchema = z.strictObject({
       durationSeconds,
     )
     .default({}),
-  /** Serve stale while revalidating in the background, unless the origin sets it. */
+  /**
+   * How long an expired response is still served while it is refreshed in the background, unless the origin sends
+   * `stale-while-revalidate`.
+   */
   staleWhileRevalidateSeconds: durationSeconds.default(0),
-  /** Serve stale if the origin fails or is unreachable, unless the origin sets it. */
+  /**
+   * How long an expired response is still served if the origin fails or is unreachable, unless the origin sends
+   * `stale-if-error`.
+   */
   staleIfErrorSeconds: durationSeconds.default(300),
-  /** The upper bound for serving stale, regardless of the origin. */
+  /** The longest time that an expired response is served, whatever the origin allows. */
   maxStaleSeconds: durationSeconds.optional(),
 });
 
@@ -58,13 +64,13 @@ export const keySchema = z.strictObject({
     .default("all"),
   /**
    * `keep`: the order of parameters matters, and the origin gets the client's order. `sort`: they are sorted by name
-   * (those of one name keep their order), in the key and in the origin's request, so that all orders share one entry.
-   * Not for origins that sign their queries or read `a[][x]`. A purge of a URL always covers every order.
+   * (those of one name keep their order), in the key and in the origin's request, so that all orders share one cached
+   * response. Not for origins that sign their queries or read `a[][x]`. A purge of a URL always covers every order.
    */
   queryOrder: z.enum(["keep", "sort"]).default("keep"),
-  /** Request fields in the key. */
+  /** Request headers in the key. */
   headers: selectingFields(8),
-  /** Cookies in the key; only these reach the origin without making the request personal. */
+  /** Cookies in the key: the origin receives them, and a response is cached for each value. */
   cookies: z.array(cookieName).max(8).superRefine(distinct).default([]),
   /** Whether the client's country is in the key. */
   country: z.boolean().default(false),
@@ -108,10 +114,9 @@ export const matchSchema = z.strictObject({
     .min(1)
     .optional(),
   /**
-   * Conditions beyond the URL:
-   * `{ fields: { "User-Agent": ["*GPTBot*"] }, cookies: { beta: ["1"] }, countries: ["DE"], devices: ["bot"], share: { test: "checkout", cookie: "uid", to: 10 } }`.
-   * All must hold; `share` is a percentage of the visitors, who are told apart by a cookie. Each route has cache
-   * entries of its own.
+   * Conditions beyond the URL: `{ fields: { "User-Agent": ["*GPTBot*"] }, cookies: { beta: ["1"] }, countries: ["DE"],
+   * devices: ["bot"], share: { test: "checkout", cookie: "uid", to: 10 } }`. All must hold; `share` is a percentage of
+   * the visitors, who are told apart by a cookie. Each route has cached responses of its own.
    */
   when: conditionsSchema.optional(),
 });

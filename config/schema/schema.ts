@@ -66,8 +66,8 @@ export const routeSchema = z.strictObject({
   /** The origin that its responses come from, by its name in `origins`. */
   origin: name,
   /**
-   * `cache`: store responses as in RFC 9111. `bypass`: forward everything except the content of GET and HEAD, which is
-   * refused (400), and store nothing. Purge a route that returns to `cache`: shards may have old responses on disk.
+   * `cache`: cache responses as in RFC 9111. `bypass`: forward every request and cache nothing; a GET or HEAD with a
+   * body gets 400. Purge a route that returns to `cache`: old responses may still be on disk.
    */
   mode: z.enum(["cache", "bypass"]).default("cache"),
   /** How long responses are fresh, and for how long stale ones may be served. */
@@ -75,47 +75,50 @@ export const routeSchema = z.strictObject({
   /** Which parts of a request are in its cache key. */
   key: keySchema.prefault({}),
   /**
-   * `key`: a shared fill has only the parts of a request that are in the cache key or select variants. `all`: it has
-   * all but cookies and credentials such as `Authorization` and `X-Api-Key`. For the other fields, only the origin's
-   * `Vary` keeps clients' responses apart.
+   * What the origin receives when Meridian requests a page for the cache. `key`: only the parts of the request that are
+   * in the cache key or select variants. `all`: everything but cookies and credentials such as `Authorization` and
+   * `X-Api-Key`. For the other headers, only the origin's `Vary` then keeps visitors' responses apart.
    */
   forward: z.enum(["key", "all"]).default("key"),
   /**
-   * Request fields that every fill sends and that always select variants on this route, whether or not `Vary` names
-   * them. Accept-Encoding is always included. Accept, Accept-Language and Origin are added automatically for URLs whose
-   * responses name them in `Vary`.
+   * Request headers that the origin always receives, and for whose values responses are cached apart, whether or not
+   * `Vary` names them. Accept-Encoding is always included. Accept, Accept-Language and Origin are added automatically
+   * for URLs whose responses name them in `Vary`.
    */
   variantHeaders: selectingFields(16),
   /**
-   * Whether any other request field that a response names in `Vary` selects variants of its URL from then on, up to
-   * eight per URL. Otherwise requests with such a field go to the origin, and `Cache-Status` has
+   * Whether any other request header that a response names in `Vary` selects variants of its URL from then on, up to
+   * eight per URL. Otherwise requests with such a header go to the origin, and `Cache-Status` has
    * `detail=vary-withheld`.
    */
   detectVary: z.boolean().default(false),
   /**
-   * The framework of the origin. It adds the request fields and cookies by which the framework's responses differ to
-   * `variantHeaders` and `bypassCookies` (listed in config/schema/frameworks.ts).
+   * The framework of the origin. It adds the request headers and cookies by which the framework's responses differ to
+   * `variantHeaders` and `bypassCookies`.
    */
   framework: z.enum(FRAMEWORK_NAMES).optional(),
   /**
-   * Cookies of logins and previews, in addition to the common ones (docs/caching.md). Their owners get pages of their
-   * own, and share only static files. `wordpress_logged_in_*` means all such names.
+   * Cookies of logins and previews, in addition to the common ones (docs/caching.md). Visitors who have one get pages
+   * from the origin, and only static files from the cache. `wordpress_logged_in_*` means all such names.
    */
   bypassCookies: cookieNames.default([]),
   /**
-   * Cookies that mean nothing to the origin, in addition to those of common analytics. Their owners get stored pages,
-   * even with `Vary: Cookie`, or if the name looks like that of a login.
+   * Cookies that mean nothing to the origin, in addition to those of common analytics. Visitors who have one get cached
+   * pages, even with `Vary: Cookie`, or if the name looks like that of a login.
    */
   ignoreCookies: cookieNames.optional(),
-  /** Whether a client's `Cache-Control` may demand revalidation, which it gets once a second for each response. */
+  /**
+   * Whether a reload (`no-cache` or `max-age=0` in the request) makes Meridian revalidate with the origin, at most once
+   * a second for each response.
+   */
   clientCacheControl: z.enum(["honour", "ignore"]).default("honour"),
   /**
-   * Whether `Set-Cookie` is stored with a response, so that every client gets the same cookie: `never`, if the response
+   * Whether `Set-Cookie` is cached with a response, so that every client gets the same cookie: `never`, if the response
    * has `public` or `s-maxage` (`explicit`), or `always` (RFC 9111 section 7.3).
    */
   storeSetCookie: z.enum(["explicit", "never", "always"]).default("never"),
   /**
-   * Whether the response to a request with `Authorization`, or with a cookie outside the key, may be stored for all
+   * Whether the response to a request with `Authorization`, or with a cookie outside the key, may be cached for all
    * clients: `never`, or if it has `public`, `s-maxage` or `must-revalidate` (`explicit`, RFC 9111 section 3.5). With
    * `never`, a cacheable URL is fetched once more without them. With `explicit`, only `bypassCookies` mark a login.
    */
@@ -126,14 +129,14 @@ export const routeSchema = z.strictObject({
    */
   storePost: z.enum(["never", "explicit"]).default("never"),
   /**
-   * Which POSTs only read. Their responses are cached like those of a GET, and their content is in the cache key.
+   * Which POSTs only read. Their responses are cached like those of a GET, and their body is in the cache key.
    * `always`: all, as with a search API. `graphql`: GraphQL queries, but not mutations. Such a request may be retried,
    * and it invalidates nothing. A QUERY (RFC 10008) always only reads.
    */
   safePost: z.enum(["never", "always", "graphql"]).default("never"),
   /**
-   * Response fields that take precedence over `Cache-Control` for this cache (RFC 9213); only the first valid one
-   * applies. Our own `Meridian-CDN-Cache-Control` always comes first.
+   * Response headers that take precedence over `Cache-Control` for this cache (RFC 9213); only the first valid one
+   * applies. `Meridian-CDN-Cache-Control` always comes first.
    */
   targets: z
     .array(fieldNameUnless(whyNotTargeted))
@@ -146,23 +149,23 @@ export const routeSchema = z.strictObject({
    */
   tagHeader: fieldNameUnless(whyNoTagHeader).optional(),
   /**
-   * How to treat a 304 whose validator differs from the stored response's: `strict` fetches again (RFC 9111 section
-   * 4.3.4), `lenient` trusts the origin and keeps the stored response, for servers that change the tag of compressed
-   * responses.
+   * How to treat a 304 whose `ETag` or `Last-Modified` differs from the cached response's: `strict` fetches again (RFC
+   * 9111 section 4.3.4), `lenient` trusts the origin and keeps the cached response, for servers that change the `ETag`
+   * of compressed responses.
    */
   notModified: z.enum(["strict", "lenient"]).default("strict"),
   /**
-   * Where a successful unsafe request invalidates responses (RFC 9111 section 4.4, RFC 9875): in its client's regions
-   * and at their shields, or `everywhere`, as a purge. Clients that may send such requests can then cause purges, which
-   * are merged beyond a rate.
-   * A group becomes a tag, which invalidates on all hosts: if hosts have different owners, prefix each owner's groups.
-   * `never`: responses are stored until they expire or are purged, for an API that purges what it changes.
+   * Where a successful POST, PUT, PATCH or DELETE clears its URL from the cache (RFC 9111 section 4.4, RFC 9875).
+   * `region`: in the visitor's regions and at their shields. `everywhere`: as a purge, so visitors can cause purges,
+   * which are merged beyond a rate. A cache group then becomes a tag, which applies to all hosts: if hosts have
+   * different owners, prefix each owner's groups. `never`: responses stay cached until they expire or are purged, for
+   * an API that purges what it changes.
    */
   invalidation: z.enum(["region", "everywhere", "never"]).default("region"),
-  /** Whether `Cache-Status` includes the cache key, for debugging which requests share entries. */
+  /** Whether `Cache-Status` includes the cache key, for debugging which requests share a cached response. */
   showKey: z.boolean().default(false),
   /**
-   * The only regions that may store these responses; they still pass through any edge. A request that none of them can
+   * The only regions that may cache these responses; they still pass through any edge. A request that none of them can
    * serve gets an error.
    */
   residency: z.array(regionId).min(1).optional(),
@@ -180,15 +183,16 @@ export const routeSchema = z.strictObject({
     )
     .default({}),
   /**
-   * What a shard does without a lease. Its hub grants none unless it has heard at least half of all hubs, itself
-   * included, because purges may be missing. `serve`: it serves stored responses for up to a minute after its last
-   * lease, and then revalidates them. `revalidate`: it revalidates every stored response before it serves it. `refuse`:
-   * it answers 503. Only with `serve` do hits after a pause of up to a minute not wait for other regions.
+   * What a region does when it reaches fewer than half of all regions, itself included, and so may miss purges.
+   * `serve`: it serves cached responses for up to a minute more, and then revalidates them. `revalidate`: it
+   * revalidates every cached response before it serves it. `refuse`: it answers 503. With `revalidate` or `refuse`, the
+   * first request after about 20 idle seconds waits for a round trip to other regions. With `serve`, that happens only
+   * after about a minute.
    */
   whenCutOff: z.enum(["serve", "revalidate", "refuse"]).default("serve"),
   /**
-   * Whether the visitor's data centre answers from copies of stored responses. A purge is `complete` once it has
-   * reached them, too. Routes with `residency` have no copies, because an edge may be anywhere.
+   * Whether the visitor's data centre answers from its own copies of cached responses. A purge is `complete` once it
+   * has reached them, too. Routes with `residency` have no copies, because an edge may be anywhere.
    */
   edgeCache: z.enum(["auto", "never"]).default("auto"),
   /**
@@ -201,8 +205,8 @@ export const routeSchema = z.strictObject({
   /** @deprecated Write `edgeCache`: `true` is read as `auto`, and `false` as `never`. */
   edgeCopies: z.boolean().optional(),
   /**
-   * `auto`: text that the origin sends uncompressed is stored and served compressed, in each client's preferred coding,
-   * unless the response has `no-transform`, is personal or is not stored. `off`: bodies stay as the origin sends them.
+   * `auto`: text that the origin sends uncompressed is cached and served compressed, in each client's preferred coding,
+   * unless the response has `no-transform`, is personal or is not cached. `off`: bodies stay as the origin sends them.
    */
   compress: z.enum(["auto", "off"]).default("auto"),
   /**
@@ -220,9 +224,8 @@ export const regionSchema = z.strictObject({
   /** Where its shards run; by default the place of the location hint. */
   place: coordinates.optional(),
   /**
-   * Shards, each with a weight: 2 holds twice the keys of 1, and 0 none (to take a shard out). A number n means n
-   * shards of weight 1. `npx meridian region shards` changes them without a deploy, until a deploy changes this
-   * setting.
+   * The number of shards, or a weight for each: 2 holds twice the URLs of 1, and 0 none (to take a shard out). `npx
+   * meridian region shards` changes them without a deploy, until a deploy changes this setting.
    */
   shards: shardsSchema.default(4),
   /**
@@ -230,7 +233,7 @@ export const regionSchema = z.strictObject({
    */
   generation: z.int().min(1).max(9_999).default(1),
   /**
-   * A Durable Object jurisdiction that binds this region's shards and hub in production. Without one, placement is best
+   * A Durable Object jurisdiction that binds this region's servers in a deployment. Without one, placement is best
    * effort. To change it, first deploy without the region, or purges may be reported as complete too early.
    */
   jurisdiction: z.enum(["eu", "fedramp", "us"]).optional(),
@@ -248,13 +251,13 @@ export const configSchema = z.strictObject({
   /** Rules for sets of URLs; the first that matches a request is used. */
   routes: z.array(routeSchema).min(1).max(256),
   /**
-   * From 48 to 100: each isolate's memory for everything that grows. Of the default, 40 MiB are for stored responses;
-   * of 64, 20 MiB.
+   * From 48 to 100: the memory that each isolate (a running instance of the Worker) may use. Of the default, 40 MiB are
+   * for cached responses; of 64, 20 MiB.
    */
   memoryMiB: z.number().default(LIMITS.memoryMiB.default),
-  /** Disk for stored responses in each shard, which outlives restarts and deploys. 0: memory only. */
+  /** Disk for cached responses in each shard, which outlives restarts and deploys. 0: memory only. */
   shelfMiB: z.int().min(0).max(8_192).default(1_024),
-  /** How long an entry is stored at most, fresh or stale. */
+  /** The longest time that a response stays in the cache, fresh or stale. */
   maxRetentionSeconds: durationSeconds.default(7 * 86_400),
   /** Other hosts of a site (with their port, if any), each with the site's host, which is not an alias itself. */
   aliases: z.record(z.string().min(1), z.string().min(1)).default({}),
@@ -273,7 +276,7 @@ export const configSchema = z.strictObject({
   telemetry: telemetrySchema.default({}),
   /** The hostname of the control API and dashboard in production; locally they have their own port. */
   controlHost: z.string().superRefine(rule(whyNoControlHost)).optional(),
-  /** Cloudflare Access in front of `controlHost`: whom it has authenticated needs no API token. */
+  /** Cloudflare Access in front of `controlHost`: users who have logged in there need no API token. */
   controlAccess: controlAccessSchema.optional(),
 });
 

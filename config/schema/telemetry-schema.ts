@@ -54,7 +54,7 @@ export const requestLogSchema = z.strictObject({
       bucket: z.string().regex(/^[A-Z][A-Z0-9_]{0,63}$/, 'a binding in capital letters, such as "LOGS"'),
     }),
   ]),
-  /** A field for the receiver, such as `Authorization`; its value is the environment's secret of this name. */
+  /** A header for the receiver, such as `Authorization`; its value is the environment's secret of this name. */
   secretHeader: receiverSecret.optional(),
   /** How many of the requests are logged, chosen at random. */
   percent: z.number().gt(0).max(100).default(100),
@@ -71,7 +71,7 @@ export const tracesSchema = z.strictObject({
    * JSON.
    */
   to: z.url({ protocol: /^https?$/ }).max(2_048),
-  /** A field for the collector, such as `Authorization`; its value is the environment's secret of this name. */
+  /** A header for the collector, such as `Authorization`; its value is the environment's secret of this name. */
   secretHeader: receiverSecret.optional(),
   /**
    * How many of the requests are traced, chosen at random. If a client sends a valid `traceparent`, that decides
@@ -89,7 +89,7 @@ export const metricsSchema = z.strictObject({
    * accept JSON.
    */
   to: z.url({ protocol: /^https?$/ }).max(2_048),
-  /** A field for the collector, such as `Authorization`; its value is the environment's secret of this name. */
+  /** A header for the collector, such as `Authorization`; its value is the environment's secret of this name. */
   secretHeader: receiverSecret.optional(),
   /** How often each region sends its metrics while it has requests. */
   everySeconds: z.int().min(5).max(3_600).default(60),

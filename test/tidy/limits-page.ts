@@ -33,6 +33,7 @@ import { PREFETCH_REDIRECTS } from "../../control-plane/api/prefetch/site-urls.t
 import { SITEMAP_BYTES } from "../../control-plane/api/prefetch/sitemap-text.worker.ts";
 import { INDEX_DEPTH, MOST_SITEMAPS } from "../../control-plane/api/prefetch/sitemap-urls.ts";
 import { IDEMPOTENCY_KEY_CHARACTERS, REASON_CHARACTERS } from "../../control-plane/api/purges/purge-body.ts";
+import { API_SETTINGS_BODY_BYTES } from "../../control-plane/api/rollout/rollout.worker.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { AUDIT_ENTRIES } from "../../control-plane/hub/log/log.worker.ts";
 import { OWED_BURST, OWED_PER_SECOND } from "../../control-plane/hub/owed-changes.ts";
@@ -104,8 +105,8 @@ type Row = readonly [what: string, limit: string, beyond: string];
 const TOPICS: Readonly<Record<string, readonly Row[]>> = {
   Requests: [
     ["URL", characters(LIMITS.urlCharacters), "414"],
-    ["Header fields together", size(REQUEST_FIELD_BYTES), "431"],
-    ["Wait for a response's header, with all retries", duration(LIMITS.requestBudgetMillis), "The request fails."],
+    ["Headers together", size(REQUEST_FIELD_BYTES), "431"],
+    ["Wait for a response's headers, with all retries", duration(LIMITS.requestBudgetMillis), "The request fails."],
     [
       "Beginning of an upload",
       `${size(LIMITS.uploadHeadBytes)}, or all of it, within ${duration(LIMITS.uploadHeadMillis)}`,
@@ -117,16 +118,16 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       "The upload is aborted.",
     ],
     [
-      "Content of a QUERY or a `safePost`",
+      "Body of a QUERY or a `safePost`",
       `${size(KEYED_CONTENT_BYTES)}, within ${duration(KEYED_CONTENT_MILLIS)}`,
       "The request bypasses the cache.",
     ],
     [
-      "A field that selects responses, or all key cookies together",
+      "A header that selects a cached response, or all key cookies together",
       characters(EDGE_LIMITS.selectingCharacters),
       "The request bypasses the cache.",
     ],
-    ["Ranges in `Range`", count(MOST_RANGES), "The field is ignored."],
+    ["Ranges in `Range`", count(MOST_RANGES), "The header is ignored."],
     [
       "Pause of a client that does not read the body",
       `${duration(ORIGIN_READER_GONE_MILLIS)}; ${duration(STALLED_READER_MILLIS)} if it holds up other clients`,
@@ -134,32 +135,32 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
   ],
   "Responses and the cache": [
-    ["An origin's header fields together", size(ORIGIN_HEADER_BYTES), "502"],
+    ["An origin's headers together", size(ORIGIN_HEADER_BYTES), "502"],
     [
-      "Body that cannot be stored in [segments](caching.md)",
+      "Body that cannot be cached in [segments](caching.md#large-objects)",
       size(EDGE_LIMITS.entryBytes),
-      "It is forwarded, and not stored.",
+      "It is forwarded, and not cached.",
     ],
-    ["Body or segment on disk", size(SHELF_BODY_BYTES), "It is stored in memory only."],
+    ["Body or segment on disk", size(SHELF_BODY_BYTES), "It is cached in memory only."],
     [
       "Responses that a shard writes to disk",
       rate(SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND),
-      "They are stored in memory only.",
+      "They are cached in memory only.",
     ],
-    ["Body of which an edge keeps a copy", size(EDGE_LIMITS.copyBytes), "A shard answers each request."],
+    ["Body of which an edge keeps a copy", size(EDGE_LIMITS.copyBytes), "The region answers each request."],
     [
       "Text that Meridian compresses",
       `${size(EDGE_LIMITS.compressFromBytes)} to ${size(COMPRESS_TO_BYTES)}`,
       "It is served as the origin sent it.",
     ],
-    ["Tags of a response", count(MOST_TAGS), "The response is not stored, because a purge could miss it."],
+    ["Tags of a response", count(MOST_TAGS), "The response is not cached, because a purge could miss it."],
     ["Variants of a cache key", count(MOST_VARIANTS), "The oldest is evicted."],
     [
-      "Fields that `detectVary` adds for a URL",
+      "Headers that `detectVary` adds for a URL",
       count(DETECTED_FIELDS),
-      "Requests with a further field go to the origin.",
+      "Requests with a further header go to the origin.",
     ],
-    ["Groups in `Cache-Group-Invalidation`", count(INVALIDATED_GROUPS), "The field is ignored."],
+    ["Groups in `Cache-Group-Invalidation`", count(INVALIDATED_GROUPS), "The header is ignored."],
     [
       "Silence of an event stream",
       `${duration(EVENT_STREAM_IDLE_MILLIS)}, or \`idleTimeoutSeconds\` if longer`,
@@ -167,13 +168,13 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
   ],
   Load: [
-    ["Fills under way in a shard", count(SHARD_LIMITS.flights), "503"],
+    ["Origin requests under way in a shard", count(SHARD_LIMITS.flights), "503"],
     [
-      "Memory of a request that waits at an edge, besides its fields",
+      "Memory of a request that waits at an edge, besides its headers",
       size(FOLLOWER_BYTES),
-      "503 once the flights' memory is full",
+      "503 once the memory for waiting requests is full",
     ],
-    ["Requests that wait for one fill", count(MOST_FOLLOWERS), "503"],
+    ["Requests that wait for one origin request", count(MOST_FOLLOWERS), "503"],
     [
       "Clients whose `rateLimit` an isolate tracks",
       count(EDGE_LIMITS.rateLimitClients),
@@ -181,7 +182,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ],
     ["Queue of a waiting room", duration(LONGEST_TURN_MILLIS), "New visitors get no turn yet."],
     [
-      "Purges caused by unsafe requests, per region",
+      "Purges caused by POST, PUT and DELETE, per region",
       rate(OWED_BURST, OWED_PER_SECOND),
       "Further changes share a later purge.",
     ],
@@ -213,12 +214,12 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       "The scope is shortened, so it invalidates more.",
     ],
     [
-      "Purged scopes that a node keeps apart",
+      "Purged scopes that Meridian keeps apart",
       `${count(PURGE_RECORDS)}, or ${size(PURGE_LIMITS.purgeSetBytes)} of memory if that is reached first`,
       "Older scopes widen to their hosts, and tags to everything. More is invalidated, never less.",
     ],
     [
-      "Events in a hub's log",
+      "Purges and other events in a region's log",
       `${count(HUB_LIMITS.logEvents)}, or about ${size(HUB_LIMITS.logBytes)}`,
       "The older half is dropped, with its receipts.",
     ],
@@ -241,7 +242,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       "It is reported, and not read.",
     ],
     ["Redirects from one URL", count(PREFETCH_REDIRECTS), "They are not followed."],
-    ["URLs of a refill", count(LIMITS.refillUrls), "The purge is refused."],
+    ["URLs of a refill (`purge --refill`)", count(LIMITS.refillUrls), "The purge is refused."],
     ["Time of a refill", duration(LIMITS.refillMillis), "The remaining URLs are reported as failed."],
     ["URLs that a region remembers for refills", count(POPULAR_URLS), "The least requested ones are forgotten."],
     ["Characters of such a URL", count(POPULAR_URL_CHARACTERS), "It is not refilled."],
@@ -249,6 +250,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "The control API and its tokens": [
     ["Request body", size(API_BODY_BYTES), "413"],
+    ["Request body of `/v1/config/versions` and `/v1/config/preview`", size(API_SETTINGS_BODY_BYTES), "413"],
     [
       "Requests of a token, per isolate",
       `${rate(API_REQUEST_BURST, API_LIMITS.apiRequestsPerSecond)}; ${count(API_PURGES_PER_REQUEST)} purges count as one`,
@@ -291,7 +293,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
   Configuration: [
     ["Rules in one list of an action or a condition", count(LIMITS.actionRules), "The configuration is invalid."],
     ["Pattern of a condition", characters(CONDITION_CHARACTERS), "The configuration is invalid."],
-    ["Field value that an action sets", characters(ACTION_VALUE_CHARACTERS), "The configuration is invalid."],
+    ["Header value that an action sets", characters(ACTION_VALUE_CHARACTERS), "The configuration is invalid."],
     [
       "Error pages",
       `${characters(ERROR_PAGE_CHARACTERS)} each, ${count(ERROR_PAGES_CHARACTERS)} together`,
@@ -306,7 +308,7 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
       "The configuration is refused: at a start, a deployment and `meridian config apply`.",
     ],
     [
-      "Versions that hubs keep, besides those in use",
+      "Versions that are kept, besides those in use",
       `${count(VERSIONS_KEPT)}, with ${characters(VERSIONS_KEPT_CHARACTERS)} together`,
       "The oldest is dropped.",
     ],
@@ -349,11 +351,14 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
   ],
 };
 
-const INTRODUCTION = `These limits are fixed. The ones that you can change, such as memory, disk and an origin's concurrency, are
+const INTRODUCTION = `<!-- \`npm run pages\` generates this page from the values in the code. -->
+
+These limits are fixed. The ones that you can change, such as memory, disk and an origin's concurrency, are
 [settings](settings.md). Cloudflare's own limits apply to a deployment as well. A number in the last column is the
 status of the response.
 
-\`npm run limits\` generates this page from the values in the code.`;
+The *edge* is Meridian in the visitor's data centre, a *shard* is one of a region's cache servers, and an *isolate* is one
+running instance of the Worker.`;
 
 /** The page. */
 export function limitsPage(): string {

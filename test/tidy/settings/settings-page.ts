@@ -67,6 +67,13 @@ function commentsIn(files: readonly SourceFile[]): ReadonlyMap<string, string> {
   return comments;
 }
 
+const INTRODUCTION = `<!-- \`npm run pages\` generates this page from the schema. -->
+
+These are the settings of your \`meridian.config.ts\`. A duration in seconds may be from 0 to a year.
+
+The *edge* is Meridian in the visitor's data centre. Behind it, each *region* divides its cache among *shards*. An origin's
+*shield* is the one region that requests pages from it for all others.`;
+
 /** The page. Throws if a setting has no comment. `files` include those of the schema. */
 export function settingsPage(sections: readonly SettingsSection[], files: readonly SourceFile[]): string {
   const comments = commentsIn(files);
@@ -75,10 +82,7 @@ export function settingsPage(sections: readonly SettingsSection[], files: readon
     if (rows.length === 0) throw new Error(`${constant} has fields without a comment`);
     return [`## ${title}`, "", "| setting | values | default | meaning |", "|---|---|---|---|", ...rows].join("\n");
   });
-  const intro =
-    "These are the settings of `config/meridian.config.ts`. A duration in seconds may be from 0 to a year. " +
-    "`npm run settings` generates this page from the schema.";
-  return `${["# Settings", intro, ...tables].join("\n\n")}\n`;
+  return `${["# Settings", INTRODUCTION, ...tables].join("\n\n")}\n`;
 }
 
 interface Source {
