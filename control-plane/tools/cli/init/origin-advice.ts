@@ -109,7 +109,8 @@ function isNoPublicName(origin: string): boolean {
 
 /** A site with accounts sends mails, such as those that reset a password. */
 const hasLogin = (page: Seen): boolean =>
-  /type=["']?password/i.test(page.text) || referencesIn(page).some((link) => /(?:log|sign)[-_]?in\b/i.test(link));
+  /type=["']?password/i.test(page.text) ||
+  [page.fields.location ?? "", ...referencesIn(page)].some((link) => /(?:log|sign)[-_]?in\b/i.test(link));
 
 /** Whether a page shows that the site has a base URL. */
 const knowsItsName = (page: Seen, door: string): boolean =>

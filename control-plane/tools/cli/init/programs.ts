@@ -38,7 +38,10 @@ const PROGRAMS = [
   { name: "Gitea or Forgejo", made: ({ text }) => /window\.config\s*=\s*\{\s*appUrl:/.test(text) },
   {
     name: "Django",
-    made: (seen) => cookiesSetBy(seen).includes("csrftoken") || /name=["']csrfmiddlewaretoken/.test(seen.text),
+    made: (seen) =>
+      cookiesSetBy(seen).includes("csrftoken") ||
+      /name=["']csrfmiddlewaretoken/.test(seen.text) ||
+      /\/login\/\?next=\//.test(seen.fields.location ?? ""),
   },
   { name: "Nuxt", made: ({ text }) => text.includes('id="__nuxt"') },
   { name: "SvelteKit", made: ({ text }) => text.includes("__sveltekit_") },

@@ -123,6 +123,10 @@ describe("the addresses of a site on this machine", () => {
   const canonical = (host = ""): Seen => seen(`<link rel="canonical" href="http://${host}/"><a href="/a">`);
   const DJANGO = '<input name="csrfmiddlewaretoken"><input type="password">';
   const FEED = '<link rel="alternate" type="application/rss+xml" href="/feed?a=1&amp;b=2">';
+  const members =
+    (login: string): Site =>
+    (_, path) =>
+      path === "/" ? seen('<a href="/me">') : redirect(login);
   const [OWN, CLIENT] = [{ originHeader: "host" }, { host: "client" }];
 
   test.each<[string, Site, object, RegExp?]>([
@@ -138,6 +142,8 @@ describe("the addresses of a site on this machine", () => {
     ["a canonical URL that is fixed", () => canonical("127.0.0.1:3000"), OWN, /canonical URLs.*mails.*base URL/],
     ["a script with its other name", () => seen('{"url":"http:\\/\\/localhost:3000\\/"}'), OWN, /canonical URLs/],
     ["a mention of another port", () => seen("http://127.0.0.1:30001/"), OWN],
+    ["Django's redirect to its login", members("/accounts/login/?next=/me"), CLIENT],
+    ["a redirect to another login", members("/login"), OWN, /mails/],
     ["Django's forms", () => seen(DJANGO), CLIENT],
     ["Django's list of hosts", ({ host }) => (host === DOOR ? refusal : seen(DJANGO)), OWN, /mails.*8787\)\.$/],
     ["a login", () => seen('<a href="/users/sign_in">'), OWN, /mails.*127\.0\.0\.1:3000.*host: "client"/],
