@@ -249,8 +249,8 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ["Tags of such a URL", count(POPULAR_TAGS), "A purge of a further tag does not refill it."],
   ],
   "The control API and its tokens": [
-    ["Request body", size(API_BODY_BYTES), "413"],
     ["Request body of `/v1/config/versions` and `/v1/config/preview`", size(API_SETTINGS_BODY_BYTES), "413"],
+    ["Any other request body", size(API_BODY_BYTES), "413"],
     [
       "Requests of a token, per isolate",
       `${rate(API_REQUEST_BURST, API_LIMITS.apiRequestsPerSecond)}; ${count(API_PURGES_PER_REQUEST)} purges count as one`,
