@@ -129,6 +129,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
   "event-stream": { text: "an event stream" },
   settling: { text: "a purge gives the origin time to settle" },
   "cut-off": { text: "the region was cut off", advice: "npx meridian status shows the cut links." },
+  "version-changed": { text: "the configuration changed during the request, so the earlier rules decided on caching" },
 };
 
 /** A cached response is outdated. */
