@@ -47,7 +47,10 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     api.cluster.cut.set(["weur", "sam"], 40);
     api.cluster.spared.add("enam");
     const scopes = { urls: ["https://shop.example/tea"], prefixes: [], tags: [], hosts: [], everything: false };
-    api.cluster.spread(api.cluster.accept({ soft: true, scopes, by: "deploy", reason: "a new price" }), ["weur"]);
+    api.cluster.spread(
+      api.cluster.accept({ soft: true, scopes, by: "deploy".repeat(11).slice(0, 64), reason: "a new price" }),
+      ["weur"],
+    );
   });
   afterAll(async () => {
     await browser?.close();
@@ -90,7 +93,7 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await page.evaluate(AXE);
     for (const view of VIEW_NAMES) {
       await show(view);
-      const wider = `[...document.querySelectorAll("html, body, main, section, table")].filter((box) => box.scrollWidth > box.clientWidth + 1).map((box) => box.tagName + "." + box.className)`;
+      const wider = `[...document.querySelectorAll("html, body, main, section, table, td, .why")].filter((box) => box.scrollWidth > box.clientWidth + 1).map((box) => box.tagName + "." + box.className)`;
       expect([view, await page.evaluate(wider)]).toEqual([view, []]);
       expect([view, await page.evaluate(MISPLACED_DOTS)]).toEqual([view, []]);
       expect([view, await violations()]).toEqual([view, []]);
@@ -152,6 +155,18 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
       expect.stringMatching(/^at the edge.*\s50/s),
       expect.stringMatching(/confirmed by its shard.*\s1[23]/s),
       expect.stringMatching(/^in the region.*\s3[78]/s),
+    ]);
+    await page.context().close();
+  });
+
+  it("say why a region changed its version: with the comment, unless it returned from a failed trial", async () => {
+    await open();
+    await show("config");
+    expect(await page.locator('td[data-name="Why"]').allInnerTexts()).toEqual([
+      "images for a day (a trial)",
+      "it had only 3 requests",
+      "a trial",
+      "rollback to 0",
     ]);
     await page.context().close();
   });
