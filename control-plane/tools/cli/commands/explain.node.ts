@@ -39,7 +39,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       .option("--live", "ask every region what it has stored, and what the next request would get")
       .option(
         "--header <line>",
-        "a request field, repeatable (default with --live: those of a browser without cookies)",
+        "a request header, repeatable (default with --live: those of a browser without cookies)",
         (line: string, lines: readonly string[] = []) => [...lines, line],
       ),
   )

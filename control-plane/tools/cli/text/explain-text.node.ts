@@ -208,7 +208,7 @@ const cellsOf = ({ tiers, ageSeconds, freshSeconds, bytes: length, selectedBy, t
   length === undefined ? "?" : formatBytes(bytes(length)),
   Object.entries(selectedBy)
     .map(([name, value]) => (value === "" ? `no ${name}` : `${name}: ${value}`))
-    .join("; ") || "any fields",
+    .join("; ") || "any headers",
   [...tags.slice(0, SHOWN_TAGS), ...(tags.length > SHOWN_TAGS ? [`and ${tags.length - SHOWN_TAGS} more`] : [])].join(
     ", ",
   ) || "-",

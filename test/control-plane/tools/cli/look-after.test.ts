@@ -265,7 +265,7 @@ describe("meridian explain", () => {
     }));
     const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--live", "--api", address]);
     expect(new URL(api.asked[0]?.url ?? "", "http://h").searchParams.get("fields")).toMatch(/^Accept-Encoding: gzip/);
-    expect(out).toMatch(/apac +alive +memory +1 min +58 min +47\.1 KiB +any fields +product-7/);
+    expect(out).toMatch(/apac +alive +memory +1 min +58 min +47\.1 KiB +any headers +product-7/);
     expect(out).toMatch(/weur +silent, drained +- +-/);
     expect(out).toMatch(/apac +The stored response, from memory\.\n +weur +Nothing: the region does not answer\./);
     expect(out).toContain("weur.k3f9x2.17 (tag product-7): older than the response in apac");
