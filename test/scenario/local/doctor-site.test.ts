@@ -22,10 +22,14 @@ interface Page {
 let cdn: Running;
 let price = 10;
 const asked: string[] = [];
+const askedAsUser = new Set<string>();
 const languageOf = (headers: IncomingHttpHeaders): string => headers["accept-language"]?.slice(0, 2) ?? "en";
 const guestOf = ({ cookie = "" }: IncomingHttpHeaders): string | undefined => /guest=([\w-]+)/.exec(cookie)?.[1];
 const guestCookie = (headers: IncomingHttpHeaders): OutgoingHttpHeaders =>
   guestOf(headers) === undefined ? { "set-cookie": `guest=${randomUUID()}; Path=/` } : {};
+const LOGIN = "who=0f-alices-secret";
+const isAlice = ({ cookie = "" }: IncomingHttpHeaders): boolean => cookie.includes(LOGIN);
+const HOURS = { "cache-control": "max-age=21600" };
 const redirect = (location: string): Page => ({ status: 302, fields: { location } });
 
 const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
@@ -65,6 +69,32 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
   growing: () => ({ body: "news ".repeat(asked.length) }),
   huge: () => ({ fields: { "content-encoding": "gzip" }, body: gzipSync("x".repeat(3 * COMPARED_BYTES)) }),
   endless: () => redirect(`/${asked.length}/endless`),
+  wiki: () => redirect("/index.php?title=Main_Page"),
+  agent: (headers) => ({ status: headers["user-agent"]?.includes("Chrome") ? 200 : 404 }),
+  offer: (headers) => ({
+    fields: { vary: "Accept-Language" },
+    body: `${languageOf(headers) === "de" ? "Preis" : "Price"} ${price}`,
+  }),
+  withdrawn: () => ({ status: price === 10 ? 200 : 410 }),
+  canonical: ({ host }) => ({ body: `<link rel="canonical" href="http://${host}/canonical">` }),
+  blog: () => ({ body: '<link rel="alternate" type="application/atom+xml" href="feed">' }),
+  feed: ({ host }) => ({ fields: { "content-type": "application/atom+xml" }, body: `<id>http://${host}/1</id>` }),
+  rails: ({ cookie }) => ({
+    fields: cookie?.includes("_app_session") ? {} : { "set-cookie": "_app_session=1; Path=/" },
+  }),
+  counted: (headers) => ({ fields: guestCookie(headers), body: '<a href="/noisy">More</a>' }),
+  lasting: () => ({ fields: HOURS, body: '<img src="/logo"><img src="/3f2a9c1b/logo">' }),
+  logo: () => ({ fields: { ...HOURS, "content-type": "image/png" } }),
+  home: (headers) => ({
+    fields: isAlice(headers) ? { "cache-control": "private" } : {},
+    body: `<a href=/about>About</a> <a href=/wiki>Star</a> ${isAlice(headers) ? "Hello Alice <a href=/ciao>Ciao</a>" : "Hello"}`,
+  }),
+  // Only the user's page is cacheable.
+  account: (headers) =>
+    isAlice(headers)
+      ? { body: `Alice ${headers.cookie}` }
+      : { fields: { "cache-control": "no-store" }, body: "Log in" },
+  echo: (headers) => (isAlice(headers) ? redirect(`/home;${LOGIN}/home`) : {}),
   trap: () => redirect("/logout"),
   portal: () => ({
     body: `<a href=/logout>Bye</a> <a href="http://localhost:1/foreign">Friend</a> <a href=/trap>More</a>
@@ -74,6 +104,7 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
 
 const origin = createServer(({ url = "", headers }, response) => {
   asked.push(headers["x-key"] === undefined ? url : `${url} with ${headers["x-key"]}`);
+  if (isAlice(headers)) askedAsUser.add(url);
   const { status = 200, fields, body = url } = PAGES[url.split("/").at(-1) ?? ""]?.(headers) ?? {};
   response.writeHead(status, { "content-type": "text/html", "cache-control": "public, max-age=600", ...fields });
   response.end(body);
@@ -100,6 +131,8 @@ beforeAll(async () => {
           ttl: { defaultSeconds: 600 },
         },
         { ...below("shared"), storeSetCookie: "always", actions: { request: { remove: ["Cookie"] } } },
+        { ...below("ignoring"), ignoreCookies: ["who"] },
+        { ...below("trusting"), storePersonal: "explicit", forward: "all" },
         { ...below("stripped"), actions: { response: { remove: ["Set-Cookie"] } } },
         { ...below("locked"), origin: "locked" },
         { ...below("old"), actions: { rewrite: [{ from: "/old/*", to: "/new/*" }] } },
@@ -114,18 +147,21 @@ afterAll(async () => {
   origin.close();
 });
 
-/** The warnings and problems of a comparison that begins at `page`, one on each line. */
-async function findings(page: string): Promise<string> {
+/** The results of a comparison that begins at `page`, one on each line. */
+async function report(page: string, cookies?: readonly string[]): Promise<string[]> {
   asked.length = 0;
+  askedAsUser.clear();
   const client = new ApiClient(cdn.cluster.control, cdn.cluster.token);
   const configuration = { kind: "unusable", lines: [] } as const;
-  const facts = await siteFacts({ client, configuration, run: undefined, page, environment: { SITE_KEY: "s3cret" } });
+  const environment = { SITE_KEY: "s3cret" };
+  const facts = await siteFacts({ client, configuration, run: undefined, page, cookies, environment });
   await client.close();
-  return checkSite(facts)
-    .filter(({ severity }) => severity !== "ok")
-    .map(({ severity, check, detail, advice }) => `${severity} ${check}: ${detail} -> ${advice}`)
-    .join("\n");
+  return checkSite(facts).map(({ severity, check, detail, advice }) => `${severity} ${check}: ${detail} -> ${advice}`);
 }
+
+/** Its warnings and problems. */
+const findings = async (page: string, cookies?: readonly string[]): Promise<string> =>
+  (await report(page, cookies)).filter((line) => !line.startsWith("ok ")).join("\n");
 
 test.each([
   [
@@ -135,11 +171,13 @@ test.each([
   ["/greeting", /problem site content: .*own content.*variantHeaders: \["Accept-Language"\]/],
   ["/entrance", /problem site redirects: .*to \/de directly, but to \/en .*Accept-Language/],
   ["/device", /problem site content: .*key\.device/],
-  ["/type", /^warning site cache: .*fill-differs.*variantHeaders.*$/],
+  ["/type", /^warning site cache: .*fill-differs.*variantHeaders: \["Accept"\].*$/],
   ["/font", /warning site cache: .*cross-origin.*Origin in variantHeaders/],
   ["/data", /problem site CORS: .*variantHeaders: \["Origin"\]/],
-  ["/strict", /^warning site cache: .*fill-differs.*variantHeaders.*$/],
+  ["/strict", /^warning site cache: .*fill-differs.*variantHeaders: \["Accept"\].*$/],
   ["/links", /problem site links: .*name the origin.*origins\.site\.host/],
+  ["/canonical", /^warning site links: .*canonical URL.*origins\.site\.host to "client"/],
+  ["/blog", /^warning site links: \/feed: .*name the origin/],
   ["/loop", /problem site redirects: .*loop.*origins\.site\.host/],
   ["/lifeless", /warning site cache: .*no-freshness.*ttl\.defaultSeconds/],
 ])("the fault of %s is named, and the advised setting mends it", async (page, finding) => {
@@ -152,12 +190,15 @@ test.each([
   ["/stripped/guest", /problem site cookies: .*gets the cookie guest directly, but not.*actions\.response/],
   ["/domain", /problem site cookies: .*Domain=internal\.example/],
   ["/missing", /warning site status: .*first page has status 404/],
+  ["/trap", /^warning site: no page .* was compared.*\n.*redirects to \/logout, which was not requested/],
+  ["/agent", /fill-differs.*User-Agent: Mozilla\/5.0 \(compatible; Meridian\)/],
+  ["/rails", /^warning site cache: .*gives guests a cookie.*_app_session.*Never list .* in ignoreCookies/],
   ["/limited", /warning site: .*not compared: a rate limit/],
 ])("the fault of %s is named", async (page, finding) => {
   expect(await findings(page)).toMatch(finding);
 });
 
-test.each(["/noisy", "/translated", "/growing", "/huge", "/old/page", "/moved/page"])(
+test.each(["/noisy", "/translated", "/growing", "/huge", "/old/page", "/moved/page", "/counted"])(
   "%s raises no alarm, cold or stored",
   async (page) => {
     expect([await findings(page), await findings(page)]).toEqual(["", ""]);
@@ -168,10 +209,52 @@ test("a private page with a session is a miss, but no difference", async () => {
   expect(await findings("/session")).toMatch(/^warning site cache: .*\(private\).*$/);
 });
 
-test("a stored page that the origin has changed is reported with the change", async () => {
-  expect(await findings("/price")).toBe("");
+test.each(["/trap", "/missing", "/endless", "/growing", "/huge"])(
+  "%s has no content to compare, so the summary does not say that there is no difference",
+  async (page) => expect((await report(page)).join()).not.toContain("no difference"),
+);
+
+test("the first page's redirect is followed whatever its parameters are", async () => {
+  expect((await report("/wiki"))[0]).toMatch(/^ok site: compared 2 URLs .*no difference/);
+  expect(asked).toContain("/index.php?title=Main_Page");
+});
+
+test("the remedy for a cached page that the origin has changed is a purge, even if the page is translated", async () => {
+  for (const page of ["/price", "/offer", "/withdrawn"]) expect(await findings(page)).toBe("");
   price = 12;
   expect(await findings("/price")).toMatch(/^warning site content: .*"12 EUR.*"10 EUR.*purge/);
+  expect(await findings("/offer")).toMatch(/^warning site content: .*-> The cached response is probably outdated/);
+  expect(await findings("/withdrawn")).toMatch(/problem site status: .*-> The cached response is probably outdated/);
+});
+
+test("a long lifetime on a URL without a version is a warning until something purges", async () => {
+  expect(await findings("/lasting")).toMatch(/^warning site lifetimes: \/lasting, \/logo: .*6 hours.*ttl\.maxSeconds/);
+  await cdn.api("/v1/purges", { tags: ["any"] });
+  expect((await report("/lasting")).at(-1)).toMatch(/^ok site lifetimes: .*the last purge was at/);
+});
+
+test("a logged-in user gets their own page, and follows only links that gave guests a page", async () => {
+  expect((await report("/home", [LOGIN])).join("\n")).toMatch(/no difference.*\nok site login: \/home: /);
+  expect([...askedAsUser]).toEqual(["/home", "/about"]);
+});
+
+test.each([
+  ["/ignoring/home", /^problem site login: .*user gets the guests' response.*Take who out of ignoreCookies/],
+  ["/trusting/account", /problem site login: .*a guest gets the logged-in user's response.*storePersonal/],
+  ["/about", /^warning site login: not compared .*alike with and without the cookie/],
+])("with a cookie, the fault of %s is named", async (page, finding) => {
+  expect(await findings(page, [LOGIN])).toMatch(finding);
+});
+
+test("a cookie is not sent to an origin from which the route withholds it", async () => {
+  expect(await findings("/shared/home", [LOGIN])).toMatch(/not compared as a logged-in user: .*removes Cookie/);
+  expect(askedAsUser.size).toBe(0);
+});
+
+test("a cookie's value is not reported, even if the site repeats it", async () => {
+  const lines = (await report("/echo", [LOGIN])).join();
+  expect(lines).toContain("/home;who=HIDDEN");
+  expect(lines).not.toContain("alices-secret");
 });
 
 test("only a few links are requested, and no action or other site among them", async () => {

@@ -1,6 +1,8 @@
 // `meridian doctor` with a local run, with a stopped region, and without a run: its report and its exit code.
 
+import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -8,6 +10,7 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Diagnosis } from "../../../control-plane/api/observe/diagnosis.ts";
 import { register } from "../../../control-plane/tools/cli/commands/doctor.node.ts";
 import type { CheckResult } from "../../../control-plane/tools/cli/doctor/check-result.ts";
+import { portPlan } from "../../../control-plane/tools/local/prepare/ports.ts";
 import { runCommand } from "../../control-plane/tools/cli/run-command.ts";
 import { type Running, startCdn } from "../../fixtures/cluster.node.ts";
 
@@ -40,6 +43,10 @@ it("every node of a run reports itself, from where it is", async () => {
   expect(exit).toBe(0);
   expect(regionsIn(results)).toEqual(["region enam ok", "region weur ok", "region apac ok"]);
   expect(results.find(({ check }) => check === "site")?.detail).toMatch(/^compared \d+ URLs .*: no difference/);
+  expect(results.filter(({ check }) => check === "deployment" || check === "ports")).toMatchObject([
+    { severity: "ok", detail: expect.stringContaining(cdn.cluster.frontDoor) },
+    { severity: "ok", detail: expect.stringContaining("deploy --dry-run") },
+  ]);
   const roundTripTo = (id: RegionId) =>
     diagnosis?.nodes.find(({ kind, region }) => kind === "hub" && region === id)?.roundTripMillis;
   // A round trip from weur takes at least the emulated distance.
@@ -47,6 +54,18 @@ it("every node of a run reports itself, from where it is", async () => {
   expect(roundTripTo("apac")).toBeGreaterThan(120);
   // Each region is one process, whose nodes share its memory.
   expect(new Set(diagnosis?.nodes.map(({ region, facts }) => `${region} ${facts?.isolate}`)).size).toBe(3);
+});
+
+it("a cookie from the environment that is no login ends with code 3, and is not printed", async () => {
+  const environment = { MERIDIAN_COOKIE: "sid=long-expired" };
+  const { out, err, exit } = await runCommand(register, ["doctor", "--url", "/style.css"], { folder, environment });
+  expect([exit, err]).toEqual([3, "The login was not compared."]);
+  expect(out).not.toMatch(/long-expired|no difference/);
+});
+
+it("a cookie without a name is bad usage, and is not printed", async () => {
+  const { err, exit } = await runCommand(register, ["doctor", "--cookie", "s3cret-token"], { folder });
+  expect([exit, err.includes("s3cret")]).toEqual([2, false]);
 });
 
 it("a BAN at the site's address becomes a warning that names the relay", async () => {
@@ -61,7 +80,11 @@ it("a BAN at the site's address becomes a warning that names the relay", async (
 
 it("a region that was stopped is a problem, and the exit code says so", async () => {
   await cdn.cluster.stopRegion("apac");
-  const { exit, results } = await doctor();
+  const port = portPlan(Number(new URL(cdn.cluster.frontDoor).port)).edges.apac;
+  const squatter = createServer((socket) => socket.destroy()).listen(port, "127.0.0.1");
+  await once(squatter, "listening");
+  const { exit, results } = await doctor().finally(() => squatter.close());
+  expect(results.find(({ check }) => check === "ports")?.detail).toBe(`used by other programs: ${port} (edge of apac)`);
   expect(exit).toBe(1);
   expect(regionsIn(results)).toEqual(["region enam ok", "region weur ok", "region apac problem"]);
 });

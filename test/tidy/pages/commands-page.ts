@@ -26,6 +26,8 @@ const EXIT_CODES: Readonly<Record<keyof typeof EXIT, string>> = {
 const VARIABLES: Readonly<Record<string, string>> = {
   MERIDIAN_API: "The control API's URL, if `--api` is not given. An empty value is an error.",
   MERIDIAN_TOKEN: "The API token, if `--token` is not given. An empty value is an error.",
+  MERIDIAN_COOKIE:
+    "A logged-in user's cookie for [`doctor`](local.md#comparing-with-doctor), if `--cookie` is not given. An empty value is an error.",
   MERIDIAN_ACCESS_CLIENT_ID:
     "The id of a service token, for an API [behind Cloudflare Access](api.md#programs-behind-access).",
   MERIDIAN_ACCESS_CLIENT_SECRET: "The secret of that service token.",

@@ -1,6 +1,6 @@
 // `meridian doctor`: checks this machine, the configuration, its origins, and the CDN that runs here or at `--api`, and
 // compares the site with and without that CDN. A deployment also probes its platform. Each finding has advice. Exit
-// codes: 0 no problem (warnings are none), 1 a problem, 2 bad usage, 3 the page of `--url` was not compared.
+// codes: 0 no problem (warnings are none), 1 a problem, 2 bad usage, 3 what `--url` or the cookie asks for was not compared.
 
 import type { Command } from "commander";
 import { regionsOf } from "../../../../config/runtime/world/places.ts";
@@ -16,7 +16,8 @@ import { checkConfiguration } from "../doctor/configuration-checks.ts";
 import { checkMachine } from "../doctor/machine-checks.ts";
 import { checkOrigins } from "../doctor/origin-checks.ts";
 import { checkProbes } from "../doctor/probe-checks.ts";
-import { checkSite, type SiteFacts } from "../doctor/site/site-checks.ts";
+import { loginCookiesIn } from "../doctor/site/login-cookie.ts";
+import { checkSite, type SiteFacts, whatWasNotCompared } from "../doctor/site/site-checks.ts";
 import { EXIT } from "../exit-codes.ts";
 import { CLI_LIMITS } from "../limits.ts";
 import { readRun } from "../local-run.node.ts";
@@ -27,6 +28,7 @@ import { drawTable } from "../text/table.node.ts";
 interface DoctorOptions extends CommonOptions {
   readonly config?: string;
   readonly url?: string;
+  readonly cookie?: string;
 }
 
 const NO_CDN: SiteFacts = {
@@ -43,7 +45,11 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       .command("doctor")
       .description("check this machine, the configuration and a running CDN, and compare the site with its origin")
       .option("--config <file>", `configuration file (default: ${CONFIG_NAME})`)
-      .option("--url <url>", "the first page to compare, as a URL or a path (default: /)"),
+      .option("--url <url>", "the first page to compare, as a URL or a path (default: /)")
+      .option(
+        "--cookie <name=value>",
+        "also compare as the user whose login cookie this is (default: MERIDIAN_COOKIE)",
+      ),
   )
     .addHelpText(
       "after",
@@ -51,11 +57,13 @@ export function register(program: Command, terminal: Terminal = processTerminal(
 Examples:
   npx meridian doctor                                          this machine, and the local run if there is one
   npx meridian doctor --url /shop/                             the same, beginning at another page
+  MERIDIAN_COOKIE="sid=..." npx meridian doctor                also as a logged-in user
   npx meridian doctor --api http://control.localhost:8787      wrangler dev
   npx meridian doctor --api https://cdn-control.example.com    a deployment; needs a token with the scope admin
   npx meridian doctor --json | jq '.results[] | select(.severity != "ok")'
 
-Exit codes: 0 no problem, 1 a problem, 2 bad usage, 3 the page of --url was not compared. Warnings are no problems.`,
+Exit codes: 0 no problem, 1 a problem, 2 bad usage, 3 the page of --url or the cookie's login was not compared.
+Warnings are no problems.`,
     )
     .action((_options: unknown, command: Command) => doctor(command, terminal));
 }
@@ -66,6 +74,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   if (!/^\/(?![/\\])/.test(page) && !(/^https?:\/\//.test(page) && URL.canParse(page))) {
     command.error(`error: --url takes an http or https URL, or a path such as /shop/, not "${page}"`);
   }
+  const cookies = givenCookies(command, options, terminal);
   const client = connect(command, options, terminal);
   const begin = (what: string): void => {
     if (terminal.watched) terminal.err(`Checking ${what} ...`);
@@ -80,11 +89,10 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
       import("../doctor/site/site-facts.node.ts"),
     ]);
 
-  begin("this machine and the configuration");
+  begin("the configuration");
   const run = liveRun(terminal.folder);
   const configuration = await configurationFacts(options.config);
   const config = configuration.kind === "loaded" ? configuration.config : undefined;
-  const machine = await machineFacts(config === undefined ? [] : regionsOf(config), run);
   begin("the origins");
   const origins =
     configuration.kind === "loaded" ? await originFacts(openOrigins(configuration.config, configuration.settings)) : [];
@@ -94,7 +102,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const purges = tops?.kind === "answer" ? checkRefusedPurges(tops.value) : [];
   begin("the site with and without Meridian");
   const ownRun = run?.control === client.api ? run : undefined;
-  const sources = { client, configuration, run: ownRun, page, environment: terminal.environment };
+  const sources = { client, configuration, run: ownRun, page, cookies, environment: terminal.environment };
   const visited = answer.kind === "answer" ? await siteFacts(sources) : NO_CDN;
   const site = checkSite(visited);
   const isProbed = answer.kind === "answer" && isDeployment(client.api, answer.value);
@@ -104,9 +112,12 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
 
   const isNamed = options.api !== undefined || terminal.environment.MERIDIAN_API !== undefined || run !== undefined;
   const runsOn = isLoopback(new URL(client.api).hostname) ? "machine" : "platform";
+  const isOther = answer.kind === "answer" || runsOn === "platform";
+  begin("this machine");
+  const machine = await machineFacts(config ? regionsOf(config) : [], ownRun ?? (isOther ? "other" : (run ?? "none")));
   const results = [
     ...checkMachine(machine),
-    ...checkConfiguration(configuration),
+    ...checkConfiguration(configuration, isProbed ? "platform" : runsOn),
     ...checkOrigins(origins, configuration.kind === "loaded" ? allRoutes(configuration.settings) : []),
     ...(answer.kind === "answer"
       ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...purges, ...platform, ...site]
@@ -114,10 +125,22 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   ];
   const diagnosis = answer.kind === "answer" ? { diagnosis: answer.value } : {};
   terminal.out(options.json ? JSON.stringify({ results, ...diagnosis }) : doctorText(results, terminal));
-  const isSkipped = options.url !== undefined && visited.kind === "not-compared";
-  if (isSkipped) terminal.err(`${page} was not compared: ${visited.reason}.`);
+  const missing = (options.url ?? cookies) === undefined ? undefined : whatWasNotCompared(visited);
+  const reason = visited.kind === "not-compared" ? `: ${visited.reason}` : "";
+  if (missing !== undefined) terminal.err(`${missing === "page" ? page : "The login"} was not compared${reason}.`);
   if (results.some(({ severity }) => severity === "problem")) return terminal.exit(EXIT.failed);
-  terminal.exit(isSkipped ? EXIT.partial : EXIT.done);
+  terminal.exit(missing === undefined ? EXIT.done : EXIT.partial);
+}
+
+/** The pairs of `--cookie` or its variable. The usage error does not repeat the text, which may be a secret. */
+function givenCookies(command: Command, { cookie }: DoctorOptions, terminal: Terminal): readonly string[] | undefined {
+  const text = cookie ?? terminal.environment.MERIDIAN_COOKIE;
+  if (text === undefined) return undefined;
+  const name = cookie === undefined ? "MERIDIAN_COOKIE" : "--cookie";
+  return (
+    loginCookiesIn(text) ??
+    command.error(`error: ${name} takes name=value, or several with "; " between them, as in a browser's Cookie header`)
+  );
 }
 
 /**

@@ -94,7 +94,7 @@ function checkPlaces(nodes: readonly AnsweringNode[]): CheckResult {
   return warning(
     "places",
     `regions share a data centre: ${list.join("; ")}`,
-    "Configure one of them only: each stores its own copy",
+    "Configure one of them only: each caches its own copy",
   );
 }
 
@@ -132,7 +132,7 @@ function checkIsolates({ diagnosis, runsOn }: CdnFacts, nodes: readonly Answerin
   return warning(
     "memory of nodes",
     `${detail}, which the edge uses too: 128 MB for all of them`,
-    "memoryMiB has room for both. Lower it if regions lose what they stored",
+    "memoryMiB has room for both. Lower it if regions lose what they cached",
   );
 }
 
@@ -171,12 +171,12 @@ function checkProcessor({ runsOn }: CdnFacts, nodes: readonly AnsweringNode[]): 
 
 /** Only edges use the Cache API. The one that was tried took the request for the control API. */
 function checkCacheApi({ diagnosis: { edge }, runsOn }: CdnFacts): CheckResult {
-  const effect = "data centres have no store, and more requests travel to a region";
+  const effect = "data centres have no cache, and more requests travel to a region";
   if (runsOn === "platform" && edge.version === undefined) {
     const advice = 'Add version_metadata.binding = "VERSION" to wrangler.toml, and deploy again';
     return warning("cache API", `is not used, because the script does not know its version: ${effect}`, advice);
   }
-  if (edge.cacheApi === "works") return ok("cache API", "keeps what an edge stores in its data centre");
+  if (edge.cacheApi === "works") return ok("cache API", "keeps what an edge caches in its data centre");
   return warning(
     "cache API",
     `keeps nothing on the control API's host; where it does not work, ${effect}`,

@@ -5,6 +5,7 @@ import type { Config } from "../../../../config/schema/schema.ts";
 import { checkDeployment } from "../deploy-checks.ts";
 import { checkPlatform } from "../platform-checks.ts";
 import type { PlatformSettings } from "../platform-settings.ts";
+import type { CdnFacts } from "./cdn-checks.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
 
 /** The configuration, or its errors: a heading and a line for each. */
@@ -12,7 +13,8 @@ export type ConfigurationFacts =
   | { readonly kind: "loaded"; readonly config: Config; readonly settings: PlatformSettings }
   | { readonly kind: "unusable"; readonly lines: readonly string[] };
 
-export function checkConfiguration(facts: ConfigurationFacts): CheckResult[] {
+/** `runsOn`: where the CDN runs that the command checks. Only a deployment gets a deployment's warnings. */
+export function checkConfiguration(facts: ConfigurationFacts, runsOn: CdnFacts["runsOn"] = "platform"): CheckResult[] {
   if (facts.kind === "unusable") {
     const [heading = "", ...faults] = facts.lines;
     const detail = faults.length === 0 ? heading : faults.map((line) => line.trim()).join("; ");
@@ -25,6 +27,7 @@ export function checkConfiguration(facts: ConfigurationFacts): CheckResult[] {
     "configuration",
     `valid (routes: ${size.routes}, origins: ${size.origins}, regions: ${size.regions})`,
   );
+  if (runsOn === "machine") return [valid, ok("deployment", "not checked; npx meridian deploy --dry-run does that")];
   const findings = [...checkDeployment(config, settings), ...checkPlatform(settings, config)];
   // The other checks of a deployment come after this one.
   if (findings.some(({ severity }) => severity === "example")) {

@@ -15,11 +15,18 @@ export interface CloneFacts {
   readonly browser: string | undefined;
 }
 
+export interface NeededPort {
+  readonly port: number;
+  readonly purpose: string;
+}
+
 export interface MachineFacts {
   /** The running version of Node. */
   readonly node: string;
-  /** Ports for a local run that another program uses, each with its purpose. */
-  readonly takenPorts: readonly { readonly port: number; readonly purpose: string }[];
+  /** The ports that a local run needs and another program uses. Absent if the command checks another CDN. */
+  readonly takenPorts?: readonly NeededPort[] | undefined;
+  /** The local run's front door, while it runs. */
+  readonly frontDoor?: string | undefined;
   readonly availableMemory: Bytes;
   /** The configured regions that do not run yet. */
   readonly regions: readonly RegionId[];
@@ -33,7 +40,7 @@ const LEAST_NPM = 10;
 export const checkMachine = (facts: MachineFacts): CheckResult[] => [
   checkNode(facts),
   ...(facts.clone ? [checkNpm(facts.clone), checkPackages(facts.clone)] : []),
-  checkPorts(facts),
+  ...(facts.takenPorts ? [checkPorts(facts)] : []),
   checkMemory(facts),
   ...(facts.clone ? [checkBrowser(facts.clone)] : []),
 ];
@@ -58,13 +65,15 @@ const checkPackages = ({ packageFault }: CloneFacts): CheckResult =>
     ? ok("packages", "as in the lockfile")
     : problem("packages", `not as in the lockfile: ${packageFault}`, "Install them: npm ci");
 
-function checkPorts({ takenPorts }: MachineFacts): CheckResult {
-  if (takenPorts.length === 0) return ok("ports", "no other program has those of a local run");
+function checkPorts({ takenPorts = [], frontDoor }: MachineFacts): CheckResult {
+  const run = frontDoor === undefined ? "a local run" : `the run at ${frontDoor}`;
+  if (takenPorts.length === 0) return ok("ports", `no other program has those of ${run}`);
   const list = takenPorts.map(({ port, purpose }) => `${port} (${purpose})`).join(", ");
+  const otherwise = frontDoor === undefined ? ", or use others: npx meridian up --port 9787" : "";
   return warning(
     "ports",
     `used by other programs: ${list}`,
-    `Stop the program that uses them (lsof -i :${takenPorts[0]?.port} shows it), or use others: npx meridian up --port 9787`,
+    `Stop the program that uses them (lsof -i :${takenPorts[0]?.port} shows it)${otherwise}`,
   );
 }
 

@@ -8,17 +8,25 @@ import { isFree } from "../../local/prepare/free-ports.node.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "../../local/prepare/ports.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
 import { IS_CLONE, PROJECT } from "../../package/locations.node.ts";
-import type { CloneFacts, MachineFacts } from "./machine-checks.ts";
+import type { CloneFacts, MachineFacts, NeededPort } from "./machine-checks.ts";
 
 const runProgram = promisify(execFile);
 
-/** `configured`: the configuration's regions; `run`: the local run, if there is one. */
-export async function machineFacts(configured: readonly RegionId[], run: RunRecord | undefined): Promise<MachineFacts> {
+/**
+ * `configured`: the configuration's regions. `run`: the local run; "none" before one; "other" for a CDN of which this
+ * folder has no record, such as a deployment.
+ */
+export async function machineFacts(
+  configured: readonly RegionId[],
+  run: RunRecord | "none" | "other",
+): Promise<MachineFacts> {
+  const record = typeof run === "string" ? undefined : run;
   return {
     node: process.versions.node,
-    takenPorts: await findTakenPorts(run),
+    takenPorts: run === "other" ? undefined : await taken(record ? portsOfStoppedRegions(record) : defaultPorts()),
+    frontDoor: record?.frontDoor,
     availableMemory: bytes(process.availableMemory()),
-    regions: configured.filter((region) => run?.regions[region] === undefined),
+    regions: configured.filter((region) => record?.regions[region] === undefined),
     ...(IS_CLONE && { clone: await cloneFacts() }),
   };
 }
@@ -43,17 +51,25 @@ const findPackageFault = (): Promise<string | undefined> =>
     ({ stdout, message }: { readonly stdout?: string; readonly message: string }) => stdout?.trim() || message,
   );
 
-async function findTakenPorts(run: RunRecord | undefined): Promise<MachineFacts["takenPorts"]> {
-  // A local run uses these ports itself.
-  if (run !== undefined && new URL(run.frontDoor).port === `${DEFAULT_FRONT_DOOR}`) return [];
+/** A run holds all its other ports itself. */
+const portsOfStoppedRegions = ({ regions, admin }: RunRecord): NeededPort[] =>
+  Object.entries(regions)
+    // While the run starts, its regions have no pid either.
+    .filter(([, { pid }]) => pid === undefined && admin !== undefined)
+    .map(([region, { edge }]) => ({ port: Number(new URL(edge).port), purpose: `edge of ${region}` }));
+
+function defaultPorts(): NeededPort[] {
   const { frontDoor, control, exampleOrigin, exampleCopy, edges } = portPlan(DEFAULT_FRONT_DOOR);
-  const ports = [
+  return [
     { port: control, purpose: "control API" },
     { port: frontDoor, purpose: "front door" },
     { port: exampleOrigin, purpose: "example origin" },
     { port: exampleCopy, purpose: "copy of the example origin" },
     ...REGION_IDS.map((region) => ({ port: edges[region], purpose: `edge of ${region}` })),
   ];
+}
+
+async function taken(ports: readonly NeededPort[]): Promise<NeededPort[]> {
   const free = await Promise.all(ports.map(({ port }) => isFree(port)));
   return ports.filter((_, index) => free[index] === false);
 }

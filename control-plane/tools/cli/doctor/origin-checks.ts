@@ -68,6 +68,6 @@ export function checkOrigin({ name, url, answers }: OriginFacts): CheckResult {
   return warning(
     check,
     `${url} is behind a cache (${sign}), which purges do not reach${unless}`,
-    "Let that cache bypass Meridian's requests. Otherwise purge it first: a minute after a purge, Meridian stores whatever that cache returns",
+    "Let that cache bypass Meridian's requests. Otherwise purge it first: a minute after a purge, Meridian caches whatever that cache returns",
   );
 }

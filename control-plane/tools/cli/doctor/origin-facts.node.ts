@@ -6,7 +6,7 @@ import { isExampleOrigin } from "../../local/prepare/effective-config.ts";
 import type { OriginFacts } from "./origin-checks.ts";
 import { fetchResponse } from "./site/fetch-response.node.ts";
 import type { SeenResponse } from "./site/observation.ts";
-import { linksOfPage, looksLikeAction } from "./site/page-links.ts";
+import { linksOfPage, namesAction } from "./site/page-links.ts";
 
 /** Linked pages that `doctor` and `deploy` request from each origin, to see in which fields it sends tags. */
 export const ORIGIN_PAGES = 6;
@@ -54,6 +54,6 @@ function pagesAfter({ fields, body }: SeenResponse, page: URL): readonly string[
   const links = /^text\/html/i.test(type) ? linksOfPage(body, page) : [];
   const pages = links.filter(({ destination, isAction }) => destination === "document" && !isAction);
   return (target === null ? pages.map(({ url }) => url) : [target])
-    .filter((url) => url.host === page.host && !looksLikeAction(url, "document"))
+    .filter((url) => url.host === page.host && !namesAction(url, "document"))
     .map(({ pathname, search }) => pathname + search);
 }

@@ -237,7 +237,7 @@ function checkCache(check: string, urls: readonly SeenUrl[]): CheckResult {
     /\.(?:css|js|png|jpe?g|gif|svg|webp|avif|ico|woff2?|pdf|mp4)(?:\?|$)/i.test(path),
   );
   if (file === undefined)
-    return unsettled(check, "no static file was found, which that cache would store", ANOTHER_PAGE);
+    return unsettled(check, "no static file was found, which that cache would keep", ANOTHER_PAGE);
   return ok(check, `Cloudflare's cache takes no part in GET, HEAD and a range of ${file.path}`);
 }
 
@@ -248,7 +248,7 @@ function checkTags(check: string, urls: readonly SeenUrl[]): CheckResult {
   if (sent.length > 0) {
     const losses = lostFields(sent.map(({ fields }) => ({ get: (field) => fields[field] })));
     const loss = losses.find(({ kind }) => kind === "tags");
-    if (loss === undefined) return ok(check, "is removed on the way, but the same tags are in another field");
+    if (loss === undefined) return ok(check, "is removed on the way, but the same tags are in another header");
     return problem(check, `is removed on the way: a purge of "${loss.example}" removes nothing`, lossText(loss).advice);
   }
   const reason = whyNotDirect(urls);

@@ -3,12 +3,13 @@
 // route's actions ask for are no differences. Of status, redirect, type, language and content only the first difference
 // is reported, because the later ones follow from it.
 
-import { FILL_AGENT } from "../../../../../config/runtime/browser-fields.ts";
 import { explainCause } from "../../../../../config/runtime/causes.ts";
 import { parseSetCookie } from "../../../cookie-jar.ts";
 import { type CheckResult, problem, warning } from "../check-result.ts";
+import { headerAdvice, onRoute, variantAdvice, variationsOf } from "./header-advice.ts";
 import { missCauseOf } from "./misses.ts";
 import {
+  type Aspect,
   hostsOfSite,
   isThrottled,
   mediaTypeOf,
@@ -18,11 +19,9 @@ import {
   type SeenResponse,
   type SeenVisit,
   type SideVisits,
+  stableValue,
 } from "./observation.ts";
 import { departureFrom, patternOf, type TextPattern, wordsOf } from "./stable-text.ts";
-
-/** One property of a response, as text. */
-type Aspect = (response: SeenResponse) => string;
 
 const VISITORS = [0, 1] as const;
 
@@ -47,12 +46,6 @@ export function differencesOf(observed: ObservedUrl): CheckResult[] {
   return [response, corsDifference(observed), ...cookieDifferences(observed)].filter((found) => found !== undefined);
 }
 
-/** The value that all of a returning visitor's responses have, if there is one. */
-function stableValue(visits: readonly SeenResponse[], aspect: Aspect): string | undefined {
-  const [value, ...others] = new Set(visits.slice(1).map(aspect));
-  return others.length === 0 ? value : undefined;
-}
-
 /** A response through Meridian whose aspect is not the one that its visitor gets directly. */
 function changeOf(
   { direct, through }: ObservedUrl,
@@ -71,29 +64,31 @@ function changeOf(
   return undefined;
 }
 
-const onRoute = ({ plan }: ObservedUrl): string => `on the route ${plan.route.name}`;
-
-const variantAdvice = (observed: ObservedUrl, field: string): string =>
-  `Set variantHeaders: ["${field}"] ${onRoute(observed)}, or let the origin send Vary: ${field}`;
-
-/** Whether the response was stored before the comparison began, so that the origin may have changed it since. */
-const wasStored = ({ through: [[first]] }: ObservedUrl): boolean =>
+/** Whether the response was cached before the comparison began, so that the origin may have changed it since. */
+const wasCached = ({ through: [[first]] }: ObservedUrl): boolean =>
   first !== undefined && missCauseOf(first) === undefined;
 
-/** The setting for an aspect that depends on a part of the request which shared fills do not send. */
+/** A purge if a response from before the comparison is one that the origin now sends to nobody; otherwise a setting. */
 function adviceFor(observed: ObservedUrl, aspect: Aspect): string {
-  const { direct, withTrait } = observed;
-  const [first, second] = direct.map((visits) => stableValue(visits, aspect));
-  const changes = (response: SeenResponse | undefined): boolean =>
-    response !== undefined && first !== undefined && aspect(response) !== first;
-  if (changes(withTrait.language)) return variantAdvice(observed, "Accept-Language");
-  if (changes(withTrait.device))
-    return `Set key.device ${onRoute(observed)}, and let the origin read Meridian-Device; or set variantHeaders: ["User-Agent"]`;
-  const cookies = [...(direct[0].at(-1)?.cookies.keys() ?? [])];
-  if (first !== second && cookies.length > 0) {
+  const { direct, through, varied } = observed;
+  const current = new Set([...direct.flat(), ...varied.map(({ response }) => response)].map(aspect));
+  if (wasCached(observed) && through.flat().some((response) => !current.has(aspect(response))))
+    return "The cached response is probably outdated. Remove it with npx meridian purge URL, then run this again";
+  return settingFor(observed, aspect);
+}
+
+/** The setting for an aspect that depends on a part of the request which shared fills do not send. */
+function settingFor(observed: ObservedUrl, aspect: Aspect): string {
+  const byHeader = headerAdvice(observed, aspect);
+  if (byHeader !== undefined) return byHeader;
+  const [first, second] = observed.direct.map((visits) => stableValue(visits, aspect));
+  const cookies = [...(observed.direct[0].at(-1)?.cookies.keys() ?? [])];
+  // The visitors differ in their headers too.
+  const isByHeader = variationsOf(observed, aspect).some(({ response }) => aspect(response) === second);
+  if (first !== second && cookies.length > 0 && !isByHeader) {
     return `It depends on a cookie (${cookies.join(", ")}): list that in bypassCookies or key.cookies ${onRoute(observed)}, or let the origin send Cache-Control: private`;
   }
-  const purge = wasStored(observed) ? "The stored response may be outdated: npx meridian purge URL. " : "";
+  const purge = wasCached(observed) ? "The cached response may be outdated: npx meridian purge URL. " : "";
   return `${purge}If the origin reads a part of the request that it is not sent, add that to key.query, key.cookies or variantHeaders ${onRoute(observed)}. Also check what it does with X-Forwarded-Host and X-Forwarded-Proto`;
 }
 
@@ -106,8 +101,7 @@ function statusDifference(observed: ObservedUrl): CheckResult | undefined {
     const { text, advice = "" } = explainCause(cause);
     return problem("site status", `${change.text}: ${text}`, advice);
   }
-  const refusal = `Shared fills have no cookies, and the User-Agent "${FILL_AGENT}". Let the origin accept them, or set actions.request.set ${onRoute(observed)}`;
-  return problem("site status", change.text, change.response.status === 403 ? refusal : adviceFor(observed, aspect));
+  return problem("site status", change.text, adviceFor(observed, aspect));
 }
 
 function redirectDifference(observed: ObservedUrl): CheckResult | undefined {
@@ -131,11 +125,12 @@ function isSetByRoute({ plan }: ObservedUrl, field: string): boolean {
 
 function typeDifference(observed: ObservedUrl): CheckResult | undefined {
   if (isSetByRoute(observed, "content-type")) return undefined;
-  const change = changeOf(observed, (response) => mediaTypeOf(response) || "none");
+  const aspect: Aspect = (response) => mediaTypeOf(response) || "none";
+  const change = changeOf(observed, aspect);
   if (change === undefined) return undefined;
   // A picture in another format still shows.
   const severity = mediaTypeOf(change.response).startsWith("image/") ? warning : problem;
-  return severity("site content type", `Content-Type ${change.text}`, variantAdvice(observed, "Accept"));
+  return severity("site content type", `Content-Type ${change.text}`, adviceFor(observed, aspect));
 }
 
 function languageDifference(observed: ObservedUrl): CheckResult | undefined {
@@ -163,7 +158,7 @@ function sharedContent(observed: ObservedUrl): CheckResult | undefined {
   const [one, other] = observed.through.map((visits) => visits.at(-1)?.body);
   if (first === undefined || second === undefined || first === second || one !== other) return undefined;
   const detail = "two visitors get their own content directly, but the same through Meridian";
-  return problem("site content", detail, adviceFor(observed, bodyOf));
+  return problem("site content", detail, settingFor(observed, bodyOf));
 }
 
 /** What each returning visitor's content is directly; undefined where it is too large or changes too much. */
@@ -184,7 +179,7 @@ function contentDifference(observed: ObservedUrl): CheckResult | undefined {
     if (departure === undefined) continue;
     const detail = `content "${departure.expected}" directly, but "${departure.found}" through Meridian`;
     const advice = adviceFor(observed, (response) => words(response).join(" "));
-    return (wasStored(observed) ? warning : problem)("site content", detail, advice);
+    return (wasCached(observed) ? warning : problem)("site content", detail, advice);
   }
   return undefined;
 }

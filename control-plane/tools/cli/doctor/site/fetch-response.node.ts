@@ -10,7 +10,7 @@ import { type ConnectionFault, connectionFault } from "../../../connection-fault
 import { originAddress } from "../../../local/link/origin-address.node.ts";
 import { CLI_LIMITS } from "../../limits.ts";
 import type { SeenResponse } from "./observation.ts";
-import type { SiteRequest } from "./walk.ts";
+import type { SiteRequest } from "./visits.ts";
 
 /** How much of a body is read, after decoding. */
 export const COMPARED_BYTES = 1 * MiB;

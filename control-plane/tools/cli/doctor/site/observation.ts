@@ -1,7 +1,8 @@
-// What two visitors saw of a site, at its origin and through Meridian. `walk.ts` gathers these facts, and
+// What two visitors saw of a site, at its origin and through Meridian. `visits.ts` gathers these facts, and
 // `site-checks.ts` judges them. Each visitor requests a URL several times on each side, so that a judgement can tell
 // what Meridian changes from what changes by itself.
 
+import type { Destination } from "../../../../../config/runtime/browser-fields.ts";
 import type { Origin, Route } from "../../../../../config/schema/schema.ts";
 import type { ConnectionFault } from "../../../connection-faults.ts";
 
@@ -36,19 +37,37 @@ export interface UrlPlan {
   readonly notDirect?: { readonly reason: string; readonly advice?: string };
 }
 
-/** What the two visitors' browsers differ in. */
-export type VisitorTrait = "language" | "device";
+/** The request headers that origins read without saying so. */
+export type VariedHeader = "Accept" | "Accept-Language" | "Sec-Fetch-Dest" | "Sec-Fetch-Mode" | "User-Agent";
+
+/** The origin's response to the first visitor with another value of one header, or without that header. */
+export interface VariedResponse {
+  readonly header: VariedHeader;
+  readonly value: string | undefined;
+  readonly response: SeenResponse;
+}
 
 export interface ObservedUrl {
   /** As clients request it. */
   readonly url: URL;
+  /** What they request it for. */
+  readonly destination: Destination;
   readonly plan: UrlPlan;
   readonly direct: SideVisits;
   readonly through: SideVisits;
   /** Why a side's visits ended early. */
   readonly faults: { readonly direct?: ConnectionFault; readonly through?: ConnectionFault };
-  /** After a difference: the origin's responses to the first visitor with one trait of the second. */
-  readonly withTrait: Readonly<Partial<Record<VisitorTrait, SeenResponse>>>;
+  /** Empty unless there is something to explain. */
+  readonly varied: readonly VariedResponse[];
+}
+
+/** One property of a response, as text. */
+export type Aspect = (response: SeenResponse) => string;
+
+/** The value that all of a returning visitor's responses have, if there is one. */
+export function stableValue(visits: readonly SeenResponse[], aspect: Aspect): string | undefined {
+  const [value, ...others] = new Set(visits.slice(1).map(aspect));
+  return others.length === 0 ? value : undefined;
 }
 
 /** The `Host` that the origin gets for a URL. */
@@ -66,6 +85,10 @@ export function hostsOfSite(observed: Pick<ObservedUrl, "url" | "plan">): string
 }
 
 const LOOPBACK = ["localhost", "127.0.0.1", "[::1]", "0.0.0.0"];
+
+/** Whether another server than Meridian has answered at the site's address. */
+export const isServedElsewhere = ({ through: [[first]] }: ObservedUrl): boolean =>
+  first !== undefined && first.fields["meridian-request-id"] === undefined;
 
 /** The target of a redirect; undefined for other responses. */
 export function redirectTarget(response: SeenResponse | undefined, base: URL): URL | undefined {

@@ -29,21 +29,25 @@ function hasActionWord(text: string): boolean {
   return ACTION_WORDS.test(decoded.replace(/([a-z])([A-Z])/g, "$1-$2").toLowerCase());
 }
 
+/** Whether a URL has the word for an action. In a static file's name, such a word means nothing. */
+export const namesAction = ({ pathname, search }: URL, destination: Destination): boolean =>
+  (destination === "document" || !FILE_PATH.test(pathname)) && hasActionWord(pathname + search);
+
 /** Whether a request for this URL may change something, as far as the URL shows. */
-export function looksLikeAction({ pathname, search }: URL, destination: Destination): boolean {
-  if (destination !== "document") return !FILE_PATH.test(pathname) && hasActionWord(pathname + search);
-  const names = search
+export function looksLikeAction(url: URL, destination: Destination): boolean {
+  if (namesAction(url, destination)) return true;
+  const names = url.search
     .slice(1)
     .split("&")
     .map((pair) => pair.replace(/=.*/, ""));
-  return hasActionWord(pathname + search) || names.some((name) => name !== "" && !PAGE_PARAMETER.test(name));
+  return destination === "document" && names.some((name) => name !== "" && !PAGE_PARAMETER.test(name));
 }
 
 /** A comment, a script with its code, or a start tag with the text after it. */
 const MARKUP = /<!--.*?(?:-->|$)|<(script)\b([^<>]*)>.*?(?:<\/script|$)|<(a|base|form|img|link)\s([^<>]*)>([^<]*)/gis;
 const ATTRIBUTE = /([\w:-]+)(?:\s*=\s*(?:"([^"]*)"|'([^']*)'|(\S+)))?/g;
 
-/** The HTTP links of a page in their order, without those that only describe it, such as its canonical URL. */
+/** The HTTP links of a page in their order, with its feeds, but without those that only describe it, such as its canonical URL. */
 export function linksOfPage(html: string, page: URL): PageLink[] {
   const links: PageLink[] = [];
   let base = page.href;
@@ -78,6 +82,7 @@ function attributesOf(text: string): ReadonlyMap<string, string> {
 
 function destinationOfElement(element: string, attributes: ReadonlyMap<string, string>): Destination | undefined {
   if (element === "a" || element === "form") return "document";
+  if (element === "link" && /(?:rss|atom)\+xml|feed\+json/i.test(attributes.get("type") ?? "")) return "empty";
   const role = element === "link" ? `${attributes.get("rel")} ${attributes.get("as")}` : element;
   if (/style/i.test(role)) return "style";
   if (/script|modulepreload/i.test(role)) return "script";

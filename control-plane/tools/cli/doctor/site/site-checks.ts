@@ -7,31 +7,55 @@ import { parseSetCookie } from "../../../cookie-jar.ts";
 import { type CheckResult, ok, problem, warning } from "../check-result.ts";
 import { adviceForFault } from "../origin-checks.ts";
 import { contentPatterns, differencesOf, isComparable } from "./differences.ts";
+import { longLifetimes } from "./lifetimes.ts";
+import { checkLogin, isLoginCompared, type LoginFacts } from "./login-checks.ts";
 import { missCauseOf, missesOf } from "./misses.ts";
 import {
   hostAtOrigin,
   hostsOfSite,
+  isServedElsewhere,
   isThrottled,
   mediaTypeOf,
   type ObservedUrl,
   pathAndQuery,
   redirectTarget,
+  type SeenResponse,
 } from "./observation.ts";
 import { linksOfPage } from "./page-links.ts";
 
 export type SiteFacts =
   | { readonly kind: "not-compared"; readonly reason: string; readonly advice: string }
-  /** The first page comes first. */
-  | { readonly kind: "observed"; readonly urls: readonly [ObservedUrl, ...ObservedUrl[]] };
+  | {
+      readonly kind: "observed";
+      /** What the guests saw. The first page comes first. */
+      readonly urls: readonly [ObservedUrl, ...ObservedUrl[]];
+      /** Absent unless a cookie was given. */
+      readonly login?: LoginFacts | undefined;
+      /** The time of the CDN's latest purge, if it remembers one. */
+      readonly lastPurgeAt?: string | undefined;
+    };
+
+/** Whether the origin has sent content for a URL, not a redirect or an error, and Meridian has answered too. */
+const isComparedPage = (observed: ObservedUrl): boolean =>
+  observed.destination === "document" &&
+  isComparable(observed) &&
+  observed.direct[0].slice(1).every(({ status }) => status < 300);
+
+/** What was asked for and not compared: a page, or the login of a given cookie. Undefined if nothing is missing. */
+export function whatWasNotCompared(facts: SiteFacts): "page" | "login" | undefined {
+  if (facts.kind === "not-compared" || isServedElsewhere(facts.urls[0])) return "page";
+  // Guests may well be refused the page that the user has named.
+  if (facts.login !== undefined) return isLoginCompared(facts.login) ? undefined : "login";
+  return facts.urls.some(isComparedPage) ? undefined : "page";
+}
 
 /** A summary, then each finding once, with the URLs that have it. */
 export function checkSite(facts: SiteFacts): CheckResult[] {
   if (facts.kind === "not-compared") return [warning("site", `nothing was compared: ${facts.reason}`, facts.advice)];
   const { urls } = facts;
-  const [{ url, through }] = urls;
-  if (through[0][0] !== undefined && through[0][0].fields["meridian-request-id"] === undefined) {
+  if (isServedElsewhere(urls[0])) {
     const advice = "Point its DNS record at the Worker, or name the site with --url";
-    return [warning("site", `nothing was compared: ${url.origin} is not served by Meridian`, advice)];
+    return [warning("site", `nothing was compared: ${urls[0].url.origin} is not served by Meridian`, advice)];
   }
   const findings = grouped(urls, (observed) => [
     ...gapsOf(observed),
@@ -39,24 +63,33 @@ export function checkSite(facts: SiteFacts): CheckResult[] {
     ...originNamesIn(observed),
     ...refusedCookies(observed),
     ...differencesOf(observed),
-    ...(observed === urls.at(-1) && urls.slice(0, -1).every(lastTarget) ? deadEnd(observed) : []),
+    ...(observed === urls.at(-1) && urls.slice(0, -1).every(lastTarget) ? deadEnd(observed, urls) : []),
   ]);
-  return [summaryOf(facts.urls, findings), ...findings, ...grouped(urls, missesOf)];
+  const login = facts.login === undefined ? [] : checkLogin(facts.login);
+  return [
+    summaryOf(urls, [...findings, ...login]),
+    ...findings,
+    ...login,
+    ...(findings.some(({ check }) => check === "site links") ? [] : unseenLinks(urls)),
+    ...grouped(urls, missesOf),
+    ...longLifetimes(urls, facts.lastPurgeAt),
+  ];
 }
 
 function summaryOf(urls: readonly [ObservedUrl, ...ObservedUrl[]], findings: readonly CheckResult[]): CheckResult {
   const site = urls[0].url.origin;
   const compared = urls.filter(isComparable).length;
-  if (compared === 0)
-    return warning(
-      "site",
-      `nothing of ${site} was compared with its origin`,
-      "See below, or choose another first page with --url",
-    );
+  const pages = urls.filter(isComparedPage);
+  if (pages.length === 0) {
+    const detail = `no page of ${site} was compared with its origin${compared > 0 ? ", only redirects, errors or files" : ""}`;
+    return warning("site", detail, "See below, or choose another first page with --url");
+  }
   const hits = urls.filter(({ through }) =>
     through.every((visits) => visits.length > 0 && visits.slice(-1).every((last) => missCauseOf(last) === undefined)),
   );
-  const verdict = findings.every(({ severity }) => severity === "ok") ? ": no difference" : "";
+  const hasContent = pages.some((page) => contentPatterns(page).some((pattern) => pattern !== undefined));
+  const equal = hasContent ? ": no difference" : ": equal headers, but no page's content could be compared";
+  const verdict = findings.every(({ severity }) => severity === "ok") ? equal : "";
   const extent = `${compared} ${compared === 1 ? "URL" : "URLs"} of ${site}`;
   return ok(
     "site",
@@ -115,7 +148,7 @@ function gapsOf(observed: ObservedUrl): CheckResult[] {
     ];
   }
   if (!contentPatterns(observed).includes(undefined)) return [];
-  return [ok("site content", "only the fields were compared: the content is large, or changes at the origin itself")];
+  return [ok("site content", "only the headers were compared: the content is large, or changes at the origin itself")];
 }
 
 const lastTarget = ({ through, url }: ObservedUrl): URL | undefined => redirectTarget(through[0].at(-1), url);
@@ -123,7 +156,7 @@ const lastTarget = ({ through, url }: ObservedUrl): URL | undefined => redirectT
 const hostAdvice = ({ plan, url }: ObservedUrl): string =>
   hostAtOrigin({ plan, url }) === url.host
     ? `Make ${url.origin} the site's address in the origin's own settings, and let it trust X-Forwarded-Proto`
-    : `Set origins.${plan.route.origin}.host to "${url.host}", and make ${url.origin} the site's address in the origin's own settings`;
+    : `Set origins.${plan.route.origin}.host to "client", and make ${url.origin} the site's address in the origin's own settings`;
 
 function loopFrom(start: ObservedUrl, urls: readonly ObservedUrl[]): CheckResult[] {
   let current = start;
@@ -145,15 +178,44 @@ function originNamesIn(observed: ObservedUrl): CheckResult[] {
   if (last === undefined) return [];
   const redirect = lastTarget(observed);
   const links = mediaTypeOf(last) === "text/html" ? linksOfPage(last.body, url).map((link) => link.url) : [];
-  const hosts = hostsOfSite(observed);
-  const named = (redirect ? [redirect] : links).find(({ host }) => host !== url.host && hosts.includes(host))?.host;
-  if (named === undefined) return [];
+  const hosts = hostsOfSite(observed).filter((host) => host !== url.host);
+  const named = (redirect ? [redirect] : links).find(({ host }) => hosts.includes(host))?.host;
+  if (named === undefined) return redirect ? [] : originMentionsIn(observed, last, hosts);
   const [check, what] = redirect ? ["site redirects", "the redirect names"] : ["site links", "links name"];
   if (named === plan.origin.host && named !== new URL(plan.origin.url).host) {
     const advice = `That is right once Meridian serves ${named}. Otherwise: ${hostAdvice(observed)}`;
     return [warning(check, `${what} the origin's host ${named}, so visitors leave ${url.host}`, advice)];
   }
   return [problem(check, `${what} the origin ${named}, so visitors bypass Meridian`, hostAdvice(observed))];
+}
+
+/** URLs that no visitor clicks on the page: its canonical URL, a feed's entries, an address to copy, a `Link` header. */
+function originMentionsIn(observed: ObservedUrl, response: SeenResponse, hosts: readonly string[]): CheckResult[] {
+  const type = mediaTypeOf(response);
+  // Scripts and styles mention hosts such as localhost for other reasons.
+  const text = `${response.fields.link ?? ""} ${/html|xml|json/.test(type) ? response.body : ""}`;
+  const mentioned = [...text.matchAll(/\/\\?\/((?:[\w.-]*\w|\[[\d:a-f]+\])(?::\d+)?)/gi)];
+  const named = mentioned.map(([, host = ""]) => host.toLowerCase()).find((host) => hosts.includes(host));
+  if (named === undefined) return [];
+  const what = type === "text/html" ? "the canonical URL or another URL in the page names" : "URLs in it name";
+  const detail = `${what} the origin ${named}, so search engines, feed readers and copied addresses bypass Meridian`;
+  const advice = hostAdvice(observed);
+  const isSiteName = named === observed.plan.origin.host && named !== new URL(observed.plan.origin.url).host;
+  return [
+    warning(
+      "site links",
+      detail,
+      isSiteName ? `That is right once Meridian serves ${named}. Otherwise: ${advice}` : advice,
+    ),
+  ];
+}
+
+/** A site may make URLs from `Host` where no visit shows them. */
+function unseenLinks(urls: readonly ObservedUrl[]): CheckResult[] {
+  const page = urls.find((each) => isComparedPage(each) && hostAtOrigin(each) !== each.url.host);
+  if (page === undefined || page.plan.origin.host !== undefined) return [];
+  const detail = `none names the origin, but mails were not checked. The origin gets Host: ${hostAtOrigin(page)}; if it makes links from that, set origins.${page.plan.route.origin}.host to "client"`;
+  return [ok("site links", detail)];
 }
 
 /** Browsers refuse a cookie whose domain does not cover the site (RFC 6265 section 5.3). */
@@ -172,8 +234,8 @@ function refusedCookies(observed: ObservedUrl): CheckResult[] {
   });
 }
 
-/** A first page that is an error or leaves the site, so that equal responses prove little. */
-function deadEnd(observed: ObservedUrl): CheckResult[] {
+/** A first page that is an error, leaves the site or redirects to a URL that was not requested, so that equal responses prove little. */
+function deadEnd(observed: ObservedUrl, urls: readonly ObservedUrl[]): CheckResult[] {
   const { url, plan, through } = observed;
   const [last, target] = [through[0].at(-1), lastTarget(observed)];
   const isReported =
@@ -182,6 +244,10 @@ function deadEnd(observed: ObservedUrl): CheckResult[] {
   const advice = `Check url and host in origins.${plan.route.origin}: the origin gets Host: ${hostAtOrigin(observed)}. Or choose another first page with --url`;
   if (target !== undefined && target.origin !== url.origin) {
     return [warning("site redirects", `the first page redirects to ${target.origin}, away from ${url.origin}`, advice)];
+  }
+  if (target !== undefined && !urls.some((known) => pathAndQuery(known.url) === pathAndQuery(target))) {
+    const detail = `the first page redirects to ${pathAndQuery(target)}, which was not requested: it may be an action, or a limit was reached`;
+    return [warning("site redirects", detail, "If it changes nothing, name it with --url")];
   }
   return last.status < 400 ? [] : [warning("site status", `the first page has status ${last.status}`, advice)];
 }

@@ -1,6 +1,6 @@
 // Finds the site of a running CDN and walks it. Routes and origins come from the control API, because the file may
 // differ from what runs. A secret from this environment goes only to an origin for which the file or the local run
-// names it, so a control API cannot direct one elsewhere.
+// names it, so a control API cannot direct one elsewhere. The same holds for a logged-in user's cookie.
 
 import * as z from "zod";
 import { epochMillis } from "../../../../../config/runtime/units.ts";
@@ -14,9 +14,11 @@ import { originKind } from "../../platform-settings.ts";
 import type { Terminal } from "../../terminal.node.ts";
 import type { ConfigurationFacts } from "../configuration-checks.ts";
 import { fetchResponse } from "./fetch-response.node.ts";
-import { pathAndQuery, type UrlPlan } from "./observation.ts";
+import type { LoginFacts } from "./login-checks.ts";
+import { withoutSecrets } from "./login-cookie.ts";
+import { isServedElsewhere, type ObservedUrl, pathAndQuery, type UrlPlan } from "./observation.ts";
 import type { SiteFacts } from "./site-checks.ts";
-import { walkSite } from "./walk.ts";
+import { type WalkPorts, walkAsGuests, walkAsUser } from "./walk.ts";
 
 export interface SiteSources {
   readonly client: ApiClient;
@@ -25,6 +27,8 @@ export interface SiteSources {
   readonly run: RunRecord | undefined;
   /** The first page: an absolute URL, or a path. */
   readonly page: string;
+  /** The `name=value` pairs of a logged-in user. */
+  readonly cookies?: readonly string[] | undefined;
   readonly environment: Terminal["environment"];
 }
 
@@ -46,15 +50,67 @@ export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
   if (start === null) return notCompared("the site's address is unknown");
   // A local run has no TLS.
   if (door !== undefined) start.protocol = "http:";
-  const [first, ...others] = await walkSite(start, {
+  const { cookies } = sources;
+  const ports: WalkPorts = {
     cdn: door ?? start.origin,
     plan: (url) => planOf(url, settings, sources),
-    get: fetchResponse,
+    get: async (request) => {
+      const response = await fetchResponse(request);
+      return "status" in response ? withoutSecrets(response, cookies ?? []) : response;
+    },
     now: () => epochMillis(Date.now()),
-  });
-  return first === undefined
-    ? notCompared(`the CDN names no route for ${start}`)
-    : { kind: "observed", urls: [first, ...others] };
+  };
+  const [first, ...others] = await walkAsGuests(start, ports);
+  if (first === undefined) return notCompared(`the CDN names no route for ${start}`);
+  const urls = [first, ...others] as const;
+  const isKnown = (origin: Origin): boolean =>
+    door !== undefined || inFile(sources).some(({ url }) => url === origin.url);
+  const login = cookies && (await loginFacts(cookies, urls, isKnown, ports));
+  const purges = await sources.client.ask(ROUTES.purges, { query: { limit: "1" } });
+  const lastPurgeAt = purges.kind === "answer" ? purges.value.purges[0]?.acceptedAt : undefined;
+  return { kind: "observed", urls, login, lastPurgeAt };
+}
+
+/** `isKnown`: whether something on this machine names an origin, not only a remote control API. */
+async function loginFacts(
+  cookies: readonly string[],
+  ofGuests: readonly [ObservedUrl, ...ObservedUrl[]],
+  isKnown: (origin: Origin) => boolean,
+  ports: WalkPorts,
+): Promise<LoginFacts> {
+  const [first] = ofGuests;
+  const refusal =
+    first.through[0].length === 0 || isServedElsewhere(first)
+      ? { reason: "Meridian did not answer the guests", advice: "Correct that first" }
+      : whyNoCookie(first.url, first.plan, isKnown);
+  if (refusal !== undefined) return { kind: "not-compared", ...refusal };
+  const plan: WalkPorts["plan"] = async (url) => {
+    const found = await ports.plan(url);
+    return found && whyNoCookie(url, found, isKnown) === undefined ? found : undefined;
+  };
+  const names = cookies.map((pair) => pair.slice(0, pair.indexOf("=")));
+  return { kind: "observed", names, urls: await walkAsUser(cookies, ofGuests, { ...ports, plan }) };
+}
+
+/** Why a login must not be sent to the origin of a URL; undefined if it may. */
+export function whyNoCookie(
+  url: URL,
+  { route, origin, notDirect }: UrlPlan,
+  isKnown: (origin: Origin) => boolean,
+): { readonly reason: string; readonly advice: string } | undefined {
+  const anotherPage = "Choose another first page with --url";
+  if (notDirect !== undefined) return { advice: notDirect.advice ?? anotherPage, reason: notDirect.reason };
+  if (route.actions?.request?.remove?.some((name) => name.toLowerCase() === "cookie"))
+    return { reason: `the route ${route.name} removes Cookie, so its origin sees no login`, advice: anotherPage };
+  if (!isKnown(origin))
+    return {
+      reason: `the configuration file does not name ${origin.url}`,
+      advice: "Give the CDN's own file with --config",
+    };
+  const { protocol, hostname } = new URL(origin.url);
+  if (url.protocol === "https:" && protocol === "http:" && !isLoopback(hostname))
+    return { reason: `the cookie would travel to ${origin.url} unencrypted`, advice: "Give the origin an https URL" };
+  return undefined;
 }
 
 async function runningSettings(client: ApiClient): Promise<RunningSettings | undefined> {
@@ -135,9 +191,9 @@ function fieldsOfRoute({ actions }: Route, { protocol }: URL): UrlPlan["originFi
   return { ...(protocol === "https:" && { "x-forwarded-proto": "https" }), ...Object.fromEntries(constant) };
 }
 
-function mayGetSecret({ url, secretHeader }: Origin, { run, configuration }: SiteSources): boolean {
-  const inFile = configuration.kind === "loaded" ? Object.values(configuration.config.origins) : [];
-  return (
-    run !== undefined || inFile.some((own) => own.url === url && own.secretHeader?.secret === secretHeader?.secret)
-  );
-}
+const inFile = ({ configuration }: SiteSources): Origin[] =>
+  configuration.kind === "loaded" ? Object.values(configuration.config.origins) : [];
+
+const mayGetSecret = ({ url, secretHeader }: Origin, sources: SiteSources): boolean =>
+  sources.run !== undefined ||
+  inFile(sources).some((own) => own.url === url && own.secretHeader?.secret === secretHeader?.secret);

@@ -60,7 +60,7 @@ describe("the checks of a machine", () => {
 });
 
 describe("the checks of a configuration", () => {
-  const check = (origin: object, settings = {}) => {
+  const check = (origin: object, settings = {}, runsOn: CdnFacts["runsOn"] = "platform") => {
     const checked = validate({
       origins: { shop: { url: "https://shop.example.com", secretHeader: { name: "X-Key", secret: "K" }, ...origin } },
       regions: { weur: {} },
@@ -68,7 +68,7 @@ describe("the checks of a configuration", () => {
       controlHost: "control.example.com",
     });
     if (checked.kind === "invalid") return expect.unreachable();
-    return faultsOf(checkConfiguration({ kind: "loaded", config: checked.config, settings }));
+    return faultsOf(checkConfiguration({ kind: "loaded", config: checked.config, settings }, runsOn));
   };
 
   test("find nothing where all is well", () => expect(check({})).toEqual([]));
@@ -78,6 +78,10 @@ describe("the checks of a configuration", () => {
     expect(faultsOf(checkConfiguration({ kind: "unusable", lines }))).toEqual([
       "problem configuration: routes[1].match: can never be used",
     ]);
+  });
+
+  test("say nothing against a deployment when a local run is checked", () => {
+    expect(check({ url: "http://10.0.0.1" }, { placement: {} }, "machine")).toEqual([]);
   });
 
   test("warn of what a deployment would be refused for, which a local run can do with", () => {

@@ -2,8 +2,12 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../../../config/runtime/units.ts";
+import { originSchema } from "../../../../../config/schema/origin-schema.ts";
+import { routeSchema } from "../../../../../config/schema/schema.ts";
+import { loginCookiesIn } from "../../../../../control-plane/tools/cli/doctor/site/login-cookie.ts";
 import { missCauseOf } from "../../../../../control-plane/tools/cli/doctor/site/misses.ts";
 import { linksOfPage } from "../../../../../control-plane/tools/cli/doctor/site/page-links.ts";
+import { whyNoCookie } from "../../../../../control-plane/tools/cli/doctor/site/site-facts.node.ts";
 import { departureFrom, wordsOf } from "../../../../../control-plane/tools/cli/doctor/site/stable-text.ts";
 import { CookieJar } from "../../../../../control-plane/tools/cookie-jar.ts";
 
@@ -17,6 +21,7 @@ test.each([
   ['<base href="/x/"><a data-href="/no" href="address">', "/x/address"],
   ["<a href='/?cat=1&#038;paged=2&amp;s=a'>", "/?cat=1&paged=2&s=a"],
   ['<link href="/reset.css?ver=6" rel="stylesheet">', "/reset.css?ver=6"],
+  ['<link rel="alternate" type="application/rss+xml" href="/?feed=rss2">', "/?feed=rss2"],
   ['<script src="/a.js">"<a href=/no>"</script>', "/a.js"],
   ['<img src="/_next/image?url=%2Fa.png&w=64">', "/_next/image?url=%2Fa.png&w=64"],
 ])("%s leads to %s", (html, path) => {
@@ -74,6 +79,25 @@ test.each([
   ["Hello Alice", "Hello"],
 ])("%s differs from %s", (direct, through) => {
   expect(differs(direct, through)).toBe(true);
+});
+
+test.each([
+  ["sid=abc==", ["sid=abc=="]],
+  ['"Cookie: a=1; empty=; b=%2F;"', ["a=1", "b=%2F"]],
+  ...["", "token", "dG9rZW4=", "dG9rZQ==", "=a", "a=1\r\nX-Other: 2", "a=ä"].map((text) => [text, undefined] as const),
+] as const)("the login %j has the cookies %j", (text, pairs) => {
+  expect(loginCookiesIn(text)).toEqual(pairs);
+});
+
+test.each([
+  ["https://own.example", undefined],
+  ["https://other.example", expect.stringContaining("does not name")],
+  ["http://own.example", expect.stringContaining("unencrypted")],
+])("a deployment's origin %s gets a login only if the file names it, and over TLS", (url, reason) => {
+  const route = routeSchema.parse({ name: "all", origin: "site" });
+  const plan = { route, origin: originSchema.parse({ url }), originPath: "/", originFields: {} };
+  const refusal = whyNoCookie(new URL("https://a.example/"), plan, (origin) => origin.url.endsWith("own.example"));
+  expect(refusal?.reason).toEqual(reason);
 });
 
 test("a jar sends cookies below their paths until they are deleted", () => {

@@ -1,0 +1,35 @@
+// Names the request header by which an origin chooses its response. The evidence is the origin's own answers to
+// requests that differ in one header. A header that the origin or the route already declares is never blamed.
+
+import { FILL_AGENT } from "../../../../../config/runtime/browser-fields.ts";
+import { type Aspect, type ObservedUrl, stableValue, type VariedHeader } from "./observation.ts";
+
+/** Where a setting belongs. */
+export const onRoute = ({ plan }: ObservedUrl): string => `on the route ${plan.route.name}`;
+
+/** How to get a cached response for each value of a header. */
+export const variantAdvice = (observed: ObservedUrl, header: string): string =>
+  `Set variantHeaders: ["${header}"] ${onRoute(observed)}, or let the origin send Vary: ${header}`;
+
+/** The probes whose header changes an aspect of the first visitor's response. */
+export function variationsOf({ direct, varied }: ObservedUrl, aspect: Aspect): ObservedUrl["varied"] {
+  const usual = stableValue(direct[0], aspect);
+  return usual === undefined ? [] : varied.filter(({ response }) => aspect(response) !== usual);
+}
+
+/** The remedy for an aspect that depends on an undeclared header; undefined if none was found. */
+export function headerAdvice(observed: ObservedUrl, aspect: Aspect): string | undefined {
+  const found = variationsOf(observed, aspect).find(({ header }) => !isDeclared(observed, header));
+  if (found === undefined) return undefined;
+  if (found.header !== "User-Agent") return variantAdvice(observed, found.header);
+  if (found.value === FILL_AGENT)
+    return `Meridian fetches shared responses with User-Agent: ${FILL_AGENT}. Let the origin treat that as a browser, or change it with actions.request.set ${onRoute(observed)}`;
+  return `Set key.device ${onRoute(observed)}, and let the origin read Meridian-Device; or set variantHeaders: ["User-Agent"]`;
+}
+
+function isDeclared({ plan: { route }, direct }: ObservedUrl, header: VariedHeader): boolean {
+  // Meridian makes no variants for `Vary: User-Agent`.
+  const vary = header === "User-Agent" ? [] : (direct[0].at(-1)?.fields.vary?.split(",") ?? []);
+  const names = [...vary, ...(route.variantHeaders ?? []), ...route.key.headers];
+  return names.some((name) => name.trim().toLowerCase() === header.toLowerCase());
+}
