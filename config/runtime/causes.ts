@@ -160,7 +160,7 @@ export const BYPASS_CAUSES: CauseTexts = {
   "bypass-cookie": {
     text: "requests have a login or preview cookie, or one of bypassCookies",
     advice:
-      "Expected for logged-in users. If the cookie does not change pages, list it in ignoreCookies and not in bypassCookies.",
+      "Expected for logged-in users. If the cookie changes no page, even after a login, list it in ignoreCookies and not in bypassCookies.",
   },
   "content-too-large": {
     text: "the request's body is too large for the cache key",
