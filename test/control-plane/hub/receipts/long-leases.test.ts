@@ -307,6 +307,9 @@ describe("a hub permits long leases", () => {
 });
 
 describe("a version of the configuration", () => {
+  /** Hubs permit what a route asks for, and the difference of clocks. */
+  const ASKED_SECONDS = (LONG - LIMITS.dataCentreSkewMillis) / 1_000;
+
   async function apply(network: Network, edgeLeaseSeconds: number, how: Partial<VersionCommand> = {}): Promise<void> {
     const { rollout } = network.hub("weur");
     const settings = JSON.stringify({ routes: [{ name: "a" }, { name: "b", edgeLeaseSeconds }] });
@@ -318,7 +321,7 @@ describe("a version of the configuration", () => {
 
   test("raises and removes the lease, and is in force only once no edge can use the one before", async () => {
     const network = await met(THREE);
-    await apply(network, 30);
+    await apply(network, ASKED_SECONDS);
     expect(await permitted(network, "apac")).toBe(LONG);
     await network.run(8_000);
     expect(own(network).isInForce).toBe(true);
@@ -335,7 +338,7 @@ describe("a version of the configuration", () => {
 
   test("on trial has long leases in that region only, and purges wait for them after it has failed", async () => {
     const network = await met(THREE);
-    await apply(network, 30, { trial: { region: "apac", seconds: seconds(600) } });
+    await apply(network, ASKED_SECONDS, { trial: { region: "apac", seconds: seconds(600) } });
     expect([await permitted(network, "weur"), await permitted(network, "apac")]).toEqual([undefined, LONG]);
     const from = network.now;
     await network.finish(network.hub("weur").rollout.endTrial({ by: "tester", reason: "errors" }));
