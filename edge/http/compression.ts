@@ -125,6 +125,10 @@ export function identityFields(fields: Fields): Fields {
   return withVary(marked);
 }
 
+/** The fields of a response that stays plain, although later ones for its URL may be encoded (RFC 9110 section 12.5.5). */
+export const announcingCodings = (response: { readonly status: number; readonly fields: Fields }): Fields =>
+  mayEncode(response) ? withVary(Fields.from(response.fields)) : response.fields;
+
 /** Fields that are valid only for the plain bytes: lengths, digests (RFC 9530) and support for ranges. */
 const OF_THE_PLAIN_BYTES = [
   "content-length",

@@ -94,6 +94,7 @@ describe("text that the origin sends plain", () => {
     origin.pages.set("/cold", { body: TEXT });
     const scout = await get("/cold", "br");
     expect([scout.headers["content-encoding"], scout.bytes.equals(TEXT)]).toEqual([undefined, true]);
+    expect(scout.headers.vary).toBe("Accept-Encoding");
     await cdn.filled();
     for (const [coding, accepts, decode] of CODINGS) {
       const got = await get("/cold", accepts);

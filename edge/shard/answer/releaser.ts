@@ -6,6 +6,7 @@ import { sourceOf } from "../../body/body-parts.ts";
 import { type Body, NO_BODY } from "../../body/source.ts";
 import { bodyFrom } from "../../body/spool.ts";
 import type { Outcome } from "../../http/cache-status.ts";
+import { announcingCodings } from "../../http/compression.ts";
 import { Fields } from "../../http/fields.ts";
 import { ttlOf } from "../../http/terms.ts";
 import { type Entry, isHead } from "../../store/entry.ts";
@@ -88,7 +89,9 @@ export class Releaser {
     const own = reason === "part" || result.shared ? {} : ({ personal: true } as const);
     const differs = tier === "shield" && isDisagreement(reason) ? ({ differs: true } as const) : {};
     const marks = reason === "settling" ? ({ settling: true } as const) : { ...own, ...differs };
-    return { status: answer.status, fields: answer.fields, body, facts: { ...facts, ...marks } };
+    const isEncodedLater = reason === "scout" && tier === "shard" && shardRequest.route.compress !== "off";
+    const fields = isEncodedLater ? announcingCodings(answer) : answer.fields;
+    return { status: answer.status, fields, body, facts: { ...facts, ...marks } };
   }
 
   /** Refers a private request to the origin: the edge sends it there itself. */
