@@ -103,6 +103,13 @@ describe("text that the origin sends plain", () => {
     expect(origin.requests("/cold")).toBe(2);
   });
 
+  test("says that it varies by coding also when it is fetched to compare a cookie", async () => {
+    origin.pages.set("/compared", { body: TEXT });
+    await cdn.prime("/compared", "DE");
+    const { headers } = await get("/compared", "br", { cookie: "h3=1" });
+    expect([headers["cache-status"], headers.vary]).toEqual([expect.stringContaining("=compared"), "Accept-Encoding"]);
+  });
+
   const sized = [TEXT, SHORT].flatMap((body) => CODINGS.map((coding) => [...coding, body] as const));
   test.each(sized)(
     "is sent as %s to a client with %j, on misses and hits, and the origin is asked once",

@@ -89,7 +89,8 @@ export class Releaser {
     const own = reason === "part" || result.shared ? {} : ({ personal: true } as const);
     const differs = tier === "shield" && isDisagreement(reason) ? ({ differs: true } as const) : {};
     const marks = reason === "settling" ? ({ settling: true } as const) : { ...own, ...differs };
-    const isEncodedLater = reason === "scout" && tier === "shard" && shardRequest.route.compress !== "off";
+    const isCacheable = reason === "scout" || reason === "compared";
+    const isEncodedLater = isCacheable && tier === "shard" && shardRequest.route.compress !== "off";
     const fields = isEncodedLater ? announcingCodings(answer) : answer.fields;
     return { status: answer.status, fields, body, facts: { ...facts, ...marks } };
   }
