@@ -16,6 +16,9 @@ import { EdgeLease, RECENT_LEASE_MILLIS, type SharedLease } from "./edge-lease.t
 /** Pairs of a host and a region whose last record is remembered. For others, every exchange writes one. */
 const WRITTEN_LEASES = 256;
 
+/** The shortest time for which the store takes a record. One that withdraws a lease only has to replace it. */
+const WITHDRAWN_MILLIS = millis(1_000);
+
 /** A request, and the region whose lease it uses. */
 export interface LeasePlace {
   readonly admitted: Admitted;
@@ -70,7 +73,7 @@ export class Leases {
   /** Removes the data centre's lease. It overwrites the record, because the platform limits the rate of deletions. */
   async withdraw(place: LeasePlace, store: DataCentreStore): Promise<void> {
     this.#wrote(place, { at: this.#now() });
-    await store.put(nameOf(place), recordOf(null), millis(1_000));
+    await store.put(nameOf(place), recordOf(null), WITHDRAWN_MILLIS);
   }
 
   /** A lease replaces an earlier record if it has other purges or changes, and otherwise once a second. */

@@ -10,6 +10,7 @@ import { quantile } from "./ratios.ts";
 
 const PORT = 23_587;
 const ROUNDS = 9;
+/** The pause is what is measured: it outlasts the default lease. */
 const PAUSE_MILLIS = 2_000;
 const [SAO_PAULO, CENTRE] = ["-23.55,-46.63", "GRU"];
 const PAGE = { body: Buffer.from("page ".repeat(4_000)), fields: { "cache-control": "max-age=86400" } };

@@ -88,9 +88,9 @@ test("the types of meridian/test find mistakes", async () => {
     `import { startCdn } from "meridian/test";
     await using cdn = await startCdn({ regions: ["weur"] });
     const response: Response = await cdn.fetch("/", { from: "JP", method: "HEAD" });
-    // @ts-expect-error
+    // @ts-expect-error: no such outcome
     (await cdn.fetch("/")).cache.outcome === "hot";
-    // @ts-expect-error
+    // @ts-expect-error: no such region
     startCdn({ regions: ["europe"] });`,
   );
   const options = "--noEmit --strict --skipLibCheck --module nodenext --target esnext use.mts";
