@@ -125,8 +125,6 @@ export const SHARD_LIMITS = {
   heldAsked: 4_096,
   /** How long an answer that could begin waits to hear of that: a round trip to the furthest region. */
   heldTimeoutMillis: 500,
-  /** A scout's client waits for the HEAD of a static file as long as its own response took, and this much longer. */
-  vouchMillis: 2_000,
   /** Flights under way in one shard; beyond it requests are refused with 503. */
   flights: 4_096,
 

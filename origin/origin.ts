@@ -67,8 +67,6 @@ interface Busy {
   readonly cancel: () => void;
 }
 
-const ON_OTHER_SLOT: SlotOutcome = { kind: "admitted", leave: () => undefined };
-
 const wholeSeconds = (wait: Millis): Seconds => seconds(Math.max(1, Math.ceil(wait / 1000)));
 
 /** A path or URL without its query. */
@@ -190,15 +188,13 @@ export class OriginClient<Body, Socket = never> {
       return this.#fail(begun.error, begun.error === "uploads-full" ? millis(1000) : undefined);
     const { request } = begun;
     const { signal, rank, path } = request;
-    const slot = request.hasSlot ? ON_OTHER_SLOT : this.#slots.take(signal, rank, this.#sharesOf(request));
+    const slot = this.#slots.take(signal, rank, this.#sharesOf(request));
     this.#updateLimit();
     const admission = await slot;
     if (admission.kind !== "admitted") return this.#refuse(admission.kind);
 
     let holder: Promise<unknown> | undefined;
-    // The response that holds this request's slot waits for it, and so does that response's client.
-    const urgency = request.hasSlot ? Number.POSITIVE_INFINITY : rank;
-    const wanted = { to: `origin ${this.name}`, page: pageOf(path), rank: urgency, signal };
+    const wanted = { to: `origin ${this.name}`, page: pageOf(path), rank, signal };
     const connection = await this.#connections?.take(wanted);
     try {
       if (connection !== undefined && connection.kind !== "admitted") return this.#refuse(connection.kind);

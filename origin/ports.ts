@@ -43,8 +43,6 @@ export interface OriginRequest<Body> {
    * The caller can use a short body as a value. It gets `whole` instead of `body` if all of it arrives with the header.
    */
   readonly takesWhole?: boolean | undefined;
-  /** It is sent on the slot of a request whose response is still unread, and does not wait at the gate. */
-  readonly hasSlot?: true | undefined;
   /** The client, if known: an address or a network. All its requests share a limited part of the origin's slots. */
   readonly client?: string | undefined;
   /** It is an `OriginCheck`, so its failure is evidence against the whole origin. */

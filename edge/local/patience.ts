@@ -24,7 +24,6 @@ export function bePatient(): void {
     earlierOwnerMillis: ENDLESS_MILLIS,
     heldTimeoutMillis: ENDLESS_MILLIS,
     bodyLingersMillis: ENDLESS_MILLIS,
-    vouchMillis: ENDLESS_MILLIS,
     forgetTimeoutMillis: ENDLESS_MILLIS,
     invalidationTimeoutMillis: ENDLESS_MILLIS,
   });

@@ -408,7 +408,6 @@ function partsFor(common: CommonParts, config: Config, rules: VersionRules): Ver
     ...rules,
     predictor,
     upstream: (request) => upstream.ask(request),
-    followUp: upstream.followUp,
     decode: upstream.coders.decode,
     now,
     after,

@@ -2,7 +2,6 @@
 // test, a simulator) convert them. A body is opened at most once, by the code that passes it on.
 
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
-import type { Route } from "../../config/schema/schema.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { Body } from "../body/source.ts";
@@ -57,8 +56,6 @@ export interface UpstreamRequest extends KeyedRequest {
   readonly selecting?: readonly string[];
   /** The response is for one client alone, so the origin is sent all of the client's fields. */
   readonly isOwn?: boolean;
-  /** It follows a request whose unread response still has a slot at the origin's gate, and would wait for itself. */
-  readonly hasSlot?: true;
 }
 
 export interface UpstreamAnswer {
@@ -133,11 +130,3 @@ export type ShardReply =
 
 /** The next tier. Never rejects: errors are returned as failures. */
 export type Upstream = (request: UpstreamRequest) => Promise<UpstreamResult>;
-
-/** The origin, for the tier that has just got a response from it. */
-export interface OriginFollowUp {
-  /** Returns the response as the origin has sent it. Never rejects. */
-  readonly ask: (request: UpstreamRequest, route: Route) => Promise<UpstreamResult>;
-  /** The answer to a fill in the coding that the fill prefers. */
-  readonly encode: (request: UpstreamRequest, route: Route, answer: UpstreamAnswer) => Promise<UpstreamAnswer>;
-}

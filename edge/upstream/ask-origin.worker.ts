@@ -153,7 +153,6 @@ async function attempt(
     content: contentFor(request),
     clientHost: context.client.host,
     holdSlot: context.passes ? "header" : "body",
-    hasSlot: request.hasSlot,
     takesWhole: isForWhole(request),
     signal: request.signal,
     client: clientToCharge(context),

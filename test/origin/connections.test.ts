@@ -1,11 +1,8 @@
 // How an object's connections are shared, with a simulated clock and a measurement whose result the test chooses.
 
 import { expect, test } from "vitest";
-import { originSchema } from "../../config/schema/origin-schema.ts";
 import { type ConnectionSupply, Connections, MEASURE_AGAIN_MILLIS } from "../../origin/connections.ts";
-import { OriginClient } from "../../origin/origin.ts";
-import { get, start } from "./one-origin.ts";
-import { answer, World } from "./world.ts";
+import { World } from "./world.ts";
 
 function setUp(...results: ConnectionSupply[]) {
   const world = new World();
@@ -41,16 +38,4 @@ test("a measurement that was too slow is repeated, even if no further request ar
   const counts = await want(30, "shop");
   await world.advance(MEASURE_AGAIN_MILLIS);
   expect([counts, world.timers]).toEqual([{ open: 30, measured: 2 }, 0]);
-});
-
-test("a request on the slot of a response that waits for it gets the next connection", async () => {
-  const { world, connections } = setUp("scarce");
-  const client = new OriginClient("shop", originSchema.parse({ url: "http://shop.example" }), world.ports, connections);
-  for (let index = 0; index < 20; index += 1) await start(world, client, { ...get(`/${index}.png`), rank: 100 });
-  world.at(0).answer(answer(200, null).reply);
-  await world.settle();
-  await start(world, client, { ...get("/0.png"), method: "HEAD", hasSlot: true });
-  world.at(1).answer(answer(200, null).reply);
-  await world.settle();
-  expect(world.received.at(-1)?.request).toMatchObject({ method: "HEAD", path: "/0.png" });
 });

@@ -113,14 +113,6 @@ export class Negotiation {
     return answerFromSibling(this.#ports, wanted) ?? this.#share(wanted, []);
   }
 
-  /** An answer of the origin to a shared fill, in the coding that the fill prefers. */
-  async encode(request: UpstreamRequest, route: Route, answer: UpstreamAnswer): Promise<UpstreamAnswer> {
-    if (route.compress === "off") return answer;
-    const wanted = this.#wanted(request, route);
-    const plain = await this.#plainOf(wanted, answer);
-    return plain.kind === "plain" ? this.#inCoding(wanted, plain) : plain;
-  }
-
   /** After an unsafe method, no request joins an older fetch. An unaffected object costs one more request. */
   closeAll(): void {
     this.#inFlight.hideAll();

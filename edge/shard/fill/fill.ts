@@ -22,7 +22,6 @@ import { type Fetched, type Fill, type FillPorts, keep, listing, relay, wouldRep
 import { lessonOfAnswer } from "./learn.ts";
 import { concludePart } from "./part-fill.ts";
 import { ownByVary, selection, withheldOf, withheldToReport, withWithheld } from "./selection.ts";
-import { vouched } from "./vouch.ts";
 
 /** Runs one fill until the head of its answer is known. Never rejects. */
 export async function runFill(ports: FillPorts, fill: Fill): Promise<FillResult> {
@@ -55,8 +54,6 @@ export async function runFill(ports: FillPorts, fill: Fill): Promise<FillResult>
   const sent = { ...fill, own, confirm };
   const received = isOwn || answer.facts !== undefined ? answer : withoutGuestCookies(answer, request, fill.policy);
   const lesson = own === "whole" ? lessonOfAnswer(fill, answer) : undefined;
-  const standIn = lesson?.kind === "shareable" ? await vouched(ports, sent, answer) : undefined;
-  if (standIn !== undefined) return conclude(ports, standIn.fill, standIn.answer);
   // Listing a field would not help a response that is private anyway.
   const isPrivate = lesson !== undefined && lesson.kind !== "shareable";
   const isCompared = own === undefined ? isBodyCompared(received, request) : !isPrivate && hasTraits(fill, answer);

@@ -21,7 +21,7 @@ import { learnable } from "../../request/withheld.ts";
 import { SEGMENT_BYTES, segmentSetOf } from "../../segments/segments.ts";
 import { type Entry, isHead, purgeTargetOf } from "../../store/entry.ts";
 import { ORIGIN_FAILURES } from "../../tier/failures.ts";
-import type { CacheKey, OriginFollowUp, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
+import type { CacheKey, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
 import { inheritedUses } from "../../upstream/demand.ts";
 import type { SiblingPorts } from "../coding/siblings.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
@@ -60,8 +60,6 @@ export interface FillPorts {
   readonly predictor: Predictor;
   readonly knowledge: Knowledge;
   readonly upstream: Upstream;
-  /** Without it, the body of a cold file is fetched for its scout, and again for all. */
-  readonly followUp?: OriginFollowUp;
   /** Without it, a file that the origin has dropped answers only the clients that accept its coding. */
   readonly decode?: SiblingPorts["decode"];
   readonly now: () => EpochMillis;

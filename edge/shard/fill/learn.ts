@@ -103,7 +103,7 @@ function learnUnshared(ports: LearningPorts, request: ShardRequest, { answer, se
   } else if (isError) predictor.noteError(request, evidence, present);
 }
 
-/** A whole request gets a shared response if the next tier has cleared it, or if a HEAD has vouched for its own. */
+/** A whole request gets a shared response if the next tier has cleared it. */
 function learnShared(
   ports: LearningPorts,
   request: ShardRequest,

@@ -25,7 +25,7 @@ import { tagsOf } from "../../http/tags.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 import type { ShardPlace } from "../../ring/known-rings.ts";
 import { arriving } from "../../tier/message.worker.ts";
-import type { OriginFollowUp, ShardReply, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
+import type { ShardReply, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
 import { askOrigin, isForWhole, noteTransition } from "../../upstream/ask-origin.worker.ts";
 import { askShard } from "../../upstream/ask-shard.worker.ts";
 import { rankOf } from "../../upstream/demand.ts";
@@ -123,11 +123,6 @@ export class UpstreamShell {
       reportTags({ env: this.#env, region: this.#region, after: this.#parts.after }, answer.fields);
     return answer;
   }
-
-  readonly followUp: OriginFollowUp = {
-    ask: (request, route) => this.#askOrigin(request, route),
-    encode: (request, route, answer) => this.#negotiation.encode(request, route, answer),
-  };
 
   async #askShield(to: ShardPlace, request: UpstreamRequest, patience: Millis): Promise<ShardReply> {
     const { connections, tally, after } = this.#parts;

@@ -45,11 +45,8 @@ async function deployed({ path = "/app.js", fields = {}, first = BROWSER, missin
   return { tiers, get };
 }
 
-test.each([
-  ["a HEAD has vouched for", {}],
-  ["a fill has followed", { etag: 'W/"a"' }],
-])("another region gets a file without the origin, if %s its scout", async (_, fields) => {
-  const { tiers, get } = await deployed({ fields });
+test("another region gets a file without the origin", async () => {
+  const { tiers, get } = await deployed();
   const before = tiers.seen.length;
   expect([await get(), tiers.seen.length]).toEqual(["200 code", before]);
 });

@@ -1,0 +1,59 @@
+// The first request for a static file goes whole, and nothing of its response is stored.
+
+import { describe, expect, test } from "vitest";
+import { COMPARED_BYTES } from "../../../../edge/sharing/outline.ts";
+import { subresourceFields, withCookie } from "../../../fixtures/browser-fields.ts";
+import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
+import { TwoTiers } from "../../../fixtures/two-tiers.ts";
+
+const FILE = { "content-type": "image/png", "cache-control": "max-age=60", etag: '"1"' };
+const IMAGE = subresourceFields("image", 1);
+
+describe("a cold file with a strong ETag", () => {
+  test("costs a crowd a scout and a fill", async () => {
+    const world = new TwoTiers({}, () => ({ fields: FILE, body: "image" }));
+    const all = await Promise.all([1, 2, 3].map((number) => world.get("/a.png", subresourceFields("image", number))));
+    expect(all.map(({ text }) => text)).toEqual(["image", "image", "image"]);
+    expect((await world.get("/a.png", IMAGE)).cache).toMatch(/shard;hit/);
+    expect(world.seen.map(({ method }) => method)).toEqual(["GET", "GET"]);
+  });
+
+  test.each([
+    ["a header", IMAGE],
+    ["an unknown cookie", withCookie(IMAGE, "h3=1")],
+    ["a login", withCookie(IMAGE, "PHPSESSID=1")],
+  ])("is stored with nothing that the origin made from %s, although the tag is the same", async (_, scout) => {
+    const world = new TwoTiers({}, ({ fields }) =>
+      fields.has("referer")
+        ? { fields: { ...FILE, "content-length": "4", "content-disposition": "attachment" }, body: "mine" }
+        : { fields: { ...FILE, "content-length": "4" }, body: "ours" },
+    );
+    expect((await world.get("/a.png", scout)).text).toBe("mine");
+    const { text, cache, answer } = await world.get("/a.png", IMAGE);
+    expect([text, cache.includes("shard;hit"), answer.fields.has("content-disposition")]).toEqual([
+      "ours",
+      true,
+      false,
+    ]);
+  });
+});
+
+test.each([
+  ["a browser's request for a file", "/film.mp4", IMAGE],
+  ["a request without any field", "/page", {}],
+])("the origin gets %s once, with its country, if the response is private", async (_, path, fields) => {
+  const world = new TwoTiers({}, () => ({ status: 302, fields: { "cache-control": "no-store", location: "/there" } }));
+  await world.get(path, fields, "GET", { country: "JP" });
+  expect(world.values("meridian-country")).toEqual(["JP"]);
+});
+
+test("a member's large download is cancelled at the origin once it has turned out to be the stored one", async () => {
+  const world = new ShardWorld();
+  const body = "x".repeat(COMPARED_BYTES + 1);
+  const first = world.send("/a.zip");
+  (await world.only()).answer(200, FILE, body);
+  await textOf(await first);
+  const answer = world.send("/a.zip", { cookie: "PHPSESSID=1" });
+  const pipe = (await world.only()).stream(200, FILE, body.length);
+  expect([statusOf(await answer), pipe.cancelled]).toEqual([expect.stringContaining(";hit"), true]);
+});
