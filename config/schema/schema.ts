@@ -108,6 +108,12 @@ export const routeSchema = z.strictObject({
    */
   ignoreCookies: cookieNames.optional(),
   /**
+   * What visitors get who have a cookie that no list knows (docs/caching.md). "compare", the default: cached pages, once
+   * the origin has sent the same page with that cookie. "ignore": cached pages at once, as from nginx. "origin": pages
+   * from the origin, as from Varnish. Logins, `Vary: Cookie` and the route's lists hold under all three.
+   */
+  unknownCookies: z.enum(["compare", "ignore", "origin"]).optional(),
+  /**
    * Whether a reload (`no-cache` or `max-age=0` in the request) makes Meridian revalidate with the origin, at most once
    * a second for each response.
    */
