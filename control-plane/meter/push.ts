@@ -58,6 +58,7 @@ const pushSchema = z.object({
       routes: topNames,
       outdated: topNames,
       refused: topNames,
+      cookies: topNames,
     })
     .exactOptional(),
   responses: z.array(edgeResponse).exactOptional(),

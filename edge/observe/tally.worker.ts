@@ -17,6 +17,7 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { COUNTS_FIELD } from "../tier/wire.ts";
 import type { Background } from "./background.worker.ts";
+import { addComparison, type CookieComparison } from "./comparison.ts";
 import { RequestSums } from "./count.ts";
 import type { RequestRecord } from "./record.ts";
 import { learnWatch } from "./tail.worker.ts";
@@ -124,6 +125,11 @@ const collectedAt = new Map<RegionId, number>();
 
 /** The tally of this isolate's shards of `region`. */
 export const shardTally = (region: RegionId): Tally => remembered(shards, region, () => newTally(region));
+
+/** Counts a comparison that has ended, for the list of cookies in `meridian top`. */
+export function countComparison(region: RegionId, comparison: CookieComparison): void {
+  addComparison(shardTally(region).tops, comparison);
+}
 
 /** Adds the counts that an edge has sent along with a request. */
 export function addSentAlong(region: RegionId, headers: Headers): void {

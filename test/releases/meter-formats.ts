@@ -38,6 +38,7 @@ export const tops = {
   "missed?": names,
   "outdated?": names,
   "refused?": names,
+  "cookies?": names,
   "tags?": names,
   "routes?": names,
 } as const;

@@ -21,13 +21,26 @@ export interface TopCounts {
 /**
  * `urls`: the most requested ones, as they are in cache keys. `missed`: URLs without their queries, only their misses.
  * `tags` and `routes`: by name. `outdated`: URLs of responses that self-checks found to be older than the origin's, or
- * than a purge. `refused`: the method and the URL of purges that were sent to the site's address.
+ * than a purge. `refused`: the method and the URL of purges that were sent to the site's address. `cookies`:
+ * cookies that sent requests to the origin, named by `cookieEntry`.
  */
-const TOP_LISTS = ["urls", "missed", "tags", "routes", "outdated", "refused"] as const;
+const TOP_LISTS = ["urls", "missed", "tags", "routes", "outdated", "refused", "cookies"] as const;
 export type TopList = (typeof TOP_LISTS)[number];
 export type Tops = Readonly<Partial<Record<TopList, Readonly<Record<string, TopCounts>>>>>;
 /** Lists that can be added to. */
 type GrowingTops = Partial<Record<TopList, Record<string, TopCounts>>>;
+
+/** Characters of a cookie's name. With the route's name, it fits into `TOP_NAME_CHARACTERS`. */
+export const COOKIE_NAME_CHARACTERS = 96;
+
+/**
+ * The name of a route's cookie in a list. A question mark stands for each character that cannot travel in a header, and
+ * for the end of a long name. No valid name has one, so a changed name is never mistaken for another cookie's.
+ */
+export function cookieEntry(route: string, cookie: string): string {
+  const short = cookie.length > COOKIE_NAME_CHARACTERS ? `${cookie.slice(0, COOKIE_NAME_CHARACTERS)}?` : cookie;
+  return `${route};${short.replace(/[^ -~]|;/g, "?")}`;
+}
 
 const weightOf = ({ requests, before }: TopCounts): number => requests + before;
 
