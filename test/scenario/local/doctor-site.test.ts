@@ -21,6 +21,7 @@ interface Page {
 
 let cdn: Running;
 let price = 10;
+let served = 0;
 const asked: string[] = [];
 const askedAsUser = new Set<string>();
 const languageOf = (headers: IncomingHttpHeaders): string => headers["accept-language"]?.slice(0, 2) ?? "en";
@@ -61,6 +62,7 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
       `<script nonce="${randomBytes(16).toString("base64")}"></script> ${new Date()} view ${asked.length}`,
     ),
   }),
+  timed: () => ({ fields: { "content-type": "application/json" }, body: `{"took":${served++}}` }),
   session: (headers) => ({
     fields: { ...guestCookie(headers), "cache-control": "private" },
     body: `Hi ${guestOf(headers)?.slice(0, 6)}`,
@@ -204,6 +206,17 @@ test.each(["/noisy", "/translated", "/growing", "/huge", "/old/page", "/moved/pa
     expect([await findings(page), await findings(page)]).toEqual(["", ""]);
   },
 );
+
+test("a body that changes by itself is named as the cause of misses, and Origin is not", async () => {
+  expect(await findings("/timed")).toMatch(/^warning site cache: .*changes by itself.*unknownCookies: "ignore".*$/);
+  const lines = await report("/timed");
+  expect(lines[0]).toMatch(/hits for 1 of 1/);
+  expect(lines.join()).not.toMatch(/cross-origin|variantHeaders/);
+});
+
+test("a nonce that has cost the visitors no hit is mentioned with what it costs others", async () => {
+  expect((await report("/noisy")).join("\n")).toMatch(/^ok site cache: .*by itself.*unknown cookies get no hits/m);
+});
 
 test("a private page with a session is a miss, but no difference", async () => {
   expect(await findings("/session")).toMatch(/^warning site cache: .*\(private\).*$/);

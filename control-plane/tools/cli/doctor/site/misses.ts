@@ -1,11 +1,12 @@
 // Why returning visitors miss the cache, as Meridian's `Cache-Status` says. The words and their remedies are those of
 // `meridian top` and the dashboard (config/runtime/causes.ts), unless the visits show more: the visitors are known to be
 // guests, and the origin was asked which header it reads. A cause without a remedy is what the configuration intends.
+// Meridian cannot tell why two bodies differ, and names what the visitor sent. Equal requests to the origin can.
 
 import { explainCause } from "../../../../../config/runtime/causes.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
-import { headerAdvice } from "./header-advice.ts";
-import { type Aspect, mediaTypeOf, type ObservedUrl, type SeenResponse } from "./observation.ts";
+import { headerAdvice, onRoute } from "./header-advice.ts";
+import { type Aspect, mediaTypeOf, type ObservedUrl, type SeenResponse, type SeenVisit } from "./observation.ts";
 
 /** Meridian's members of `Cache-Status`, the one nearest to the origin first. */
 export function cacheStatusOf({ fields }: SeenResponse): string[] {
@@ -52,14 +53,78 @@ export const isMissingHeader = (observed: ObservedUrl): boolean =>
 /** So many `compared` requests of one visitor are normal. */
 const NORMAL_COMPARISONS = 4;
 
-/** A result for each cause for which a guest's last request missed. */
-export function missesOf(observed: ObservedUrl): CheckResult[] {
+/** Whether the origin has answered two equal requests with different bodies. */
+function changesByItself({ direct }: ObservedUrl): boolean {
+  const cookiesOf = (visit: SeenVisit | undefined): string => JSON.stringify([...(visit?.cookies ?? [])]);
+  return direct.some((visits) => {
+    // A request has the cookies that the visit before it left.
+    const requests = visits.slice(1).map((response, index) => ({ response, sent: cookiesOf(visits[index]) }));
+    const whole = requests.filter(({ response }) => response.isWhole && response.status < 300);
+    return whole.some((a) => whole.some((b) => a.sent === b.sent && a.response.body !== b.response.body));
+  });
+}
+
+/** Whether a changing body is all that the visits show for this cause: no header or setting gives another reason. */
+function isDueToChanges(cause: string, observed: ObservedUrl): boolean {
+  if (!changesByItself(observed)) return false;
+  const direct = observed.direct.flat();
+  const isAlike = (aspect: Aspect): boolean => new Set(direct.map(aspect)).size === 1;
+  switch (cause) {
+    case "compared":
+    case "cross-origin":
+      return isAlike(outlineOf) && isAlike(({ fields }) => fields["access-control-allow-origin"] ?? "");
+    case "cookie": {
+      const variesByCookie = direct.some(({ fields }) => /(?:^|,)\s*cookie\s*(?:,|$)/i.test(fields.vary ?? ""));
+      return isAlike(outlineOf) && !variesByCookie && observed.plan.route.unknownCookies !== "origin";
+    }
+    case "fill-differs":
+      return observed.varied.every(({ response }) => direct.some((one) => outlineOf(one) === outlineOf(response)));
+    default:
+      return false;
+  }
+}
+
+/** Whether returning guests get hits. The second one may miss because the body changes by itself. */
+export function hasHits(observed: ObservedUrl): boolean {
+  return observed.through.every((visits, visitor) => {
+    const last = visits.at(-1);
+    const cause = last && missCauseOf(last);
+    return last !== undefined && (cause === undefined || (visitor === 1 && isDueToChanges(cause, observed)));
+  });
+}
+
+/** What a body that changes by itself costs: a warning if the visitors have missed because of it. */
+function changesOf(observed: ObservedUrl): CheckResult[] {
+  const { through, plan } = observed;
+  const changes = "the body changes by itself between equal requests, as with a nonce or a timing";
+  const ignore = `list your logins in bypassCookies and preferences in key.cookies, and set unknownCookies: "ignore" ${onRoute(observed)}`;
+  const compares = (plan.route.unknownCookies ?? "compare") === "compare";
+  const causes = lastCauses(observed).filter((cause) => isDueToChanges(cause, observed));
+  if (causes.length === 0) {
+    const isCached = through.flat().some((visit) => cacheStatusOf(visit).some((member) => /;hit\b/.test(member)));
+    const detail = `${changes}, so visitors with unknown cookies get no hits. To give them hits, ${ignore}`;
+    return compares && isCached && changesByItself(observed) ? [ok("site cache", detail)] : [];
+  }
+  const steady = "Let the origin send the same body each time.";
+  if (causes.includes("fill-differs")) return [warning("site cache", `${changes}, so it is not shared`, steady)];
+  // The second guest requests everything but pages as a script of another site would.
+  const isCrossSite = through[1].some((visit) => mediaTypeOf(visit) !== "text/html");
+  const who = [compares && "visitors with unknown cookies", isCrossSite && "scripts of other sites"].filter(Boolean);
+  const advice = [steady, compares && `Or ${ignore}.`, isCrossSite && "For other sites, set actions.cors."];
+  const detail = `${changes}, so no comparison agrees, and ${who.join(" and ") || "some visitors"} get no hits`;
+  return [warning("site cache", detail, advice.filter(Boolean).join(" ").slice(0, -1))];
+}
+
+/** A result for each cause for which a guest's last request missed, and one for a body that changes by itself. */
+export const missesOf = (observed: ObservedUrl): CheckResult[] => [...changesOf(observed), ...otherMissesOf(observed)];
+
+function otherMissesOf(observed: ObservedUrl): CheckResult[] {
   const { through, plan } = observed;
   const keepsComparing = through.some(
     (visits) => visits.filter((visit) => missCauseOf(visit) === "compared").length > NORMAL_COMPARISONS,
   );
   return lastCauses(observed)
-    .filter((cause) => cause !== "compared" || keepsComparing)
+    .filter((cause) => (cause !== "compared" || keepsComparing) && !isDueToChanges(cause, observed))
     .map((cause) => {
       const { text, advice } = explainToGuests(cause, observed);
       const detail = `no hit on the route ${plan.route.name} (${cause}): ${text}`;

@@ -9,7 +9,7 @@ import { adviceForFault } from "../origin-checks.ts";
 import { contentPatterns, differencesOf, isComparable } from "./differences.ts";
 import { longLifetimes } from "./lifetimes.ts";
 import { checkLogin, isLoginCompared, type LoginFacts } from "./login-checks.ts";
-import { missCauseOf, missesOf } from "./misses.ts";
+import { hasHits, missesOf } from "./misses.ts";
 import {
   hostAtOrigin,
   hostsOfSite,
@@ -84,9 +84,7 @@ function summaryOf(urls: readonly [ObservedUrl, ...ObservedUrl[]], findings: rea
     const detail = `no page of ${site} was compared with its origin${compared > 0 ? ", only redirects, errors or files" : ""}`;
     return warning("site", detail, "See below, or choose another first page with --url");
   }
-  const hits = urls.filter(({ through }) =>
-    through.every((visits) => visits.length > 0 && visits.slice(-1).every((last) => missCauseOf(last) === undefined)),
-  );
+  const hits = urls.filter(hasHits);
   const hasContent = pages.some((page) => contentPatterns(page).some((pattern) => pattern !== undefined));
   const equal = hasContent ? ": no difference" : ": equal headers, but no page's content could be compared";
   const verdict = findings.every(({ severity }) => severity === "ok") ? equal : "";
