@@ -190,6 +190,28 @@ export const EXAMPLES = {
       },
     ],
     tags: [],
+    cookies: [
+      {
+        route: "pages",
+        name: "banner_closed",
+        misses: 310,
+        same: 290,
+        different: 0,
+        unknown: 20,
+        notCompared: 0,
+        asLogin: 0,
+        isSetByOrigin: false,
+      },
+    ],
+    cookieAdvice: [
+      {
+        route: "pages",
+        kind: "ignore",
+        cookies: ["banner_closed"],
+        text: "No comparison showed a difference. Set on the route:",
+        line: 'ignoreCookies: ["banner_closed"]',
+      },
+    ],
     missing: [],
   },
   tracedRequest: {

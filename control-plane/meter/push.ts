@@ -59,6 +59,7 @@ const pushSchema = z.object({
       outdated: topNames,
       refused: topNames,
       cookies: topNames,
+      setCookies: topNames,
     })
     .exactOptional(),
   responses: z.array(edgeResponse).exactOptional(),

@@ -1,8 +1,10 @@
 // What a comparison adds to the list of cookies in `meridian top`. Only the names of cookies are counted, never their
 // values. A comparison cannot tell which of a visitor's cookies made a difference, so its verdict counts for each.
 
-import { addTop, cookieEntry, type Tops } from "../../config/runtime/metrics/tops.ts";
+import { addTop, type CookieCount, cookieEntry, type TopCounts, type Tops } from "../../config/runtime/metrics/tops.ts";
+import type { Route } from "../../config/schema/schema.ts";
 import { EDGE_LIMITS } from "../limits.ts";
+import { roleOf } from "../request/cookies.ts";
 
 /** Cookies of one request or response that are counted. Clients can invent any number; real ones send a few dozen. */
 export const COUNTED_COOKIES = 64;
@@ -18,7 +20,27 @@ export type CookieComparison = {
 
 /** Counts the verdict once for each of the cookies. In place. */
 export function addComparison(tops: Tops, { route, cookies, verdict }: CookieComparison): void {
-  const counts = { requests: 1, causes: { [verdict]: 1 }, before: 0 };
-  for (const name of [...new Set(cookies)].slice(0, COUNTED_COOKIES))
-    addTop(tops, "cookies", cookieEntry(route, name), counts, EDGE_LIMITS.topNames);
+  addCookies(tops, "cookies", route, cookies, (name) => {
+    const causes: Partial<Record<CookieCount, number>> = { [verdict]: 1 };
+    if (hasLoginName(name)) causes["login-name"] = 1;
+    return { requests: 1, causes, before: 0 };
+  });
 }
+
+/** Adds the cookies of one request or response to a list, each name once. In place. */
+export function addCookies(
+  tops: Tops,
+  list: "cookies" | "setCookies",
+  route: string,
+  names: readonly string[],
+  countsOf: (name: string) => TopCounts,
+): void {
+  for (const name of [...new Set(names)].slice(0, COUNTED_COOKIES))
+    addTop(tops, list, cookieEntry(route, name), countsOf(name), EDGE_LIMITS.topNames);
+}
+
+/** All that `roleOf` needs of a route without settings for cookies. The edge does not load the schema to make one. */
+const WITHOUT_SETTINGS = { bypassCookies: [], key: { cookies: [] } } as unknown as Route;
+
+/** A login's cookie is compared while it is empty. Its agreements must not lead to the advice to ignore it. */
+const hasLoginName = (name: string): boolean => roleOf({ name, value: "any" }, WITHOUT_SETTINGS) === "session";

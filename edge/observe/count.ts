@@ -7,7 +7,9 @@ import { toSeconds } from "../../config/runtime/units.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
 import { tagsOf } from "../http/tags.ts";
 import { EDGE_LIMITS } from "../limits.ts";
+import { cookiesIn, cookiesOf } from "../request/cookies.ts";
 import type { Answered } from "../tier/wire.ts";
+import { addCookies } from "./comparison.ts";
 import { keyedUrl, type RecordedResponse, type RequestRecord } from "./record.ts";
 import type { Sampler } from "./sampler.ts";
 
@@ -102,13 +104,17 @@ function sourceOf(outcome: Answered["outcome"]): "stored" | "fetched" | undefine
 /**
  * Counts a request under its URL, tags and route, with the cause if it missed the cache. Only requests in the sample
  * are counted, and only if a cache or an origin has answered them. Refused purges are all counted, in a list of their
- * own, because one among a million requests leaves a page outdated.
+ * own, because one among a million requests leaves a page outdated. So are the cookies that origins set.
  */
 export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): void {
   const { admitted } = record.request;
   const { given } = record.response;
   if (admitted.kind === "refused" && admitted.code === PURGE_NOT_HERE) countRefusedPurge(tops, record);
   if (admitted.kind === "refused" || given === undefined) return;
+  if (record.response.answered?.outcome !== "hit") {
+    const names = given.fields.all("set-cookie").map((line) => cookiesIn(line.split(";", 1))[0]?.name ?? "");
+    addCookies(tops, "setCookies", admitted.route.name, names, () => ({ requests: 1, causes: {}, before: 0 }));
+  }
   const requests = sampler.weigh(record);
   if (requests === 0) return;
   const keyed = keyedUrl(admitted);
@@ -120,6 +126,12 @@ export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): v
   add("routes", admitted.route.name);
   if (cause !== undefined) add("missed", query < 0 ? keyed : keyed.slice(0, query));
   for (const tag of tagsOf(given.fields).slice(0, TOP_TAGS)) add("tags", tag);
+  if (cause === "cookie" || cause === "bypass-cookie") {
+    const role = cause === "cookie" ? "unknown" : "session";
+    const cookies = cookiesOf(record.request.received.fields, admitted.route).filter((cookie) => cookie.role === role);
+    const names = cookies.map(({ name }) => name);
+    addCookies(tops, "cookies", admitted.route.name, names, () => counts);
+  }
 }
 
 function countRefusedPurge(tops: Tops, { request: { received }, line }: RequestRecord): void {

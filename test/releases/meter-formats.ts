@@ -39,6 +39,7 @@ export const tops = {
   "outdated?": names,
   "refused?": names,
   "cookies?": names,
+  "setCookies?": names,
   "tags?": names,
   "routes?": names,
 } as const;

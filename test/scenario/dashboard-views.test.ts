@@ -147,6 +147,14 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await page.context().close();
   });
 
+  it("name the cookies that cost hits, with the line to add", async () => {
+    await open();
+    await show("caching");
+    expect(await page.locator(".cookies tbody tr").innerText()).toMatch(/^banner_closed\s+pages\s+310\s+290\s+0\s+20/);
+    expect(await page.locator(".cookie-advice code").innerText()).toBe('ignoreCookies: ["banner_closed"]');
+    await page.context().close();
+  });
+
   it("tell hits at the edge, confirmed copies and hits in the region apart", async () => {
     await open();
     await show("caching");

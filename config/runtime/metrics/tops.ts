@@ -22,24 +22,41 @@ export interface TopCounts {
  * `urls`: the most requested ones, as they are in cache keys. `missed`: URLs without their queries, only their misses.
  * `tags` and `routes`: by name. `outdated`: URLs of responses that self-checks found to be older than the origin's, or
  * than a purge. `refused`: the method and the URL of purges that were sent to the site's address. `cookies`:
- * cookies that sent requests to the origin, named by `cookieEntry`.
+ * cookies that sent requests to the origin, with a `CookieCount` for each cause. `setCookies`: cookies that responses
+ * have set. Both are named by `cookieEntry`.
  */
-const TOP_LISTS = ["urls", "missed", "tags", "routes", "outdated", "refused", "cookies"] as const;
+const TOP_LISTS = ["urls", "missed", "tags", "routes", "outdated", "refused", "cookies", "setCookies"] as const;
 export type TopList = (typeof TOP_LISTS)[number];
 export type Tops = Readonly<Partial<Record<TopList, Readonly<Record<string, TopCounts>>>>>;
 /** Lists that can be added to. */
 type GrowingTops = Partial<Record<TopList, Record<string, TopCounts>>>;
 
+/**
+ * What is counted for a cookie: the verdicts of comparisons, the two causes of misses without one, and `login-name` for
+ * comparisons of a cookie with a login's name, such as an emptied session.
+ */
+export type CookieCount = "same" | "different" | "unknown" | "cookie" | "bypass-cookie" | "login-name";
+
+/** A cookie's count is forgotten below this, so one difference is remembered for at least half an hour. */
+export const FADED_COOKIE_COUNT = 1 / 8;
+
 /** Characters of a cookie's name. With the route's name, it fits into `TOP_NAME_CHARACTERS`. */
 export const COOKIE_NAME_CHARACTERS = 96;
 
 /**
- * The name of a route's cookie in a list. A question mark stands for each character that cannot travel in a header, and
- * for the end of a long name. No valid name has one, so a changed name is never mistaken for another cookie's.
+ * The name of a route's cookie in a list. A question mark stands for each character that cannot travel in a header, for a
+ * `*`, and for the end of a long name. No valid name has one, so a changed name is never mistaken for another cookie's,
+ * or for a pattern.
  */
 export function cookieEntry(route: string, cookie: string): string {
   const short = cookie.length > COOKIE_NAME_CHARACTERS ? `${cookie.slice(0, COOKIE_NAME_CHARACTERS)}?` : cookie;
-  return `${route};${short.replace(/[^ -~]|;/g, "?")}`;
+  return `${route};${short.replace(/[^ -~]|[;*]/g, "?")}`;
+}
+
+/** The parts of a `cookieEntry`. */
+export function parseCookieEntry(entry: string): { readonly route: string; readonly name: string } {
+  const at = entry.lastIndexOf(";");
+  return { route: entry.slice(0, Math.max(0, at)), name: entry.slice(at + 1) };
 }
 
 const weightOf = ({ requests, before }: TopCounts): number => requests + before;
@@ -112,13 +129,16 @@ export function takeTops(tops: GrowingTops, most: number): Tops | undefined {
 export const mostFrequent = (names: Readonly<Record<string, TopCounts>>): [string, TopCounts][] =>
   Object.entries(names).sort(([, a], [, b]) => weightOf(b) - weightOf(a));
 
-/** Halves all counts, so that recent requests weigh more. Drops names of which less than one request is left. */
+/** Lists whose names stay with less than one request. A login sets its cookie rarely, so that stays until replaced. */
+const LEAST_REQUESTS: Readonly<Partial<Record<TopList, number>>> = { cookies: FADED_COOKIE_COUNT, setCookies: 0 };
+
+/** Halves all counts, so that recent requests weigh more. Drops names of which too little is left. */
 export function halveTops(tops: Tops): Tops {
   const halved: GrowingTops = {};
   for (const list of TOP_LISTS) {
     const names: Record<string, TopCounts> = {};
     for (const [name, { requests, causes, before }] of Object.entries(tops[list] ?? {})) {
-      if (requests < 2) continue;
+      if (requests / 2 < (LEAST_REQUESTS[list] ?? 1)) continue;
       const half = Object.entries(causes).map(([cause, count]) => [cause, count / 2] as const);
       names[name] = { requests: requests / 2, causes: Object.fromEntries(half), before: before / 2 };
     }

@@ -15,6 +15,7 @@ import { limitsOf, mayRead } from "../access/token-limits.ts";
 import { answersIn, ask, askAll, askHubs } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";
+import { presentConfig } from "../rollout/present-version.worker.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
 import { healthSchema, statsSchema } from "../schemas.ts";
@@ -47,7 +48,9 @@ export function mountObservation(on: Mount): void {
   });
   mount(on, ROUTES.top, async ({ token }) => {
     const { bodies, missing } = answersIn(await askAll<Tops>(ports, ports.meter, { path: "/tops" }));
-    return jsonResponse(topsSchema, topsAnswer(bodies, missing, token));
+    const hasCookies = bodies.some(({ cookies = {} }) => Object.keys(cookies).length > 0);
+    const config = hasCookies ? await presentConfig(ports) : undefined;
+    return jsonResponse(topsSchema, topsAnswer(bodies, missing, token, config?.routes ?? []));
   });
   mount(on, ROUTES.explain, async ({ query, token }) => {
     const isLive = query.live === "true";

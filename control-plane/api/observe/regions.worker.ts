@@ -5,7 +5,6 @@ import { LIMITS } from "../../../config/limits.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { regionsOf, shardCount, weightsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { configOfVersion } from "../../../config/version/settings.ts";
 import type { DrainCommand, HubState, ShardsCommand } from "../../hub/commands.ts";
 import type { Requested } from "../../purge/event.ts";
 import { requesterOf } from "../access/request-facts.worker.ts";
@@ -13,7 +12,7 @@ import { readAs } from "../body.worker.ts";
 import { linksOf } from "../links.ts";
 import { ask, askAll, askHubs, type NodeAnswer, problemOf, reasonOf } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
-import { presentVersion } from "../rollout/present-version.worker.ts";
+import { presentConfig } from "../rollout/present-version.worker.ts";
 import { type Call, jsonResponse, type Mount, mount, noSuchRegion, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
 import { regionListSchema, regionSchema } from "../schemas.ts";
@@ -66,10 +65,8 @@ function drain(ports: ControlPorts, call: Call<unknown>, drained: boolean): Prom
 
 /** The routes that a drain has left without a region. An unknown configuration costs only this warning. */
 async function withoutRegions(ports: ControlPorts, drained: readonly RegionId[]): Promise<Partial<RegionView>> {
-  const present = await presentVersion(ports);
-  if (present.kind === "problem") return {};
-  const result = configOfVersion(ports.config, present.value.id, present.value);
-  const routes = result.kind === "valid" ? unservedRoutes(result.config, drained) : [];
+  const config = await presentConfig(ports);
+  const routes = config === undefined ? [] : unservedRoutes(config, drained);
   return routes.length === 0 ? {} : { unservedRoutes: routes };
 }
 

@@ -1,6 +1,6 @@
 // The answer of `GET /v1/top`: the most requested URLs, those with the most misses, and the routes and tags with the
-// lowest hit ratio, with causes. It adds up the lists of all regions. Counts are estimates: of a sample under load, and
-// halved every ten minutes.
+// lowest hit ratio, with causes, and the cookies that cost hits. It adds up the lists of all regions. Counts are
+// estimates: of a sample under load, and halved every ten minutes.
 
 import * as z from "zod";
 import { explainCause } from "../../../config/runtime/causes.ts";
@@ -12,9 +12,11 @@ import {
   type Tops,
 } from "../../../config/runtime/metrics/tops.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
+import type { Route } from "../../../config/schema/schema.ts";
 import type { TokenRecord } from "../access/access.ts";
 import { isLimited, mayRead } from "../access/token-limits.ts";
 import { EXAMPLES } from "../examples.ts";
+import { adviseOnCookies, cookieAdviceSchema, costlyCookieSchema } from "./cookie-advice.ts";
 
 /**
  * Names in each list of what is requested most, and among how many the lowest hit ratio is searched: rare ones do not
@@ -55,6 +57,12 @@ export const topsSchema = z
     }),
     routes: z.array(topSchema).meta({ description: "Lowest hit ratio first" }),
     tags: z.array(topSchema).meta({ description: "Frequent tags, lowest hit ratio first" }),
+    cookies: z.array(costlyCookieSchema).optional().meta({
+      description: "Cookies that sent requests to the origin, the most misses first. Absent if there were none",
+    }),
+    cookieAdvice: z.array(cookieAdviceSchema).optional().meta({
+      description: "What to do about them, by route. It also covers cookies beyond that list. Absent with it",
+    }),
     missing: z.array(z.enum(REGION_IDS)).meta({ description: "Regions that did not answer" }),
   })
   .meta({
@@ -66,12 +74,18 @@ export const topsSchema = z
 export type TopsAnswer = z.output<typeof topsSchema>;
 export type Top = z.output<typeof topSchema>;
 
-export function topsAnswer(regions: readonly Tops[], missing: readonly RegionId[], token: TokenRecord): TopsAnswer {
+/** `routes`: those in use, or none if they are unknown. */
+export function topsAnswer(
+  regions: readonly Tops[],
+  missing: readonly RegionId[],
+  token: TokenRecord,
+  routes: readonly Route[],
+): TopsAnswer {
   const all: Tops = {};
   for (const tops of regions) mergeTops(all, tops, Number.POSITIVE_INFINITY);
   const namesIn = (list: TopList): [string, TopCounts][] => mostFrequent(all[list] ?? {});
   const urlsIn = (list: "urls" | "missed" | "outdated") => namesIn(list).filter(([url]) => mayRead(token, url));
-  // Routes and tags belong to several hosts.
+  // Routes, their cookies and tags belong to several hosts.
   const lowest = (list: "routes" | "tags") =>
     (isLimited(token) ? [] : namesIn(list))
       .slice(0, COMPARED_TOPS)
@@ -79,6 +93,7 @@ export function topsAnswer(regions: readonly Tops[], missing: readonly RegionId[
       .sort((a, b) => a.hitRatio - b.hitRatio || b.requests - a.requests);
   const first = <Item>(items: readonly Item[]): Item[] => items.slice(0, SHOWN_TOPS);
   const refused = namesIn("refused").filter(([name]) => mayRead(token, name.slice(name.indexOf(" ") + 1)));
+  const { cookies, advice } = adviseOnCookies(isLimited(token) ? {} : all, routes);
   return {
     urls: first(urlsIn("urls")).map(topOf),
     missed: first(urlsIn("missed")).map(topOf),
@@ -86,6 +101,7 @@ export function topsAnswer(regions: readonly Tops[], missing: readonly RegionId[
     ...(refused.length > 0 && { refusedPurges: first(refused).map(topOf) }),
     routes: first(lowest("routes")),
     tags: first(lowest("tags")),
+    ...(cookies.length > 0 && { cookies: first(cookies), cookieAdvice: first(advice) }),
     missing: [...missing],
   };
 }

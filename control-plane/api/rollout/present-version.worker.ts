@@ -1,6 +1,7 @@
 // Reads versions of the configuration from the hubs: one by its id, and the one in use.
 
-import { settingsText } from "../../../config/version/settings.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import { configOfVersion, settingsText } from "../../../config/version/settings.ts";
 import { COMPILED, type VersionContent, type VersionId } from "../../../config/version/version.ts";
 import type { KnownVersion, RolloutState } from "../../hub/rollout/messages.ts";
 import { askHubs, problemOf } from "../nodes.worker.ts";
@@ -22,4 +23,12 @@ export async function contentOf(ports: ControlPorts, id: VersionId): Promise<Res
 export async function presentVersion(ports: ControlPorts): Promise<Result<VersionText>> {
   const state = await askHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" });
   return state.kind === "answer" ? contentOf(ports, state.body.settled) : refusedFor(problemOf(state));
+}
+
+/** The configuration of that version; undefined if no hub answers, or if it is invalid for this deployment. */
+export async function presentConfig(ports: ControlPorts): Promise<Config | undefined> {
+  const present = await presentVersion(ports);
+  if (present.kind === "problem") return undefined;
+  const result = configOfVersion(ports.config, present.value.id, present.value);
+  return result.kind === "valid" ? result.config : undefined;
 }

@@ -186,7 +186,7 @@ const NEXT: VersionId = "next";
 /** The most requested URLs that a token may see. */
 async function topUrls(ports: ControlPorts, token: TokenRecord): Promise<readonly string[]> {
   const { bodies, missing } = answersIn(await askAll<Tops>(ports, ports.meter, { path: "/tops" }));
-  return topsAnswer(bodies, missing, token).urls.map(({ name }) => name);
+  return topsAnswer(bodies, missing, token, []).urls.map(({ name }) => name);
 }
 
 /** Like `commandFor`, for settings that no version has yet. A rollback may return to what an earlier release took. */

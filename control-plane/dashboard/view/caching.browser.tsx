@@ -7,6 +7,7 @@ import { formatCount, formatRatio } from "../format.ts";
 import { DASHBOARD_LIMITS } from "../limits.ts";
 import type { TopLists } from "../model.ts";
 import type { PageState } from "../state.ts";
+import { cookiePanels } from "./cookies.browser.tsx";
 import { prose } from "./prose.browser.tsx";
 import { answered, type PageColumn, panel, table } from "./table.browser.tsx";
 
@@ -28,7 +29,7 @@ const CAUSES: PageColumn<TopRow> = { name: "Why it misses", kind: "wide", cell: 
 /** The view. */
 export function cachingView({ answers: { tops }, sample }: PageState): readonly JSX.Element[] {
   const list = (
-    id: keyof Omit<TopLists, "missing">,
+    id: keyof Omit<TopLists, "missing" | "cookies" | "cookieAdvice">,
     title: string,
     name: string,
     note: string,
@@ -71,6 +72,7 @@ export function cachingView({ answers: { tops }, sample }: PageState): readonly 
   return [
     ...(refused ? [list("refusedPurges", "Refused purges", "Request", remedy, REQUESTS)] : []),
     advice,
+    ...(tops?.kind === "value" ? cookiePanels(tops.value) : []),
     hitsPanel(sample?.total.hitsFrom),
     list(
       "missed",

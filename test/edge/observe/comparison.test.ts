@@ -32,3 +32,15 @@ test("invented names fill neither one comparison's counts nor the list without a
   for (const name of invented("b")) addComparison(tops, { route: "site", cookies: [name], verdict: "same" });
   expect(Object.keys(tops.cookies ?? {})).toHaveLength(EDGE_LIMITS.topNames);
 });
+
+test("a comparison of a cookie with a login's name is marked, because that cookie was merely empty", () => {
+  const tops: Tops = {};
+  addComparison(tops, { route: "site", cookies: ["PHPSESSID"], verdict: "same" });
+  expect(tops.cookies?.["site;PHPSESSID"]?.causes).toEqual({ same: 1, "login-name": 1 });
+});
+
+test("a client cannot make a pattern by naming its cookie like one", () => {
+  const tops: Tops = {};
+  addComparison(tops, { route: "site", cookies: ["s*"], verdict: "same" });
+  expect(Object.keys(tops.cookies ?? {})).toEqual(["site;s?"]);
+});

@@ -116,3 +116,26 @@ test("every refused purge is counted under its method and URL, whatever the samp
     },
   });
 });
+
+test.each([
+  ["cookie", ["all;banner"]],
+  ["bypass-cookie", ["all;permutive-session"]],
+  ["compared", []],
+  ["private", []],
+])("a miss with the cause %s counts the cookies %j, without their values", (cause, names) => {
+  const tops: Tops = {};
+  const fields = { cookie: "_ga=secret; banner=secret; permutive-session=secret" };
+  const missed = given({ cacheStatus: [`meridian-shard;fwd=miss;detail=${cause}`] });
+  countTop(tops, recorded({ fields }, missed), new Sampler());
+  const counts = { requests: 1, causes: { [cause]: 1 }, before: 0 };
+  expect(tops.cookies ?? {}).toEqual(Object.fromEntries(names.map((name) => [name, counts])));
+  expect(JSON.stringify(tops)).not.toContain("secret");
+});
+
+test("a cookie that the origin sets is counted by its name, whatever the sample", () => {
+  const tops: Tops = {};
+  const sampler = Object.assign(new Sampler(), { weigh: () => 0 });
+  countTop(tops, recorded({}, given({}, { "set-cookie": "guest=secret; Path=/" })), sampler);
+  countTop(tops, recorded({}, given({}, { "set-cookie": "secret; Path=/" })), sampler);
+  expect(Object.keys(tops.setCookies ?? {})).toEqual(["all;guest", "all;"]);
+});

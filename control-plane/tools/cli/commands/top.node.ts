@@ -6,6 +6,7 @@ import { ROUTES } from "../../../api/routes.ts";
 import { addCommonOptions, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { withOwnColoursOnly } from "../text/colours.node.ts";
 import { formatCount, formatShare } from "../text/measures.ts";
 import { drawTable, right } from "../text/table.node.ts";
 import { wholeNumber } from "../whole-number.node.ts";
@@ -19,7 +20,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   addCommonOptions(
     program
       .command("top")
-      .description("show the most requested URLs, the most frequent misses and why, and the lowest hit ratios")
+      .description("show the most requested URLs, the most frequent misses and why, and the cookies that cost hits")
       .option("--rows <number>", "rows of each table, 1 to 20", wholeNumber(1, 20), 5),
   )
     .addHelpText(
@@ -48,6 +49,7 @@ const firstOf = (tops: TopsAnswer, rows: number): TopsAnswer => ({
   refusedPurges: tops.refusedPurges?.slice(0, rows),
   routes: tops.routes.slice(0, rows),
   tags: tops.tags.slice(0, rows),
+  cookies: tops.cookies?.slice(0, rows),
 });
 
 /**
@@ -98,10 +100,35 @@ function topText(tops: TopsAnswer, terminal: Terminal): string {
     ...urlsBy("REQUESTS", "REFUSED PURGES", refusedPurges),
     ...ratios("ROUTE", routes),
     ...ratios("TAG", tags),
+    ...cookieTable(tops, terminal),
     ...(advice.size === 0 ? [] : ["", "What to do:"]),
     ...[...advice].map(([text, what]) => `  ${colours.bold(text)}: ${what}`),
+    ...cookieAdvice(tops, terminal),
     ...silence(tops, terminal),
   ].join("\n");
+}
+
+function cookieTable({ cookies = [] }: TopsAnswer, terminal: Terminal): string[] {
+  if (cookies.length === 0) return [];
+  const counts = ["MISSES", "SAME PAGE", "DIFFERENT", "NO RESULT", "NOT COMPARED"].map(right);
+  const rows = cookies.map(({ name, route, misses, same, different, unknown, notCompared, asLogin, isSetByOrigin }) => [
+    name || "(no name)",
+    route,
+    ...[misses, same, different, unknown, notCompared + asLogin].map((count) => formatCount(count)),
+    isSetByOrigin ? "yes" : "not seen",
+  ]);
+  return ["", drawTable(["COOKIE", "ROUTE", ...counts, "SET BY ORIGIN"], rows, terminal)];
+}
+
+/** A setting stands on a line of its own, so that it can be copied. */
+function cookieAdvice({ cookieAdvice: all = [] }: TopsAnswer, { colours }: Terminal): string[] {
+  return all
+    .flatMap(({ route, cookies, text, line }, index) => [
+      ...(route === all[index - 1]?.route ? [] : ["", `Cookies on the route ${route}:`]),
+      `  ${colours.bold(cookies.join(", "))}: ${text}`,
+      ...(line === undefined ? [] : [`    ${line}`]),
+    ])
+    .map(withOwnColoursOnly);
 }
 
 const causeOf = ({ causes: [first] }: Top): string => first?.text ?? "-";

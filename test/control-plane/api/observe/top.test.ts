@@ -88,3 +88,19 @@ test("refused purges are listed with their remedy, and a limited token sees only
     { name: "BAN https://shop.example/", causes: [{ advice: expect.stringContaining("meridian relay --listen") }] },
   ]);
 });
+
+test("the cookies of all regions are added up before they are judged, and a limited token sees none", async () => {
+  const measured = async (world: Deployment): Promise<TopsAnswer> => {
+    expect(await tops(world)).not.toHaveProperty("cookies");
+    world.measure("weur", {}, { cookies: { "gone;a": counts(50, { same: 50 }), "gone;b": counts(6, { same: 6 }) } });
+    world.measure("enam", {}, { cookies: { "gone;a": counts(1, { different: 1 }), "gone;b": counts(6, { same: 6 }) } });
+    return tops(world);
+  };
+  expect((await measured(await Deployment.start())).cookieAdvice).toMatchObject([
+    { kind: "ignore", line: 'ignoreCookies: ["b"]' },
+    { kind: "mixed", cookies: ["a"] },
+  ]);
+  const limited = { name: "shop", sha256: await sha256(TOKENS.read), scopes: ["read"], hosts: ["a.example"] } as const;
+  const answer = await measured(await Deployment.start({ tokens: [limited] }));
+  expect([answer.cookies, answer.cookieAdvice]).toEqual([undefined, undefined]);
+});

@@ -60,3 +60,15 @@ it("names refused purges and the relay, even if there were no other requests", a
   expect(out).toMatch(/REFUSED PURGES.*\n +3 +BAN https:\/\/shop\.example\/ /);
   expect(out).toContain("npx meridian relay --listen 127.0.0.1:PORT");
 });
+
+it("names the cookies that cost hits, and prints the whole line however few rows are shown", async () => {
+  const counts = { misses: 42, same: 40, different: 0, unknown: 2, notCompared: 0, asLogin: 0, isSetByOrigin: true };
+  const cookies = ["a\u001b[2J", "b", "c"].map((name) => ({ route: "pages", name, ...counts }));
+  const line = 'ignoreCookies: ["b", "c"]';
+  const cookieAdvice = [{ route: "pages", kind: "ignore", cookies: ["b", "c"], text: "Set:", line }];
+  const address = await api.start(() => ({ status: 200, body: { ...TOPS, cookies, cookieAdvice } }));
+  const { out } = await runCommand(register, ["top", "--rows", "2", "--api", address]);
+  expect(out).toMatch(/\nb +pages +42 +40 +0 +2 +0 +yes\n\n/);
+  expect(out).toContain(`Cookies on the route pages:\n  b, c: Set:\n    ${line}\n`);
+  expect(out).not.toContain("\u001b");
+});
