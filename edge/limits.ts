@@ -125,6 +125,8 @@ export const SHARD_LIMITS = {
   heldAsked: 4_096,
   /** How long an answer that could begin waits to hear of that: a round trip to the furthest region. */
   heldTimeoutMillis: 500,
+  /** How long requests wait for the end of a body whose content decides what they may share. */
+  contentMillis: 5_000,
   /** Flights under way in one shard; beyond it requests are refused with 503. */
   flights: 4_096,
 

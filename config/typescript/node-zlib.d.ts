@@ -17,6 +17,12 @@ declare module "node:zlib" {
   export function brotliCompressSync(plain: Uint8Array, options: Params): Uint8Array;
   export function gzipSync(plain: Uint8Array, options: { readonly level: number }): Uint8Array;
   export function gunzipSync(compressed: Uint8Array): Uint8Array;
+  interface Bounded {
+    readonly maxOutputLength: number;
+  }
+  export function brotliDecompressSync(compressed: Uint8Array, options: Bounded): Uint8Array;
+  export function unzipSync(compressed: Uint8Array, options: Bounded): Uint8Array;
+  export function zstdDecompressSync(compressed: Uint8Array, options: Bounded): Uint8Array;
   export function zstdCompressSync(plain: Uint8Array, options: Params): Uint8Array;
   export function createBrotliCompress(options: Params): Coder;
   export function createBrotliDecompress(): Coder;

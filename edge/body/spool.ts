@@ -78,6 +78,11 @@ export class Spool {
     return this.#keeps && this.#end.kind === "complete";
   }
 
+  /** Whether all of the body has been written. */
+  get isComplete(): boolean {
+    return this.#end.kind === "complete";
+  }
+
   /** Whether the rest of the body is neither read nor stored. */
   get abandoned(): boolean {
     return !this.#keeps && this.#readers.size === 0;

@@ -7,9 +7,9 @@
 // |------------------------------------------------|-----------------|------------------------------------------------|
 // | late, a scout's, a fill, or a hit with a copy  | 1               | the next one serves all, or its copy does      |
 // | a hit without a copy                           | `leadersOfHits` | it cannot serve a request that arrives later   |
-// | a client's own, a referral, or a lost region   | `LEADERS_OF_OWN`  | each request needs its own
-// | | with a slow or long body                       | as many a second| each reader takes memory at the shard
-// |
+// | a scout's whose visitor has traits             | `leadersOfHits` | their comparisons run side by side             |
+// | a client's own, a referral, or a lost region   | 256             | each request needs its own                     |
+// | one with a slow or long body                   | 256 a second    | each reader takes memory at the shard          |
 //
 // These are hints. A wrong one costs time or requests, and never lets a response reach the wrong client.
 
@@ -27,6 +27,7 @@ import { EDGE_LIMITS } from "../limits.ts";
 import { REGION_FAILURES, type RegionFailure, type RegionsReply } from "../regions/region-failures.ts";
 import { learnable } from "../request/withheld.ts";
 import { reportOf } from "../sharing/referral.ts";
+import { doubtedTraits } from "../sharing/suitability.ts";
 import { type Content, contentOf, type Referral } from "../tier/reply.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import { type Crowd, type CrowdMemory, type CrowdPorts, inPieces, type Member, usualWidth } from "./crowd.ts";
@@ -222,6 +223,8 @@ export class Lead {
     else if (reply.share !== undefined) width = isStored(reply.answer) ? EDGE_LIMITS.leadersOfHits : usual;
     else if (!crowd.hadScout && this.#isScouts(reply)) {
       crowd.hadScout = true;
+      const hasTraits = doubtedTraits(reply.answer, this.#member.request.visitor).length > 0;
+      if (hasTraits) crowd.line.width = Math.max(crowd.line.width, EDGE_LIMITS.leadersOfHits);
       return;
     }
     // The data centre's store may answer requests for which the memory has no copy.

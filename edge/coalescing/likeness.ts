@@ -14,8 +14,8 @@ import { isOriginError } from "../http/store.ts";
 import { candidateNames, variantKey } from "../http/vary.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
-import { unclearedTraits } from "../sharing/decision.ts";
 import { type Mismatch, mayAnswer } from "../sharing/recipient.ts";
+import { unclearedTraits } from "../sharing/suitability.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import { lastOf, type ResponseFacts, type ShareGrant } from "../tier/wire.ts";
 

@@ -87,7 +87,7 @@ export function lifetimeOf(
 const RENDERED_TYPES = /^(?:text|application)\/[^;]*(?:html|json|xml|x-component|x-script)\s*(?:;|$)/i;
 
 /** Whether a response is a static file, by its type and its validators. */
-function isStaticFile(fields: Fields): boolean {
+export function isStaticFile(fields: Fields): boolean {
   if (plainFacts(fields)?.file || isFromFileServer(fields)) return true;
   return !RENDERED_TYPES.test(fields.get("content-type") ?? "") && !hasRenderedTag(fields);
 }

@@ -6,7 +6,7 @@
 // its fields say.** RFC 9111 section 3.5 allows it with `public`, `s-maxage` or `must-revalidate`, and does not mention
 // cookies. But frameworks send `public` on pages that read cookies, and all clients would then get content made for one
 // client's cookie. A route that knows its origin better sets `storePersonal: "explicit"`. How such visitors still share
-// responses is decided in edge/sharing/decision.ts.
+// responses is decided in edge/sharing/decide.ts.
 
 import { isEventStream } from "../../config/runtime/event-stream.ts";
 import {

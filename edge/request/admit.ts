@@ -22,7 +22,7 @@ import type { KeyedContent, RequestContext } from "../tier/wire.ts";
 import { type CfFacts, clientOf, type TrustedClient } from "./client.ts";
 import { meets } from "./conditions.ts";
 import { isCachedByContent } from "./content.ts";
-import { isLoggedInPage } from "./cookies.ts";
+import { privateByCookies } from "./cookies.ts";
 import { selectsByTooMuch } from "./keyed-fields.ts";
 
 /** A request's field lines: more than browsers and common origins accept, and less than our tiers can forward. */
@@ -214,7 +214,8 @@ function handlingOf({ method, fields }: Arrival, url: string, route: Route): Pic
   const isRead = method === "GET" || method === "HEAD";
   const handling = handlingWithoutCache(method, route);
   if (route.mode !== "cache" || !(isRead || isCachedByContent(method, route))) return { handling };
-  if (isLoggedInPage(url, fields, route)) return { handling, privateBy: "bypass-cookie" };
+  const privateBy = privateByCookies(url, fields, route);
+  if (privateBy !== undefined) return { handling, privateBy };
   if (selectsByTooMuch(fields, route)) return { handling, privateBy: "selecting-value-too-long" };
   return { handling: isRead ? "lookup" : "lookup-by-content" };
 }

@@ -165,9 +165,18 @@ const handlesLogins = (route: Route): boolean => route.storePersonal === "explic
 export const removesCookies = ({ actions }: Route): boolean =>
   actions?.request?.remove?.some((name) => name.toLowerCase() === "cookie") ?? false;
 
-/** Whether a request asks for a logged-in user's page. That is always private, so the edge need not ask a shard. */
-export function isLoggedInPage(url: string, fields: Fields, route: Route): boolean {
-  if (!cookiesOf(fields, route).some(({ role }) => role === "session")) return false;
+/** Whether a request has an unknown cookie, on a route that sends such visitors to the origin. */
+export const hasBarredCookie = (fields: Fields, route: Route): boolean =>
+  route.unknownCookies === "origin" &&
+  !removesCookies(route) &&
+  cookiesOf(fields, route).some(({ role }) => role === "unknown");
+
+/** Why a request's cookies make it private whatever is stored, so that the edge need not ask a shard. */
+export function privateByCookies(url: string, fields: Fields, route: Route): "bypass-cookie" | "cookie" | undefined {
+  const isLoggedIn = cookiesOf(fields, route).some(({ role }) => role === "session");
+  const isBarred = hasBarredCookie(fields, route);
+  if (!isLoggedIn && !isBarred) return undefined;
   const wants = purposeOf(url, fields);
-  return wants === "page" || wants === "events";
+  if (isLoggedIn && (wants === "page" || wants === "events")) return "bypass-cookie";
+  return isBarred && wants !== "asset" ? "cookie" : undefined;
 }

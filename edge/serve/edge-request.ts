@@ -504,8 +504,11 @@ export class EdgeRequest {
   /** A cacheable response is reported to the shard that referred its request. If the report is lost, the next follows. */
   #deliver(outcome: Outcome): Delivery {
     const { admitted } = this.#admission;
-    if (outcome.kind === "response" && admitted.kind === "admitted") {
-      this.#edge.logins.learn(admitted, this.#arrived.received, outcome.fields, this.#edge.now());
+    if (admitted.kind === "admitted") {
+      const { method, fields } = this.#arrived.received;
+      // A search that is cached by its content changes nothing.
+      const request = { method: admitted.handling === "lookup-by-content" ? "GET" : method, fields };
+      this.#edge.logins.learn(admitted, request, outcome.kind === "response" ? outcome : undefined, this.#edge.now());
     }
     const delivery = deliver(this.#arrived, this.#admission, outcome, this.#edge, this.#ports);
     const referral = this.#referral;

@@ -9,7 +9,7 @@ import { Fields } from "../http/fields.ts";
 import { policyOf, type StoredResponse } from "../http/terms.ts";
 import { ownNames, varyOf } from "../http/vary.ts";
 import type { Admitted } from "../request/admit.ts";
-import { lessonOf } from "../sharing/decision.ts";
+import { lessonOf } from "../sharing/suitability.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 
 /** Request fields, by lower-case name. */

@@ -1,8 +1,12 @@
 // One request on a cached route, as a state machine. Each state is a function that returns the next state:
 //
 //     look ──> done            a stored response may answer
+//       ├────> wait ──> look   others' comparisons may clear its cookies
 //       └────> fill ──> done   the fetched response may be released, or the edge is referred to the origin
 //                └────> look | fill     a new lookup is needed, or a response of the client's own
+//
+// `fill` sends or joins a flight of any kind. Each lookup asks `decide` (sharing/decide.ts), which also limits how often
+// a request waits for scouts, fills and comparisons.
 //
 // After a pause the lease may still be pending. A fill begins without it. Whatever would release a stored response goes
 // to the state `lease` instead, and from there to a new lookup.
@@ -15,6 +19,7 @@ import type { After } from "../../config/runtime/timers.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import { lengthOf } from "../body/body-parts.ts";
+import { flightMemory } from "../body/flight-memory.ts";
 import { waitFor } from "../body/in-flight.ts";
 import { discard } from "../body/source.ts";
 import { equalsStrongly } from "../http/entity-tag.ts";
@@ -23,10 +28,11 @@ import { isErrorForAll, isOriginError } from "../http/store.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import { ttlOf } from "../http/terms.ts";
 import { SHARD_LIMITS } from "../limits.ts";
-import { AGREEING_VALUES } from "../sharing/comparisons.ts";
-import { type SharingDecision, standsForWhole } from "../sharing/decision.ts";
-import { COMPARED_BYTES } from "../sharing/outline.ts";
+import { clearanceOf } from "../sharing/comparisons.ts";
+import type { SharingDecision, Wait } from "../sharing/decide.ts";
+import { isDisagreement } from "../sharing/known.ts";
 import { mayAnswer } from "../sharing/recipient.ts";
+import { standsForWhole } from "../sharing/suitability.ts";
 import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { TierResponse, UpstreamAnswer, UpstreamFailure } from "../tier/tier.ts";
@@ -35,18 +41,17 @@ import { withDemand } from "../upstream/demand.ts";
 import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./answer/copy-grant.ts";
 import type { Relayed, Releaser } from "./answer/releaser.ts";
 import { withShare } from "./answer/share-grant.ts";
-import { isDisagreement } from "./fill/agreement.ts";
+import { COMPARED_FILE_BYTES } from "./fill/compared-bodies.ts";
 import { type ErrorMadeFor, type FillResult, type Flight, isCurrent, withWholeBody } from "./fill/flight.ts";
-import { type FlightKind, type Flights, type JoinedFlight, joinFailure } from "./fill/flights.ts";
-import { fillForOthers } from "./fill/for-others.ts";
+import { type FlightKind, type Flights, hasLooped, type JoinedFlight, joinFailure } from "./fill/flights.ts";
 import { applyHead } from "./fill/freshen-by-head.ts";
-import { lessonOfAnswer } from "./fill/learn.ts";
+import { lessonOfAnswer } from "./fill/observations.ts";
+import type { Ending } from "./fill/observer.ts";
 import { answersFromPart, howToFill } from "./fill/part-wanted.ts";
 import { senderOf } from "./fill/selection.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
-import { type Found, forwardReason, usesOf } from "./request/lookup-result.ts";
+import { type ForwardReason, type Found, forwardReason, usesOf } from "./request/lookup-result.ts";
 import { impersonal, type ShardRequest, timeLeft } from "./request/shard-request.ts";
-import { presentOf } from "./store/hints.ts";
 import type { Hit } from "./store/shard-store.ts";
 
 /**
@@ -54,13 +59,12 @@ import type { Hit } from "./store/shard-store.ts";
  * made for long polls.
  */
 export const STALE_AFTER_MILLIS = 10_000;
-/** A request waits for the first scout of its URL, and for those that clear its traits. Then it goes alone. */
-const SCOUT_WAITS = 1 + AGREEING_VALUES;
-/** After so many fills whose responses could not be shared, a request goes alone. The first may show a change. */
-const UNSHARED_FILLS = 2;
 
 type RequestState =
-  | { readonly at: "look" | "lease" }
+  /** `needs`: the kind of flight that an earlier result calls for, unless the lookup finds a better way. */
+  | { readonly at: "look"; readonly needs?: FlightKind | undefined }
+  | { readonly at: "lease" }
+  | { readonly at: "wait"; readonly comparisons: Promise<readonly Ending[]> }
   | FillState
   | { readonly at: "done"; readonly answer: TierResponse };
 
@@ -69,18 +73,13 @@ interface FillState {
   readonly found: Found;
   readonly flightKind: FlightKind;
   readonly sharing: SharingDecision;
+  readonly needs?: FlightKind | undefined;
 }
 
-/**
- * The outcome of a fill; `result` is undefined if it did not arrive in time. `found`: what was stored when the fill was
- * requested.
- */
-interface FillOutcome {
-  readonly found: Found;
+/** The outcome of a fill; `result` is undefined if it did not arrive in time. */
+interface FillOutcome extends FillState {
   readonly joined: JoinedFlight;
   readonly result: FillResult | undefined;
-  /** The request was sent whole only to find out about its traits. */
-  readonly isComparison?: boolean;
 }
 
 /** What to do with the result of a fill. */
@@ -92,7 +91,7 @@ type Decision =
   | { readonly do: "retry"; readonly learned?: readonly string[] | undefined }
   /** The result was not for this request, which needs a fill of this kind unless a lookup finds a better way. */
   | { readonly do: "retry-as"; readonly flightKind: FlightKind; readonly failedFor?: string }
-  /** The result of a fill is for nobody. What the predictor has learned from it decides how the request goes on. */
+  /** The result of a fill is for nobody. What it has shown decides how the request goes on. */
   | { readonly do: "look" }
   /** The result is a shared response that does not suit this visitor. */
   | { readonly do: "redecide"; readonly sharing: SharingDecision }
@@ -113,10 +112,6 @@ export class CachedRequest {
   readonly #parts: CacheParts;
   readonly #signal: CancelSignal | undefined;
   #request: ShardRequest;
-  /** The kind of its next fill, if an earlier one has decided that. */
-  #nextKind: FlightKind | undefined;
-  #scoutsLeft: number = SCOUT_WAITS;
-  #unsharedLeft: number = UNSHARED_FILLS;
   /** The stored response that the request's cookies have kept it from. It answers if the origin does not. */
   #fallback: Found | undefined;
   #learned: readonly string[] = [];
@@ -146,7 +141,12 @@ export class CachedRequest {
     for (;;) {
       switch (state.at) {
         case "look":
-          state = this.#parts.judge.hasLostLease(this.#request) ? await this.#lookAfterRenewal() : this.#look();
+          state = this.#parts.judge.hasLostLease(this.#request)
+            ? await this.#lookAfterRenewal(state.needs)
+            : this.#look(state.needs);
+          break;
+        case "wait":
+          state = await this.#wait(state.comparisons);
           break;
         case "lease":
           this.#request = await this.#parts.judge.withLease(this.#request);
@@ -162,13 +162,13 @@ export class CachedRequest {
   }
 
   /** The request has waited for so long that its lease has ended, as for an owner that turned out to be lost. */
-  async #lookAfterRenewal(): Promise<RequestState> {
+  async #lookAfterRenewal(needs: FlightKind | undefined): Promise<RequestState> {
     const { judge } = this.#parts;
     this.#request = await judge.withLease(this.#request);
-    return judge.trust(this.#request) === "refuse" ? this.#fail(FAILURES.cutOff) : this.#look();
+    return judge.trust(this.#request) === "refuse" ? this.#fail(FAILURES.cutOff) : this.#look(needs);
   }
 
-  #look(): RequestState {
+  #look(needs: FlightKind | undefined): RequestState {
     const shardRequest = this.#request;
     const { ports, judge, flights } = this.#parts;
     const { found, sharing, vary, fallback } = judge.plan(shardRequest);
@@ -177,7 +177,7 @@ export class CachedRequest {
     this.#joinableAt = ports.now();
     this.#learned = [...new Set([...this.#learned, ...vary])];
     if (found.kind !== "entry" || !answersFromPart(shardRequest.request, found.entry))
-      return this.#toFill(sharing, found);
+      return this.#toFill(sharing, found, needs);
     const { entry, reuse } = found;
     // mutant: hits-while-the-lease-is-pending
     if (this.#isPending && (reuse.kind === "fresh" || reuse.kind === "stale-while-revalidate")) {
@@ -188,11 +188,11 @@ export class CachedRequest {
       case "fresh":
         return this.#shared(this.#hit(found, reuse.ttl), entry);
       case "stale-while-revalidate":
-        flights.refresh(withDemand(impersonal(shardRequest), { uses: entry.uses, waits: false }), entry);
+        flights.refresh(withDemand(impersonal(shardRequest), { uses: entry.uses, waits: false }), { confirm: entry });
         return this.#stale(entry, "refreshing", reuse.ttl);
       case "revalidate":
       case "unusable":
-        return this.#toFill(sharing, found);
+        return this.#toFill(sharing, found, needs);
     }
   }
 
@@ -215,10 +215,10 @@ export class CachedRequest {
   }
 
   #clearance(): Clearance | undefined {
-    const { ports } = this.#parts;
-    return this.#request.request.context.tier === "shard"
-      ? ports.predictor.clearanceForEdge(this.#request, presentOf(ports))
-      : undefined;
+    const { ports, judge } = this.#parts;
+    if (this.#request.request.context.tier !== "shard") return undefined;
+    const clearance = clearanceOf(judge.recall(this.#request).known.comparisons, ports.now());
+    return clearance.tokens === "" ? undefined : clearance;
   }
 
   get #isPending(): boolean {
@@ -226,42 +226,69 @@ export class CachedRequest {
   }
 
   /** Repeats the lookup, because a response could not be released. */
-  #lookAgain(): RequestState {
+  #lookAgain(needs: FlightKind | undefined): RequestState {
     this.#attemptsLeft -= 1;
-    return this.#attemptsLeft === 0 ? this.#fail(FAILURES.alwaysPurged) : LOOK;
+    return this.#attemptsLeft === 0 ? this.#fail(FAILURES.alwaysPurged) : { at: "look", needs };
   }
 
-  /** The kind of flight for a request, by the decision on sharing and by what its earlier flights have shown. */
-  #toFill(sharing: SharingDecision, found: Found): FillState {
+  #lookAfter(wait: Wait): RequestState {
+    this.#request = { ...this.#request, waits: [...this.#request.waits, wait] };
+    return LOOK;
+  }
+
+  /** The next step of a request that no stored response answers. */
+  #toFill(sharing: SharingDecision, found: Found, needs?: FlightKind): RequestState {
+    const { judge, flights } = this.#parts;
     const shardRequest = this.#request;
-    const as = (flightKind: FlightKind): FillState => ({ at: "fill", found, flightKind, sharing });
-    if (sharing.kind === "private") return as("own-request");
-    if (this.#nextKind === "own-request" || this.#parts.judge.hasUnlistedField(shardRequest, this.#learned))
+    const as = (flightKind: FlightKind): FillState => ({ at: "fill", found, flightKind, sharing, needs });
+    if (sharing.kind === "private" || needs === "own-request" || judge.hasUnlistedField(shardRequest, this.#learned))
       return as("own-request");
-    if (sharing.kind === "scout" && this.#nextKind === undefined) {
-      this.#scoutsLeft -= 1;
-      // The response to a HEAD shows nothing that others could wait for.
-      return as(this.#scoutsLeft < 0 || shardRequest.request.method === "HEAD" ? "own-request" : "scout");
+    if (sharing.kind === "compare") {
+      const mayWait = sharing.mayWait && !this.#mustNotFetch() && !hasLooped(shardRequest);
+      const comparisons = mayWait ? flights.observer.clearing(shardRequest, sharing.traits) : undefined;
+      return comparisons === undefined ? as("own-request") : { at: "wait", comparisons };
     }
-    if (this.#unsharedLeft <= 0) return as("own-request");
-    return as(
-      this.#nextKind === "own-fill" || shardRequest.personal || this.#replaced > 1 ? "own-fill" : "shared-fill",
-    );
+    if (sharing.kind === "scout" && needs === undefined) {
+      // The response to a HEAD shows nothing that others could wait for.
+      return as(sharing.audience === undefined || shardRequest.request.method === "HEAD" ? "own-request" : "scout");
+    }
+    return as(needs === "own-fill" || shardRequest.personal || this.#replaced > 1 ? "own-fill" : "shared-fill");
   }
 
-  /** Joins a fill, or begins one, and waits for the header of its response. */
-  async #fill({ found, flightKind, sharing }: FillState): Promise<RequestState> {
+  /** Whether the request wants only a stored response. */
+  #mustNotFetch(): boolean {
+    const { request, policy } = this.#request;
+    return request.context.askedAs === "earlier-owner" || onlyIfCached(request.fields, policy);
+  }
+
+  /** Waits for others' comparisons. If the origin fails them, the stored response may answer. */
+  async #wait(comparisons: Promise<readonly Ending[]>): Promise<RequestState> {
+    const { ports, judge } = this.#parts;
+    if (flightMemory.isFull) return this.#fail(FAILURES.overloaded);
+    const left = timeLeft(this.#request, ports.now());
+    const patience = this.#hasFallback() ? millis(Math.min(left, STALE_AFTER_MILLIS)) : left;
+    const endings = await waitFor(comparisons, patience, ports.after, this.#signal);
+    if (this.#signal?.aborted) return this.#fail(FAILURES.clientGone);
+    this.#request = await judge.withLease(this.#request);
+    if (judge.trust(this.#request) === "refuse") return this.#fail(FAILURES.cutOff);
+    const fallback = endings?.some((ending) => ending !== "failed") ? undefined : this.#fallback;
+    if (fallback === undefined || !this.#mayServeStale(fallback)) return this.#lookAfter("comparison");
+    return this.#stale(fallback.entry, endings === undefined ? "late" : "origin-error");
+  }
+
+  /** Joins a flight, or begins one, and waits for the header of its response. */
+  async #fill(state: FillState): Promise<RequestState> {
+    const { found, flightKind, sharing } = state;
     const { ports, judge, flights, releaser } = this.#parts;
     const shardRequest = this.#request;
-    const { fields, context } = shardRequest.request;
-    const isMoving = context.askedAs === "earlier-owner";
-    if (isMoving || onlyIfCached(fields, shardRequest.policy)) return this.#fail(FAILURES.notCached);
+    const { context } = shardRequest.request;
+    if (this.#mustNotFetch()) return this.#fail(FAILURES.notCached);
     // A shield forwards the request, so that the shard below sees the response and learns from it.
-    // An edge has nothing to answer with if the origin fails.
+    // An edge has nothing to answer with if the origin fails, and would not report that it does.
     const isReferable = context.referable && context.tier === "shard" && !this.#hasFallback();
     // mutant: no-referrals
-    if (sharing.kind === "private" && isReferable) {
-      ports.predictor.note(shardRequest);
+    if (sharing.kind === "private" && isReferable && sharing.reason !== "fill-fails") {
+      flights.observer.observe(shardRequest, { kind: "referred", visitor: shardRequest.visitor });
       return done(releaser.referral(shardRequest, sharing.reason));
     }
     const left = timeLeft(shardRequest, ports.now());
@@ -271,32 +298,32 @@ export class CachedRequest {
     const joined = flights.joinOrBegin(withDemand(shardRequest, { uses: usesOf(found), waits: true }), {
       confirm: judge.entryToConfirm(shardRequest, found),
       flightKind,
+      sharing,
       learned: this.#learned,
       how: howToFill(shardRequest, found, flightKind === "shared-fill" ? "shared-fill" : "own-fill", this.#replaced),
     });
     if (joined === undefined) return this.#staleOrFail(stored, joinFailure(shardRequest));
-    const traits = sharing.kind === "scout" && joined.isLeader ? sharing.traits : [];
-    if (traits.length > 0) ports.predictor.noteTry(shardRequest, traits, joined.flight.vector, presentOf(ports));
-    const mayLeaveEarly = joined.flight.shared && left > STALE_AFTER_MILLIS && this.#mayServeStale(stored);
+    const isForOthers = joined.flight.shared || sharing.kind === "compare";
+    const mayLeaveEarly = isForOthers && left > STALE_AFTER_MILLIS && this.#mayServeStale(stored);
     if (mayLeaveEarly && (await this.#isSlow(joined)) && this.#mayServeStale(stored)) {
       // The fill continues as if its first request still waited. Otherwise a slow page would never be refreshed.
       const rest = joined.isLeader ? timeLeft(shardRequest, ports.now()) : millis(0);
-      void flights.wait(joined, rest).then((result) => discardUnused({ found, joined, result }));
+      void flights.wait(joined, rest).then((result) => discardUnused({ joined, result }));
       this.#waitedFor(joined.flight);
       return this.#stale(stored.entry, "late");
     }
     const waitedFor = await flights.wait(joined, timeLeft(shardRequest, ports.now()), this.#signal);
-    if (this.#signal?.aborted) return this.#conclude({ found, joined, result: waitedFor });
+    if (this.#signal?.aborted) return this.#conclude({ ...state, joined, result: waitedFor });
     // 1. A request arrives under a lease and waits here.
     // 2. The lease expires, and a purge completes without this shard.
     // 3. The fill returns: without a new lease its response could be older than that purge.
-    this.#request = { ...(await judge.withLease(shardRequest)), hasWaited: true };
+    this.#request = await judge.withLease(shardRequest);
     // 1. A fill has its response's header.
     // 2. While this request renews its lease, the body ends and the spool releases the bytes.
     // 3. The result still has them, even if the store has evicted the entry.
     const result = waitedFor && withWholeBody(waitedFor);
     // Must run in this task of the event loop: a body that has ended may no longer be readable in the next.
-    return this.#conclude({ found, joined, result, isComparison: traits.length > 0 });
+    return this.#conclude({ ...state, joined, result });
   }
 
   /** Notes until when others could have joined a flight. If a change or a purge has closed it, that is not known. */
@@ -319,7 +346,7 @@ export class CachedRequest {
   /** Carries out the decision about the result of a fill. */
   #conclude(outcome: FillOutcome): RequestState {
     const { ports, judge, releaser } = this.#parts;
-    const { found, joined, result } = outcome;
+    const { found, joined, result, needs } = outcome;
     const shardRequest = this.#request;
     const why = joined.isLeader ? forwardReason(found) : "collapsed";
     if (why === "request" && found.kind === "entry") {
@@ -337,12 +364,14 @@ export class CachedRequest {
         return joined.flight.shared ? this.#shared(answer, entry, vary) : done(answer);
       }
       case "relay": {
-        if (joined.isLeader) this.#useForOthers(joined, decision.result);
-        const relayed = outcome.isComparison ? this.#afterComparison(decision.result) : decision.result;
-        const answer = releaser.relayed(shardRequest, relayed, why);
+        const isHead = shardRequest.request.method === "HEAD";
+        const { isWhole, invalidated } = joined.flight;
+        if (isHead && joined.isLeader && !isWhole && !invalidated) applyHead(ports, shardRequest, decision.result);
+        const answer = this.#relayed(outcome, decision.result, why);
         // mutant: own-responses-shared
         if (!isForAll || !decision.result.shared) return done(answer);
-        const { vary = [], sender } = decision.result.madeFor ?? {};
+        const { vary = [], sender, isFirst } = decision.result.madeFor ?? {};
+        if (isFirst) return done(answer);
         // The followers at the edge are other clients, and the origin may have refused only this one.
         // mutant: one-clients-error-shared-at-the-edge
         if (sender !== undefined && (this.#failedFor ?? sender) === sender) return done(answer);
@@ -358,20 +387,16 @@ export class CachedRequest {
         // mutant: joins-what-is-spent, with result?.kind === "kept" && judge.entryVerdict(result.entry) === "hard"
         if (result?.kind === "kept" && judge.isOutdated(shardRequest, result)) joined.flight.invalidated = true;
         this.#learned = decision.learned ?? this.#learned;
-        return joined.flight.isWhole && !joined.isLeader ? LOOK : this.#lookAgain();
+        return joined.flight.isWhole && !joined.isLeader ? this.#lookAfter("scout") : this.#lookAgain(needs);
       case "retry-as":
         discardUnused(outcome);
-        this.#nextKind = decision.flightKind;
         this.#failedFor = decision.failedFor ?? this.#failedFor;
-        return LOOK;
+        return { at: "look", needs: decision.flightKind };
       case "look":
         discardUnused(outcome);
-        this.#nextKind = undefined;
-        this.#unsharedLeft -= 1;
-        return LOOK;
+        return this.#lookAfter("fill");
       case "redecide":
         discardUnused(outcome);
-        this.#nextKind = undefined;
         return this.#toFill(decision.sharing, { kind: "miss", reason: "vary-miss" });
       case "fail":
         discardUnused(outcome);
@@ -381,24 +406,18 @@ export class CachedRequest {
     }
   }
 
-  /** A scout's cacheable response, with what its comparison has shown as the reason for `Cache-Status`. */
-  #afterComparison(relayed: Relayed): Relayed {
-    if (relayed.reason !== "scout") return relayed;
-    const { ports } = this.#parts;
-    return { ...relayed, reason: ports.predictor.predict(this.#request, presentOf(ports)).privateBy ?? "compared" };
-  }
-
-  /** Lets the store gain from a response that it does not get. */
-  #useForOthers({ flight }: JoinedFlight, relayed: Relayed): void {
+  /** A response that is not stored. If it is cacheable, `Cache-Status` says why its request was whole. */
+  #relayed({ sharing }: FillOutcome, result: Relayed, why: ForwardReason): TierResponse {
+    const { releaser, flights } = this.#parts;
     const shardRequest = this.#request;
-    if (shardRequest.request.method === "HEAD") {
-      if (!flight.isWhole && !flight.invalidated) applyHead(this.#parts.ports, shardRequest, relayed);
-    } else if (flight.isWhole && lessonOfAnswer(shardRequest, relayed.answer).kind === "shareable") {
-      fillForOthers(this.#parts, shardRequest, lengthOf(relayed.answer.body));
-    }
+    if (result.reason !== "scout") return releaser.relayed(shardRequest, result, why);
+    const cause = sharing.kind === "compare" ? sharing.cause : sharing.kind === "private" ? sharing.reason : "scout";
+    const answer = releaser.relayed(shardRequest, result, why, cause);
+    if (shardRequest.request.context.tier !== "shield") return answer;
+    return { ...answer, facts: { ...answer.facts, fills: flights.observer.adviceFor(shardRequest) } };
   }
 
-  #decide({ found, joined, result, isComparison }: FillOutcome): Decision {
+  #decide({ found, joined, result, sharing: planned }: FillOutcome): Decision {
     const { judge } = this.#parts;
     const shardRequest = this.#request;
     if (this.#signal?.aborted) return { do: "fail", failure: FAILURES.clientGone };
@@ -410,7 +429,7 @@ export class CachedRequest {
       if (!judge.mayRelease(shardRequest, result)) return { do: "retry", learned: result.vary };
       // The next tier has judged a whole request itself.
       if (joined.isLeader && joined.flight.isWhole) return { do: "release", result };
-      const sharing = judge.decideSharing(shardRequest, result.entry);
+      const sharing = judge.decide(shardRequest, result.entry);
       return sharing.kind === "stored" ? { do: "release", result } : { do: "redecide", sharing };
     }
     const error = errorOf(result);
@@ -428,13 +447,13 @@ export class CachedRequest {
     }
     if (result.kind === "failed") return { do: "fail", failure: result.failure };
     if (judge.isPurgedRelay(shardRequest, result)) return { do: "retry" };
-    if (isComparison && this.#hasStoredTwin(result.answer)) return { do: "retry" };
+    if (planned.kind === "compare" && this.#hasStoredTwin(result.answer)) return { do: "retry" };
     return this.#decideUnstored(joined, result);
   }
 
   /** Whether a large response has just turned out to be the stored one. Then the origin need not send its body. */
   #hasStoredTwin({ fields, body }: UpstreamAnswer): boolean {
-    if ((lengthOf(body) ?? 0) <= COMPARED_BYTES) return false;
+    if ((lengthOf(body) ?? 0) <= COMPARED_FILE_BYTES) return false;
     const { found } = this.#parts.judge.plan(this.#request);
     if (found.kind !== "entry" || found.reuse.kind !== "fresh") return false;
     return equalsStrongly(fields.get("etag") ?? "", found.entry.response.fields.get("etag") ?? "W/");
@@ -452,7 +471,7 @@ export class CachedRequest {
     // mutant: fill-as-own-response
     const isEnough = standsForWhole(visitor);
     if (madeFor !== undefined) {
-      const sharing = this.#parts.judge.decideSharing(shardRequest, undefined);
+      const sharing = this.#parts.judge.decide(shardRequest, undefined);
       if (sharing.kind === "private" && !isEnough) return { do: "redecide", sharing };
       return this.#insteadOfError(joined, result, madeFor) ?? relay;
     }
@@ -480,8 +499,11 @@ export class CachedRequest {
     const verdict = mayAnswer(answer, visitor, { asked: request.fields, madeFor });
     if (verdict === "other-variant") return { do: "retry", learned: madeFor.vary };
     if (verdict !== "yes") return { do: "retry-as", flightKind: "own-request" };
-    const { sender } = madeFor;
-    if (sender === undefined || isLeader) return undefined;
+    const { sender, isFirst } = madeFor;
+    if (isLeader) return undefined;
+    // mutant: first-error-for-all
+    if (isFirst) return { do: "retry-as", flightKind: "shared-fill", failedFor: sender };
+    if (sender === undefined) return undefined;
     // Rate limits go by the client's address, and say so in no `Vary`. So the waiting requests share one more fill. Its
     // error is for all of them, unless the same client has caused it again.
     const isRepeated = this.#failedFor !== undefined && (this.#failedFor !== sender || sender === senderOf(request));
@@ -540,6 +562,6 @@ function errorOf(result: Exclude<FillResult, { kind: "kept" }> | undefined): str
 }
 
 /** A response that is neither stored nor sent: the request that began the fill cancels its body. */
-function discardUnused({ joined, result }: FillOutcome): void {
+function discardUnused({ joined, result }: Pick<FillOutcome, "joined" | "result">): void {
   if (joined.isLeader && result?.kind === "relay") discard(result.answer.body);
 }

@@ -11,13 +11,13 @@ import { tagsOf } from "../http/tags.ts";
 import { ageAt, ttlOf } from "../http/terms.ts";
 import { variantKey } from "../http/vary.ts";
 import { learnedFrom } from "../sharing/comparisons.ts";
+import { lastReason } from "../sharing/private-marks.ts";
 import type { Entry } from "../store/entry.ts";
 import { fitsEdge } from "./answer/copy-grant.ts";
 import { siblingOf } from "./coding/siblings.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import type { Trust } from "./purges/cut-off.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
-import { presentOf } from "./store/hints.ts";
 import type { HeldVariant } from "./store/shard-store.ts";
 
 /**
@@ -81,7 +81,6 @@ export function inspect(
   });
   const own = candidates.find(matches);
   const whole = whyWhole(ports, judge, shardRequest, own?.entry);
-  const comparisons = ports.predictor.comparisonsOf(shardRequest, presentOf(ports));
   const lookup = whole?.isPrivate ? "unshared" : own && lookupOf(judge, shardRequest, own.entry);
   const isLarge = own !== undefined && lookup === "fresh" && !fitsEdge(own.entry);
   return {
@@ -91,7 +90,7 @@ export function inspect(
     stored: stored.sort((a, b) => Number(b.matches) - Number(a.matches)),
     lookup: lookup ?? (stored.length > 0 ? "other-variant" : "absent"),
     wholeBy: whole?.cause,
-    learned: comparisons && learnedFrom(comparisons),
+    learned: learnedFrom(judge.recall(shardRequest).known.comparisons, now()),
     isInAnyCoding: siblingOf(ports, { ...shardRequest, coding: undefined }) !== undefined,
     notCopied: isLarge ? "large" : ports.permits.isJustChanged(shardRequest.url, now()) ? "changed" : undefined,
   };
@@ -109,10 +108,10 @@ function whyWhole(
   if (sharing.kind === "private") return { cause: sharing.reason, isPrivate: true };
   if (sharing.kind !== "stored" && judge.hasUnlistedField(shardRequest, vary))
     return { cause: "vary-withheld", isPrivate: true };
-  if (sharing.kind !== "scout") return undefined;
+  if (sharing.kind !== "scout" && sharing.kind !== "compare") return undefined;
   // One private response does not end the scouts, but the next one is likely to be private for the same reason.
-  const last = ports.predictor.lastPrivateBy(shardRequest, presentOf(ports));
-  return { cause: last ?? (sharing.traits.length > 0 ? "compared" : "scout"), isPrivate: false };
+  const last = lastReason(judge.recall(shardRequest).known.marks, shardRequest.visitor, ports.now());
+  return { cause: last ?? (sharing.kind === "compare" ? sharing.cause : "scout"), isPrivate: false };
 }
 
 function lookupOf(judge: Judge, shardRequest: ShardRequest, entry: Entry): Lookup {

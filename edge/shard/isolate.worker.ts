@@ -11,6 +11,7 @@ import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { CopyPermits } from "../changes/copy-permits.ts";
 import { shardTally } from "../observe/tally.worker.ts";
+import { Predictor } from "../sharing/predictor.ts";
 import { EntryStore } from "../store/entries.ts";
 import { KnownVersions } from "../version/known-versions.ts";
 import { holdCoder } from "./coding/encode.worker.ts";
@@ -18,7 +19,6 @@ import { Instances } from "./instances.ts";
 import { Observed } from "./observed.ts";
 import { IsolateKnowledge } from "./purges/isolate-knowledge.ts";
 import { Frequencies } from "./shelf/frequencies.ts";
-import { Predictor } from "./store/predictor.ts";
 
 /** What a region's shards have in common in this isolate. */
 interface InIsolate {

@@ -8,15 +8,11 @@ import type { Verdict } from "../../control-plane/purge/purge-set.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import { decideReuse, type Reuse } from "../http/reuse.ts";
 import { selectingNames, unlistedIn } from "../request/withheld.ts";
-import {
-  decideSharing,
-  doubtedTraits,
-  type SharingDecision,
-  standsForWhole,
-  suits,
-  unclearedTraits,
-} from "../sharing/decision.ts";
+import { decide, mayFallBack, type SharingDecision, uncleared } from "../sharing/decide.ts";
+import type { Known } from "../sharing/known.ts";
+import { type Predictor, presentOf } from "../sharing/predictor.ts";
 import { mayAnswer, mayAnswerOthers } from "../sharing/recipient.ts";
+import { standsForWhole, suits } from "../sharing/suitability.ts";
 import { type Entry, purgeTargetOf } from "../store/entry.ts";
 import type { TierRequest, UpstreamAnswer } from "../tier/tier.ts";
 import type { FillResult } from "./fill/flight.ts";
@@ -27,8 +23,6 @@ import type { Knowledge, LeaseUse } from "./purges/purge-knowledge.ts";
 import { stampFor } from "./purges/stamp.ts";
 import type { Found } from "./request/lookup-result.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
-import { presentOf } from "./store/hints.ts";
-import type { Predictor } from "./store/predictor.ts";
 import type { ShardStore } from "./store/shard-store.ts";
 
 export interface JudgePorts {
@@ -79,57 +73,53 @@ export class Judge {
     const found = this.look(shardRequest);
     const { sharing, vary } = this.planWith(shardRequest, found.kind === "entry" ? found.entry : undefined);
     if (found.kind !== "entry" || sharing.kind === "stored") return { sharing, vary, found };
-    const reason = sharing.kind === "scout" && sharing.traits.length === 0 ? "stale" : "vary-miss";
+    const reason = sharing.kind === "scout" ? "stale" : "vary-miss";
     const fallback = this.#isFallback(shardRequest, found.entry, { sharing, vary }) ? usableOnError(found) : undefined;
     return { sharing, vary, found: { kind: "miss", reason }, fallback };
   }
 
   /** Whether only unknown cookies keep a request from an entry. A fill that has failed may be the start of an outage. */
   #isFallback(shardRequest: ShardRequest, { response }: Entry, { sharing, vary }: Omit<LookupPlan, "found">): boolean {
+    const { store, now } = this.#ports;
     const { key, request, visitor, policy } = shardRequest;
-    if (request.context.tier !== "shard" || (sharing.kind === "private" && sharing.reason !== "fill-fails"))
-      return false;
-    if (!suits(response, visitor, policy) || needsOtherVariant(shardRequest, vary, this.#ports.store.varyOf(key)))
-      return false;
-    const traits =
-      sharing.kind === "scout" && sharing.traits.length > 0 ? sharing.traits : doubtedTraits(response, visitor);
-    return sharing.kind !== "fill" && traits.every(({ proof }) => proof === "name");
+    if (request.context.tier !== "shard" || sharing.kind === "fill") return false;
+    if (sharing.kind === "private" && sharing.reason !== "fill-fails") return false;
+    if (!suits(response, visitor, policy) || needsOtherVariant(shardRequest, vary, store.varyOf(key))) return false;
+    return mayFallBack(this.recall(shardRequest).known, visitor, response, now());
+  }
+
+  /** What is known of a request's URL, and the fields that are expected to select its variants. */
+  recall(shardRequest: ShardRequest): { readonly known: Known; readonly vary: readonly string[] } {
+    const { known, vary: named } = this.#ports.predictor.recall(shardRequest, presentOf(this.#ports));
+    return { known, vary: selectingNames(shardRequest.route, { known: [], named, sent: [], isCoded: false }) };
   }
 
   /** The plan for a request whose lookup finds `stored`. An explanation uses it without counting as a lookup. */
-  planWith(shardRequest: ShardRequest, stored: Entry | undefined): Pick<LookupPlan, "sharing" | "vary"> {
-    const { store, predictor } = this.#ports;
-    const { key, route, visitor, policy } = shardRequest;
-    const present = presentOf(this.#ports);
-    const prediction = predictor.predict(shardRequest, present);
-    const vary = selectingNames(route, { known: [], named: prediction.vary, sent: [], isCoded: false });
-    const isOtherVariant = needsOtherVariant(shardRequest, vary, store.varyOf(key));
-    const isVoid = isOtherVariant || (stored && prediction.isDoubted && this.#needsFailingFill(shardRequest, stored));
-    const response = isVoid ? undefined : stored?.response;
-    return { sharing: decideSharing(visitor, response, prediction, { policy, now: present.now }), vary };
+  planWith(shardRequest: ShardRequest, entry: Entry | undefined): Pick<LookupPlan, "sharing" | "vary"> {
+    const { store, now } = this.#ports;
+    const { known, vary } = this.recall(shardRequest);
+    const isUsable = entry !== undefined && !needsOtherVariant(shardRequest, vary, store.varyOf(shardRequest.key));
+    const stored = isUsable ? { response: entry.response, needsFill: this.#needsFill(shardRequest, entry) } : undefined;
+    return { sharing: decide(known, shardRequest, stored, now()), vary };
   }
 
-  /** Whether an entry can answer only after a fill. If fills fail, a visitor then needs a second request. */
-  #needsFailingFill(shardRequest: ShardRequest, entry: Entry): boolean {
+  /** Whether an entry can answer only after a fill has succeeded. */
+  #needsFill(shardRequest: ShardRequest, entry: Entry): boolean {
     const reuse = this.reuse(shardRequest, entry, this.entryVerdict(entry));
-    if (reuse.kind !== "revalidate" || reuse.reason === "request" || standsForWhole(shardRequest.visitor)) return false;
+    if (reuse.kind !== "revalidate" || reuse.reason === "request") return false;
     return (reuse.usableOnErrorUntil ?? 0) <= this.#ports.now();
   }
 
-  /** What a request may share if `entry` is the response for its key and variant, stored or still arriving. */
-  decideSharing(shardRequest: ShardRequest, entry: Entry | undefined): SharingDecision {
-    const { visitor, policy } = shardRequest;
-    const present = presentOf(this.#ports);
-    const prediction = this.#ports.predictor.predict(shardRequest, present);
-    return decideSharing(visitor, entry?.response, prediction, { policy, now: present.now });
+  /** What a request may share if `entry` is the response that a fill has just got for its key and variant. */
+  decide(shardRequest: ShardRequest, entry: Entry | undefined): SharingDecision {
+    const stored = entry && { response: entry.response, needsFill: false };
+    return decide(this.recall(shardRequest).known, shardRequest, stored, this.#ports.now());
   }
 
   /** Whether a visitor may have a fill's cacheable response that is not stored, such as that to a HEAD. */
   suits(shardRequest: ShardRequest, answer: UpstreamAnswer): boolean {
     const { visitor } = shardRequest;
-    const present = presentOf(this.#ports);
-    const { clearance } = this.#ports.predictor.predict(shardRequest, present);
-    const isCleared = unclearedTraits(answer, visitor, clearance, present.now).length === 0;
+    const isCleared = uncleared(this.recall(shardRequest).known, visitor, answer, this.#ports.now()).length === 0;
     return standsForWhole(visitor) || (isCleared && mayAnswerOthers(answer, visitor));
   }
 
@@ -175,7 +165,7 @@ export class Judge {
     if (this.isOutdated(shardRequest, result)) return false;
     if (result.spool !== undefined && !result.spool.joinable) return false;
     if (!answersFromPart(shardRequest.request, result.entry)) return false;
-    // Another variant needs another fill. After any other mismatch, `decideSharing` says how the request goes on.
+    // Another variant needs another fill. After any other mismatch, `decide` says how the request goes on.
     const pairing = { asked: shardRequest.request.fields, madeFor: result };
     return mayAnswer(result.entry.response, shardRequest.visitor, pairing) !== "other-variant";
   }

@@ -35,9 +35,7 @@ import { grantLease, isFromEdge } from "./answer/lease-grant.ts";
 import { Releaser } from "./answer/releaser.ts";
 import { CachedRequest } from "./cached-request.ts";
 import { Flights } from "./fill/flights.ts";
-import { fillForOthers } from "./fill/for-others.ts";
 import type { FillPorts } from "./fill/keep.ts";
-import { learnReported } from "./fill/learn.ts";
 import { termsOfPost } from "./fill/store-post.ts";
 import { type Inspection, inspect } from "./inspect.ts";
 import { Judge } from "./judge.ts";
@@ -97,7 +95,7 @@ export class ShardCore {
       askHead: (request: KeyedRequest) => this.#askHead(request),
     };
     this.#large = new LargeObjects({ ...this.#ports, ...ways }, this.#judge);
-    this.#flights = new Flights({ ...this.#ports, large: this.#large, wholeUpTo: this.#large.wholeUpTo });
+    this.#flights = new Flights({ ...this.#ports, large: this.#large, wholeUpTo: this.#large.wholeUpTo }, this.#judge);
     this.#changes = new Changes(ports, ports.config.routes);
     this.#releaser = new Releaser(ports, this.#judge, this.#large);
   }
@@ -200,9 +198,7 @@ export class ShardCore {
 
   /** An edge reports that the response to a referred request was cacheable, so its URL may be shareable after all. */
   #takeReport(shardRequest: ShardRequest, outline: ResponseOutline): TierResponse {
-    learnReported(this.#ports, shardRequest, outline);
-    const length = outline.length === undefined ? undefined : Number(outline.length);
-    fillForOthers({ ports: this.#ports, judge: this.#judge, flights: this.#flights }, shardRequest, length);
+    this.#flights.observer.ofReport(shardRequest, outline);
     return this.#releaser.referral(shardRequest, "scout");
   }
 

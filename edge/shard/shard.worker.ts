@@ -38,9 +38,10 @@ import type { ChangeReply, ChangeReport } from "../changes/invalidation.ts";
 import { notifyShards, submitOwed } from "../changes/send-change.worker.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { learnWatch } from "../observe/tail.worker.ts";
-import { addCounts, addSentAlong, announce, collected, shardTally } from "../observe/tally.worker.ts";
+import { addCounts, addSentAlong, announce, collected, countComparison, shardTally } from "../observe/tally.worker.ts";
 import { OwnRing } from "../ring/own-ring.ts";
 import { takesHead } from "../segments/head.ts";
+import { digesterWith } from "../sharing/content.worker.ts";
 import type { EntryStore } from "../store/entries.ts";
 import { releaseFailure } from "../store/release.ts";
 import { FAILURES } from "../tier/failures.ts";
@@ -409,6 +410,8 @@ function partsFor(common: CommonParts, config: Config, rules: VersionRules): Ver
     predictor,
     upstream: (request) => upstream.ask(request),
     decode: upstream.coders.decode,
+    digester: digesterWith(hold),
+    countComparison: (comparison) => countComparison(region, comparison),
     now,
     after,
     others: { ring, ask },

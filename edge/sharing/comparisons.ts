@@ -1,21 +1,24 @@
-// What comparing visitors' own responses with the shared one has shown about their traits (traits.ts), for one variant
-// of a URL. A value is cleared once its response has agreed. A name is cleared once several values have: one may be an
-// expired login. Names whose visitor got another response are *suspect*: a visitor who has all of them is cleared only
-// value by value. So a member's harmless cookies are not blamed, and invented cookies affect only those who send them.
+// What comparing visitors' own responses with the shared one has shown about their traits (traits.ts). A value is cleared
+// once its response had the same content. A name is cleared once several values have: one may be an expired login. A
+// difference sets back the names that were not cleared when its request left, so a member's harmless cookies are not
+// blamed once they are known. Values are remembered only as hashes.
 
 import type { LearnedTraits } from "../../config/runtime/explanation.ts";
-import type { EpochMillis } from "../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { Clearance, ResponseOutline } from "../tier/wire.ts";
-import { agrees, bodyName, compareBodies } from "./outline.ts";
-import { CROSS_ORIGIN, nameToken, valueToken } from "./traits.ts";
+import { CROSS_ORIGIN, isCookie, nameToken, valueToken } from "./traits.ts";
 import type { Proof, Trait } from "./visitor.ts";
 
-/** So many values of a name must agree. As many different bodies, and no equal ones, show that a page is noisy. */
+/** So many values in a row clear a name, and so many after a difference. */
 export const AGREEING_VALUES = 3;
-/** Names and values that are remembered, and sets of suspects. Browsers have up to 180 cookies, but few are unknown. */
+export const AGREEING_AFTER_DIFFERENCE = 10;
+/** How long a name or a value stays cleared, and a value stays known to differ. */
+export const CLEARED_MILLIS = 3_600_000;
+/** Names that are remembered, and values for each. Browsers have up to 180 cookies, but few are unknown. */
 const MOST_NAMES = 48;
-const MOST_VALUES = 32;
-const MOST_SUSPECTS = 8;
+const MOST_VALUES = 16;
+/** The names and values of one clearance, which travels in a header. */
+const MOST_TOKENS = 80;
 
 /** A trait without its value, which may be a secret. */
 export interface Tried {
@@ -24,139 +27,162 @@ export interface Tried {
   readonly proof: Proof;
 }
 
-/** A visitor's own cacheable response. */
+/** A visitor's own cacheable response, and when its request left. */
 export interface Sample {
   readonly traits: readonly Tried[];
   readonly outline: ResponseOutline;
+  readonly sentAt: EpochMillis;
 }
 
-interface Suspects {
-  readonly names: readonly string[];
-  /** Only the body differed, from the shared one of this name. The page may just have changed. */
-  readonly against?: string | undefined;
+/** A value and when it was compared. Edges do not get the hash of a secret. */
+type Value = readonly [token: string, at: EpochMillis, isSecret?: true];
+
+interface Name {
+  readonly name: string;
+  /** The values that have agreed since it was last cleared or set back. */
+  readonly run: readonly string[];
+  /** Latest first. */
+  readonly agreed: readonly Value[];
+  readonly differed?: readonly Value[] | undefined;
+  /** Present while it is set back: the differences since a value last agreed. */
+  readonly differences?: number | undefined;
+  readonly clearedAt?: EpochMillis | undefined;
 }
 
 export interface Comparisons {
-  /** Each name with the number of its values that agreed, those with most first. */
-  readonly names: readonly (readonly [name: string, agreed: number])[];
-  /** The values that agreed, latest first. */
-  readonly values: readonly Tried[];
-  readonly suspects: readonly Suspects[];
-  /**
-   * `steady`: two responses had the same body. `noisy`: no two have, as with a nonce, so a different body shows nothing.
-   * Until either is known, the names of the bodies that differed.
-   */
-  readonly bodies: "steady" | "noisy" | readonly string[];
+  /** Latest first. */
+  readonly names: readonly Name[];
+  /** When a new credential was last tried. */
   readonly sampledAt: EpochMillis;
 }
 
-export const noComparisons = (now: EpochMillis): Comparisons => ({
-  names: [],
-  values: [],
-  suspects: [],
-  bodies: [],
-  sampledAt: now,
-});
+/** An uncleared trait, and what is known of it. */
+export interface Lacking extends Tried {
+  /** How many other values would have to agree to clear it. */
+  readonly values: number;
+  /** How often in a row its name has been set back, and whether this value was among those. */
+  readonly differences: number;
+  readonly hasDiffered: boolean;
+}
+
+export const NO_COMPARISONS: Comparisons = { names: [], sampledAt: epochMillis(0) };
 
 export const triedOf = (trait: Trait): Tried => ({ name: trait.name, token: valueToken(trait), proof: trait.proof });
 
-/** Adds the comparison of a sample with the shared response. `isSame`: whether that may answer the sample's visitor. */
-export function compared(
+/** Adds that a visitor with these traits got the shared content. */
+export const agreed = (before: Comparisons, traits: readonly Tried[], now: EpochMillis): Comparisons =>
+  changed(before, traits, now, (known, { name, token, proof }) => {
+    const value: Value = proof === "name" || name === CROSS_ORIGIN.name ? [token, now] : [token, now, true];
+    const run = goesByName(proof) && !known.run.includes(token) ? [...known.run, token] : known.run;
+    const agreed = [value, ...without(known.agreed, token, now)].slice(0, MOST_VALUES);
+    const differed = known.differed && without(known.differed, token, now);
+    if (run.length < neededFor(known)) return { ...known, run, agreed, differed, differences: known.differences && 0 };
+    // The cleared name covers all other values.
+    return { name, run: [], agreed: agreed.filter(([, , isSecret]) => isSecret), differed, clearedAt: now };
+  });
+
+/** Adds that a visitor with these traits got another response, to a request that left at `sentAt`. */
+export function differed(
   before: Comparisons,
-  { traits, outline }: Sample,
-  shared: ResponseOutline,
-): { readonly comparisons: Comparisons; readonly isSame: boolean } {
-  const lacksCors =
-    outline.allowsOrigins && !shared.allowsOrigins && traits.some(({ name }) => name === CROSS_ORIGIN.name);
-  if (lacksCors || !agrees(outline, shared)) return { comparisons: suspecting(before, traits), isSame: false };
-  const body = compareBodies(outline, shared);
-  const bodies = bodiesAfter(before.bodies, body, { traits, outline });
-  const against = bodyName(shared);
-  const suspects = before.suspects.filter(
-    (one) => one.against === undefined || (one.against === against && bodies !== "noisy"),
-  );
-  const known = { ...before, bodies, suspects };
-  const isExcused = ({ proof }: Tried) =>
-    body === "unknown" ? proof !== "body" : bodies === "noisy" && proof === "name";
-  if (body === "same" || traits.every(isExcused)) return { comparisons: agreeing(known, traits), isSame: true };
-  return { comparisons: body === "different" ? suspecting(known, traits, against) : known, isSame: false };
+  traits: readonly Tried[],
+  sentAt: EpochMillis,
+  now: EpochMillis,
+): Comparisons {
+  const wasCleared = (at: EpochMillis | undefined): boolean => isRecent(at, sentAt) && at < sentAt;
+  const byName = ({ name, proof }: Tried): boolean => proof === "name" && wasCleared(nameIn(before, name).clearedAt);
+  const byValue = ({ name, token }: Tried): boolean =>
+    nameIn(before, name).agreed.some(([other, at]) => other === token && wasCleared(at));
+  // If all of them were cleared, one was cleared wrongly.
+  const isExplained = traits.some((trait) => !byName(trait) && !byValue(trait));
+  // mutant: differences-forgotten, with []
+  const blamed = traits.filter((trait) => !(isExplained && byName(trait)));
+  return changed(before, blamed, now, (known, trait) => {
+    const { name, token } = trait;
+    const differences = (known.differences ?? 0) + 1;
+    if (isExplained && byValue(trait)) return { ...known, run: [], differences, clearedAt: undefined };
+    const differed = [[token, now] as const, ...without(known.differed ?? [], token, now)].slice(0, MOST_VALUES);
+    return { name, run: [], agreed: without(known.agreed, token, now), differed, differences };
+  });
 }
 
-function bodiesAfter(
-  before: Comparisons["bodies"],
-  body: ReturnType<typeof compareBodies>,
-  { traits, outline }: Sample,
-): Comparisons["bodies"] {
-  if (body === "same") return "steady";
-  if (body === "unknown" || typeof before === "string") return before;
-  const names = [...new Set([...before, bodyName(outline)])];
-  return traits.length === 0 || names.length >= AGREEING_VALUES ? "noisy" : names;
-}
-
-/** Adds that a visitor with these traits got what guests get. */
-export function agreeing(before: Comparisons, traits: readonly Tried[]): Comparisons {
-  const news = traits.filter(({ token }) => !before.values.some((known) => known.token === token));
-  const names = new Map(before.names);
-  for (const { name, proof } of news) {
-    if (proof === "name" || proof === "sample") names.set(name, Math.min(AGREEING_VALUES, (names.get(name) ?? 0) + 1));
-  }
-  // Invented names have one value each, so they push out no name that visitors really have.
-  const ranked = [...names].reverse().sort(([, one], [, other]) => other - one);
-  const counted = { ...before, names: ranked.slice(0, MOST_NAMES) };
-  const harmless = harmlessNames(counted);
-  const values = [...news, ...before.values].filter(({ name, proof }) => proof !== "name" || !harmless.includes(name));
-  return { ...counted, values: values.slice(0, MOST_VALUES) };
-}
-
-/** Adds that a visitor with these traits got another response than guests do. Cookies that are cleared stay so. */
-export function suspecting(before: Comparisons, traits: readonly Tried[], against?: string): Comparisons {
-  const cleared = clearedNames(before);
-  const names = traits.filter(({ name, proof }) => proof !== "name" || !cleared.includes(name)).map(({ name }) => name);
-  const isKnown = before.suspects.some((one) => one.against === undefined && isWithin(one.names, names));
-  if (names.length === 0 || isKnown) return before;
-  const others = before.suspects.filter(
-    (one) => !isWithin(names, one.names) || (against !== undefined && one.against === undefined),
-  );
-  return { ...before, suspects: [{ names: names.slice(0, MOST_NAMES), against }, ...others].slice(0, MOST_SUSPECTS) };
-}
-
-const isWithin = (some: readonly string[], all: readonly string[]): boolean => some.every((name) => all.includes(name));
-
-/** The names for which enough values have agreed. */
-const clearedNames = ({ names }: Comparisons): string[] =>
-  names.filter(([, agreed]) => agreed >= AGREEING_VALUES).map(([name]) => name);
-
-/** The cleared names that are not suspect for a visitor with these traits; without `traits`, for any visitor. */
-function harmlessNames(comparisons: Comparisons, traits?: readonly Trait[]): string[] {
-  const suspects = suspectNames(comparisons, traits);
-  // mutant: suspects-are-cleared, with clearedNames(comparisons)
-  return clearedNames(comparisons).filter((name) => !suspects.includes(name));
-}
-
-/** The suspect names of a visitor with these traits; without `traits`, all. */
-export function suspectNames({ suspects }: Comparisons, traits?: readonly Trait[]): string[] {
-  const own = traits?.map(({ name }) => name);
-  return [
-    ...new Set(suspects.filter(({ names }) => own === undefined || isWithin(names, own)).flatMap(({ names }) => names)),
-  ];
-}
+/** After a purge, only the differences remain. */
+export const forgetAgreement = ({ names, sampledAt }: Comparisons): Comparisons => ({
+  names: names
+    .filter((known) => isSetBack(known) || known.differed?.length)
+    .map((known) => ({ ...known, run: [], agreed: [], clearedAt: undefined })),
+  sampledAt,
+});
 
 /**
- * What is cleared for a visitor with these traits. Without `traits`, it is for an edge and all its visitors, and lacks
- * the values of logins.
+ * What is cleared for a visitor with these traits. Without `traits`, it is for an edge and all its visitors. Then it lacks
+ * secrets, and the names of which a value is known to differ.
  */
-export function clearanceOf(comparisons: Comparisons, at: EpochMillis, traits?: readonly Trait[]): Clearance {
-  const names = harmlessNames(comparisons, traits);
-  const isListed = ({ name, proof }: Tried) => traits !== undefined || proof === "name" || name === CROSS_ORIGIN.name;
-  const tokens = [...names.map(nameToken), ...comparisons.values.filter(isListed).map(({ token }) => token)];
-  return { at, sampledAt: comparisons.sampledAt, tokens: tokens.join(" ") };
+export function clearanceOf({ names, sampledAt }: Comparisons, now: EpochMillis, traits?: readonly Trait[]): Clearance {
+  const tokens = names.flatMap(({ name, agreed, differed = [], clearedAt }) => {
+    const own = traits?.filter((trait) => trait.name === name).map(valueToken);
+    const concerns = ([token, at, isSecret]: Value): boolean =>
+      isRecent(at, now) && (own?.includes(token) ?? !isSecret);
+    const isCleared = isRecent(clearedAt, now) && own?.length !== 0 && !differed.some(concerns);
+    return [...(isCleared ? [nameToken(name)] : []), ...agreed.filter(concerns).map(([token]) => token)];
+  });
+  return { at: now, sampledAt, tokens: tokens.slice(0, MOST_TOKENS).sort().join(" ") };
+}
+
+export function lackingFor(comparisons: Comparisons, trait: Trait, now: EpochMillis): Lacking {
+  const tried = triedOf(trait);
+  const known = nameIn(comparisons, trait.name);
+  const hasDiffered = known.differed?.some(([token, at]) => token === tried.token && isRecent(at, now)) ?? false;
+  const lacking = isRecent(known.clearedAt, now) ? 1 : neededFor(known) - known.run.length;
+  const values = goesByName(trait.proof) && !hasDiffered ? lacking : Number.POSITIVE_INFINITY;
+  return { ...tried, values, differences: known.differences ?? 0, hasDiffered };
+}
+
+/** Whether a trait is a cookie against which nothing speaks. If it is `HttpOnly`, several values must have agreed. */
+export function isInDoubtOnly(comparisons: Comparisons, trait: Trait): boolean {
+  const known = nameIn(comparisons, trait.name);
+  if (isSetBack(known) || known.differed?.some(([token]) => token === valueToken(trait))) return false;
+  return (
+    trait.proof === "name" || (trait.proof === "value" && isCookie(trait) && known.agreed.length >= AGREEING_VALUES)
+  );
 }
 
 /** The comparisons as `explain` shows them; undefined if there were none. */
-export function learnedFrom(comparisons: Comparisons): LearnedTraits | undefined {
-  const suspect = suspectNames(comparisons);
-  const harmless = harmlessNames(comparisons);
-  const tried = new Set(comparisons.values.map(({ name }) => name));
-  const others = [...tried].filter((name) => !suspect.includes(name) && !harmless.includes(name));
-  return suspect.length + harmless.length + others.length === 0 ? undefined : { harmless, suspect, compared: others };
+export function learnedFrom({ names }: Comparisons, now: EpochMillis): LearnedTraits | undefined {
+  const namesOf = (test: (known: Name) => boolean): string[] => names.filter(test).map(({ name }) => name);
+  const harmless = namesOf(({ clearedAt }) => isRecent(clearedAt, now));
+  const suspect = namesOf(isSetBack);
+  const compared = namesOf(({ name }) => !harmless.includes(name) && !suspect.includes(name));
+  return names.length === 0 ? undefined : { harmless, suspect, compared };
+}
+
+const goesByName = (proof: Proof): boolean => proof === "name" || proof === "sample";
+const isSetBack = ({ differences }: Name): boolean => differences !== undefined;
+// mutant: suspects-are-cleared, with AGREEING_VALUES
+const neededFor = (known: Name): number => (isSetBack(known) ? AGREEING_AFTER_DIFFERENCE : AGREEING_VALUES);
+
+const isRecent = (at: EpochMillis | undefined, now: EpochMillis): at is EpochMillis =>
+  at !== undefined && now - at < CLEARED_MILLIS;
+
+const without = (values: readonly Value[], token: string, now: EpochMillis): Value[] =>
+  values.filter(([other, at]) => other !== token && isRecent(at, now));
+
+const nameIn = ({ names }: Comparisons, name: string): Name =>
+  names.find((known) => known.name === name) ?? { name, run: [], agreed: [] };
+
+/** Changes the name of each trait. A request may have several cookies of one name, and one response counts once. */
+function changed(
+  before: Comparisons,
+  traits: readonly Tried[],
+  now: EpochMillis,
+  change: (known: Name, trait: Tried) => Name,
+): Comparisons {
+  const news = new Map<string, Name>();
+  for (const trait of traits.slice(0, MOST_NAMES)) {
+    const first = news.get(trait.name);
+    news.set(trait.name, change(first ?? nameIn(before, trait.name), first ? { ...trait, proof: "value" } : trait));
+  }
+  const names = [...news.values(), ...before.names.filter(({ name }) => !news.has(name))];
+  // Invented names push out neither a difference nor a name that visitors really have.
+  const rank = (known: Name): number => (isSetBack(known) ? 0 : isRecent(known.clearedAt, now) ? 1 : 2);
+  return { ...before, names: names.sort((one, other) => rank(one) - rank(other)).slice(0, MOST_NAMES) };
 }

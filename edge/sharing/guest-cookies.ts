@@ -2,7 +2,7 @@
 // experiments. A shared fill has no cookies, so its response always sets one. That response is stored without the
 // cookie, and answers only visitors who have a cookie of this name. All others go to the origin and get their own.
 // The origin must give the page a lifetime itself, and its body must equal the one that a visitor got with a cookie of
-// their own (shard/fill/agreement.ts): a form's token belongs to one value.
+// their own (agreement.ts): a form's token belongs to one value.
 //
 // Likewise, a response that deletes a cookie is stored without that, and answers only visitors who lack the cookie.
 
@@ -36,14 +36,6 @@ export const cookiesSetBy = (fields: Fields, now: EpochMillis): string[] =>
   });
 
 export const isDeletion = (name: string): boolean => name.endsWith("=");
-
-/** Whether a shared response came with new cookies, to which its body may belong. */
-export const setsGuestCookies = ({ fields }: { readonly fields: Fields }): boolean =>
-  guestCookiesOf(fields).some((name) => !isDeletion(name));
-
-/** Whether the body of a fill's answer is compared with a visitor's, so that the fill should wait for it. */
-export const isBodyCompared = (answer: UpstreamAnswer, { context }: TierRequest): boolean =>
-  context.fill?.like?.digest !== undefined || setsGuestCookies(answer);
 
 /** Whether a visitor lacks one of these cookies that is set, or has one that is deleted. */
 export const missesCookies = ({ cookies }: Pick<VisitorFacts, "cookies">, names: readonly string[]): boolean =>

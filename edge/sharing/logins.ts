@@ -1,16 +1,19 @@
 // The cookies that an edge has seen origins treat as logins, whatever their names. Guests often have a session cookie
-// too, so that many agreeing values say nothing about the next one. Such a cookie is cleared only value by value, and
-// only by an equal body (traits.ts). The evidence is in the responses that the edge delivers:
-// - `HttpOnly` keeps a cookie from scripts, so it is for the origin. That holds for every cookie of its name.
-// - A cookie that is set in answer to a form means something. That holds for this value alone, or one client's form
-//   would end sharing for all who have a cookie of that name.
-// - A form may log a session in without changing its cookie. So what was cleared for that value before is void.
+// too, so that many agreeing values say nothing about the next one. Such a cookie is cleared only value by value
+// (traits.ts). The evidence is in the requests and responses that the edge handles:
+// - An unsafe request may log its sender in, or fill a cart, without changing a cookie. So what was cleared for its
+//   values is void. A value that many clients send, such as `consent=yes`, identifies no sender.
+// - A cookie that is set in answer to a form means something. That holds for this value alone.
+// - `HttpOnly` keeps a cookie from scripts, so it is for the origin. How it was set says the rest (`Standing`).
 
-import { shortHash } from "../../config/runtime/hash.ts";
+import { hash32, shortHash } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Fields } from "../http/fields.ts";
+import { hasExplicitLifetime } from "../http/freshness.ts";
 import { isSafe } from "../http/invalidate.ts";
+import { decideStore } from "../http/store.ts";
+import { policyOf } from "../http/terms.ts";
 import type { Admitted } from "../request/admit.ts";
 import { type Cookie, cookieSetBy, cookiesOf, isNoLogin, roleOf } from "../request/cookies.ts";
 import type { RequestContext } from "../tier/wire.ts";
@@ -19,49 +22,111 @@ import type { RequestContext } from "../tier/wire.ts";
 const MOST_NAMES = 256;
 const MOST_VALUES = 4_096;
 const LOGIN_KNOWN_MILLIS = 86_400_000;
-/** Of one response. */
-const MOST_SET_COOKIES = 32;
+/** Of one request or response. */
+const MOST_COOKIES = 32;
+/** A value is common once so many addresses have sent it, or were given it. One phone may have a few in a day. */
+export const COMMON_VALUE_CLIENTS = 8;
 
-type Site = Pick<Admitted, "host" | "route">;
+/**
+ * How an `HttpOnly` cookie was set, from the weakest evidence to the strongest. `hidden`: somehow. `issued`: by a form or
+ * a redirect, like a login. `guest`: with a cacheable page, like a visitor's id. `replaced`: a form changed its value.
+ */
+const STANDINGS = ["hidden", "issued", "guest", "replaced"] as const;
+type Standing = (typeof STANDINGS)[number];
+
+interface Remembered {
+  readonly at: EpochMillis;
+}
+
+type Site = Pick<Admitted, "host" | "route" | "config" | "client">;
+type Login = NonNullable<RequestContext["logins"]>[number];
+
+interface Answered {
+  readonly status: number;
+  readonly fields: Fields;
+}
 
 export class KnownLogins {
-  readonly #names = new Map<string, EpochMillis>();
-  readonly #values = new Map<string, EpochMillis>();
+  readonly #names = new Map<string, Remembered & { readonly standing: Standing }>();
+  readonly #values = new Map<string, Remembered & { readonly clients: readonly number[] }>();
 
-  /** Learns from the response to a request. */
-  learn(site: Site, request: { readonly method: string; readonly fields: Fields }, response: Fields, now: EpochMillis) {
+  /** Learns from a request. `response` is absent if it has failed: the origin may still have carried it out. */
+  learn(
+    site: Site,
+    request: { readonly method: string; readonly fields: Fields },
+    response: Answered | undefined,
+    now: EpochMillis,
+  ): void {
     const isForm = !isSafe(request.method);
-    for (const line of response.all("set-cookie").slice(0, MOST_SET_COOKIES)) {
-      const cookie = cookieSetBy(line, now);
-      if (cookie.isDeleted || roleOf(cookie, site.route) !== "unknown" || isNoLogin(cookie.name)) continue;
-      if (cookie.isHttpOnly) setLatest(this.#names, nameId(site, cookie), now, MOST_NAMES);
-      const id = valueId(site, cookie);
-      // Many visitors may be given the same value, such as a currency.
-      if (isForm && !isKnown(this.#values.get(id), now)) setLatest(this.#values, id, now, MOST_VALUES);
+    const lines = response?.fields.all("set-cookie").slice(0, MOST_COOKIES) ?? [];
+    if (!isForm && lines.length === 0) return;
+    const sent = unknownIn(site, request.fields).slice(0, MOST_COOKIES);
+    for (const cookie of isForm ? sent : []) {
+      // With "ignore", the owner has decided about all cookies but logins.
+      if (site.route.unknownCookies !== "ignore" || this.#isLogin(site, cookie, now)) this.#void(site, cookie, now);
     }
-    for (const cookie of isForm ? this.#unknownIn(site, request.fields) : []) {
-      if (isKnown(this.#names.get(nameId(site, cookie)), now))
-        setLatest(this.#values, valueId(site, cookie), now, MOST_VALUES);
+    for (const cookie of lines.map((line) => cookieSetBy(line, now))) {
+      if (cookie.isDeleted || roleOf(cookie, site.route) !== "unknown" || isNoLogin(cookie.name)) continue;
+      if (isForm) this.#void(site, cookie, now);
+      if (!cookie.isHttpOnly || response === undefined) continue;
+      const earlier = sent.find(({ name }) => name === cookie.name);
+      const isReplaced = earlier !== undefined && earlier.value !== cookie.value;
+      const byForm = isReplaced ? "replaced" : earlier === undefined ? "issued" : "hidden";
+      this.#raise(site, cookie, isForm ? byForm : standingBy(site, response, earlier, now), now);
     }
   }
 
   /** The logins among a request's cookies; undefined if it has none. */
   of(site: Site, fields: Fields, now: EpochMillis): RequestContext["logins"] {
-    const logins = this.#unknownIn(site, fields).flatMap((cookie) => {
-      const since = this.#values.get(valueId(site, cookie));
-      if (isKnown(since, now)) return [{ name: cookie.name, since }];
-      return isKnown(this.#names.get(nameId(site, cookie)), now) ? [{ name: cookie.name }] : [];
+    if (this.#names.size + this.#values.size === 0) return undefined;
+    const logins = unknownIn(site, fields).flatMap((cookie): Login[] => {
+      const { name } = cookie;
+      const value = recent(this.#values.get(valueId(site, cookie)), now);
+      if (value !== undefined && value.clients.length < COMMON_VALUE_CLIENTS) return [{ name, since: value.at }];
+      if (this.#isLogin(site, cookie, now)) return [{ name }];
+      return this.#standingOf(site, cookie, now) === "hidden" ? [{ name, isGuess: true }] : [];
     });
     return logins.length === 0 ? undefined : logins;
   }
 
-  #unknownIn({ route }: Site, fields: Fields): readonly Cookie[] {
-    if (this.#names.size + this.#values.size === 0) return [];
-    return cookiesOf(fields, route).filter(({ role }) => role === "unknown");
+  #isLogin(site: Site, cookie: Cookie, now: EpochMillis): boolean {
+    const standing = this.#standingOf(site, cookie, now);
+    return standing === "issued" || standing === "replaced";
+  }
+
+  #standingOf(site: Site, cookie: Cookie, now: EpochMillis): Standing | undefined {
+    return recent(this.#names.get(nameId(site, cookie)), now)?.standing;
+  }
+
+  #raise(site: Site, cookie: Cookie, standing: Standing, now: EpochMillis): void {
+    const earlier = this.#standingOf(site, cookie, now);
+    if (earlier !== undefined && STANDINGS.indexOf(earlier) > STANDINGS.indexOf(standing)) return;
+    setLatest(this.#names, nameId(site, cookie), { standing, at: now }, MOST_NAMES);
+  }
+
+  #void(site: Site, cookie: Cookie, now: EpochMillis): void {
+    const id = valueId(site, cookie);
+    const earlier = recent(this.#values.get(id), now)?.clients ?? [];
+    const clients = [...new Set([...earlier, hash32(site.client.address ?? "")])].slice(0, COMMON_VALUE_CLIENTS);
+    setLatest(this.#values, id, { clients, at: now }, MOST_VALUES);
   }
 }
 
-const isKnown = (seenAt: EpochMillis | undefined, now: EpochMillis): seenAt is EpochMillis =>
-  seenAt !== undefined && now - seenAt < LOGIN_KNOWN_MILLIS;
+/** What the response to a safe request shows about an `HttpOnly` cookie that it sets. `sent`: the request's own. */
+function standingBy(site: Site, { status, fields }: Answered, sent: Cookie | undefined, now: EpochMillis): Standing {
+  if (sent !== undefined) return "hidden";
+  if (status >= 300 && status < 400 && status !== 304) return "issued";
+  const policy = policyOf(site.route, site.config.maxRetentionSeconds);
+  const page = { status, fields: fields.only((name) => name !== "set-cookie"), bornAt: now, receivedAt: now };
+  const decision = decideStore({ method: "GET", fields, personal: false }, page, policy);
+  const isCacheable = decision.kind === "store" && decision.terms.freshFor > 0 && hasExplicitLifetime(page, policy);
+  return status === 200 && isCacheable ? "guest" : "hidden";
+}
+
+const unknownIn = ({ route }: Site, fields: Fields): readonly Cookie[] =>
+  cookiesOf(fields, route).filter(({ name, role }) => role === "unknown" && !isNoLogin(name));
+
+const recent = <Of extends Remembered>(known: Of | undefined, now: EpochMillis): Of | undefined =>
+  known !== undefined && now - known.at < LOGIN_KNOWN_MILLIS ? known : undefined;
 const nameId = ({ host }: Site, { name }: Cookie): string => shortHash(`${host} ${name}`);
 const valueId = ({ host }: Site, { name, value }: Cookie): string => shortHash(`${host} ${name}=${value}`);

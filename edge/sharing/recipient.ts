@@ -1,5 +1,5 @@
 // The one check before a response reaches a request for which it was not fetched (RFC 9111 section 4.1). Entries and
-// copies ask it through decision.ts; flights, shared errors, fetches in other codings, segments and the followers at an
+// copies ask it through suitability.ts; flights, shared errors, fetches in other codings, segments and the followers at an
 // edge ask it themselves. Keys under which requests wait for each other only save requests: they are chosen before the
 // response's `Vary` is known, and prove nothing. Freshness and purges are decided elsewhere.
 

@@ -5,8 +5,8 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { policyOf, type StoredResponse } from "../http/terms.ts";
 import { type AdmittedRequest, handlingWithoutCache } from "../request/admit.ts";
-import { lessonOf } from "./decision.ts";
 import { outlineOf } from "./outline.ts";
+import { lessonOf } from "./suitability.ts";
 import { visitorOf } from "./visitor.ts";
 
 /** The request as it is forwarded after a referral. */

@@ -24,11 +24,11 @@ export function traitsInDoubt(visitor: VisitorFacts, shared: Shared, isFile: boo
   const isSuccess = shared.status < 300;
   // A page has dozens of scripts and images, and a stream has thousands of segments.
   const isAsset = isFile && visitor.wants === "asset";
-  const traits = isAsset ? [] : visitor.traits;
+  const traits = isAsset ? [] : visitor.traits.filter(({ proof }) => proof !== "none");
   const doubted = traits.map((trait): Trait => {
-    if (trait.proof === "body" && isFile) return { ...trait, proof: "sample" };
+    if (isFile && (trait.proof === "value" || trait.proof === "login")) return { ...trait, proof: "sample" };
     // Most users may be sent away from what one of them owns.
-    return trait.proof === "sample" && !isSuccess ? { ...trait, proof: "value" } : trait;
+    return trait.proof === "sample" && !isSuccess ? { ...trait, proof: "login" } : trait;
   });
   if (visitor.isCrossOrigin && !shared.allowsOrigins && !shared.vary.includes("origin")) doubted.push(CROSS_ORIGIN);
   // Many servers send this `Vary` with every response, and a variant for each browser would leave few hits.
@@ -47,8 +47,9 @@ export function traitsInDoubt(visitor: VisitorFacts, shared: Shared, isFile: boo
 export const nameToken = (name: string): string => shortHash(name);
 
 /** How a clearance lists one value. */
-export const valueToken = ({ name, value, proof }: Trait): string =>
-  shortHash(`${name}\n${value}\n${proof === "body"}`);
+export const valueToken = ({ name, value }: Trait): string => shortHash(`${name}\n${value}`);
+
+export const isCookie = ({ name }: Pick<Trait, "name">): boolean => name.endsWith("=");
 
 /** Whether a clearance covers a trait at `now`. */
 export function isCleared(trait: Trait, clearance: Clearance | undefined, now: EpochMillis): boolean {

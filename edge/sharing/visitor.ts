@@ -1,4 +1,4 @@
-// The facts about a request that decide what it may share (decision.ts): what it asks for, and what a shared fill would
+// The facts about a request that decide what it may share (decide.ts): what it asks for, and what a shared fill would
 // withhold from the origin. Every tier derives the same facts from the same request.
 
 import { shortHash } from "../../config/runtime/hash.ts";
@@ -8,7 +8,7 @@ import type { Fields } from "../http/fields.ts";
 import { droppedParameters } from "../request/cache-key.ts";
 import { clientFieldsOf } from "../request/client-fields.ts";
 import { CONTENT_FIELDS } from "../request/content.ts";
-import { cookiesOf, type JudgedCookie, removesCookies } from "../request/cookies.ts";
+import { cookiesOf, hasBarredCookie, type JudgedCookie, removesCookies } from "../request/cookies.ts";
 import { namesFile, purposeOf, type RequestPurpose } from "../request/static-files.ts";
 import { isSentByRoute } from "../request/withheld.ts";
 import type { RequestContext } from "../tier/wire.ts";
@@ -19,12 +19,18 @@ import type { RequestContext } from "../tier/wire.ts";
  */
 export type Unkeyed = "session" | "credentials" | "cookies" | "fields" | "usual" | "nothing";
 
-/**
- * What clears a trait besides a response that agreed for its own value. `name`: enough other values that agreed.
- * `sample`: the same, while new values keep being tried, because some credentials may open more than others. `value`:
- * nothing else. `body`: nothing else, and the bodies must have been the same.
- */
-export type Proof = "name" | "sample" | "value" | "body";
+/** What clears a trait, besides a comparison of its own value. */
+export type Proof =
+  /** Enough other values that agreed. */
+  | "name"
+  /** The same, but new values keep being tried, because some credentials open more than others. */
+  | "sample"
+  /** Nothing else. */
+  | "value"
+  /** Nothing else, and its visitor gets no shared page during an outage either. */
+  | "login"
+  /** It needs no comparison, because the route ignores unknown cookies. */
+  | "none";
 
 /** What may change a response without being in its key (traits.ts). */
 export interface Trait {
@@ -42,6 +48,8 @@ export interface VisitorFacts {
   readonly cookies: readonly string[];
   /** Whether one of them may mean something to the origin. */
   readonly hasOwnCookie: boolean;
+  /** Whether one of them is unknown, on a route that sends such visitors to the origin. */
+  readonly hasBarredCookie: boolean;
   /** Its cookies and credentials that may change a response. */
   readonly traits: readonly Trait[];
   /** Its User-Agent, unless the route tells the origin what it needs of that. */
@@ -107,7 +115,7 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
     // A trusted visitor's fill has its cookies and Authorization, but without `forward: "all"` no API key.
     tokens.every((name) => credentials.includes(name));
   const traits = (): Trait[] => [
-    ...(removesCookies(route) ? [] : cookies.flatMap((cookie) => traitOf(cookie, context.logins))),
+    ...(removesCookies(route) ? [] : cookies.flatMap((cookie) => traitOf(cookie, context.logins, route))),
     ...tokens.map((name): Trait => ({ name: shortened(name), value: fields.get(name) ?? "", proof: "sample" })),
   ];
   return {
@@ -116,6 +124,7 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
     unkeyed,
     cookies: fill?.cookies ?? cookies.map(({ name }) => name),
     hasOwnCookie,
+    hasBarredCookie: hasOwnCookie && hasBarredCookie(fields, route),
     traits: isTrusted || !(hasOwnCookie || tokens.length > 0) ? [] : traits(),
     agent: route.key.device || isSentByRoute(route, "user-agent") ? undefined : (fields.get("user-agent") ?? ""),
     withheld,
@@ -129,12 +138,14 @@ export function visitorOf(fields: Fields, context: VisitorContext, route: Route)
   };
 }
 
-function traitOf({ name: own, value, role }: JudgedCookie, logins: RequestContext["logins"]): Trait | [] {
+function traitOf({ name: own, value, role }: JudgedCookie, logins: RequestContext["logins"], route: Route): Trait | [] {
   if (role === "ignored") return [];
   const name = `${shortened(own)}=`;
   const login = logins?.find((one) => one.name === own);
-  if (login !== undefined) return { name, value: `${value};${login.since ?? ""}`, proof: "body" };
-  return { name, value, proof: role === "session" ? "sample" : "name" };
+  if (login !== undefined && !login.isGuess) return { name, value: `${value};${login.since ?? ""}`, proof: "login" };
+  if (role === "session") return { name, value, proof: "sample" };
+  if (route.unknownCookies === "ignore") return { name, value, proof: "none" };
+  return { name, value, proof: login === undefined ? "name" : "value" };
 }
 
 const shortened = (name: string): string => (PLAIN_NAME.test(name) ? name : shortHash(name));
@@ -144,6 +155,7 @@ export const asFill = (visitor: VisitorFacts): VisitorFacts => ({
   ...visitor,
   unkeyed: "nothing",
   hasOwnCookie: false,
+  hasBarredCookie: false,
   traits: [],
   withheld: [],
   credentials: [],

@@ -48,9 +48,16 @@ export interface ResponseOutline {
   readonly type?: string;
   /** The target of a redirect, without the visitor's own parameters. */
   readonly location?: string;
+  /** As the origin sent it. */
   readonly etag?: string;
-  /** Of the body as the origin sent it, if that was at hand. */
+  /** Of the decoded body, if all of it has passed (edge/sharing/content.ts). */
   readonly digest?: string;
+  /** It is a static file with a strong entity tag, which stands for its content if a digest is missing. */
+  readonly isFile?: true;
+  /** Its request had no trait, so a fill should get the same. */
+  readonly isGuests?: true;
+  /** Its guest cookies (edge/sharing/guest-cookies.ts). */
+  readonly cookies?: readonly string[];
   /** `Content-Length`, if the body is whole and has no coding. */
   readonly length?: string;
   /** Whether it has `Access-Control-Allow-Origin`. */
@@ -86,9 +93,9 @@ export interface RequestContext {
   readonly fill?: { readonly cookies: readonly string[]; readonly like?: ResponseOutline };
   /**
    * The request's cookies that its edge has seen the origin treat as logins (edge/sharing/logins.ts). `since`: when a
-   * form last gave the value a new meaning.
+   * form last gave the value a new meaning. `isGuess`: the only evidence is `HttpOnly`.
    */
-  readonly logins?: readonly { readonly name: string; readonly since?: EpochMillis }[];
+  readonly logins?: readonly { readonly name: string; readonly since?: EpochMillis; readonly isGuess?: true }[];
   /** It is sent so that its response is stored for later visitors. It takes no stale one, and reaches the shelf. */
   readonly isPrefetch?: true;
   /** The edge sends a private request to the origin itself, if the shard refers it there. */
@@ -289,6 +296,8 @@ export interface ResponseFacts {
   readonly personal?: true;
   /** From a shield: the response to this fill is unlike what visitors have got, and is for none of them. */
   readonly differs?: true;
+  /** From a shield, with a client's own response: why no fill should follow it. */
+  readonly fills?: "needless" | "fill-differs" | "fill-fails";
   /** This is no response: the request is private for this reason, and the edge should send it to the origin. */
   readonly referred?: string;
   /** Somebody listens to the region's requests (config/runtime/metrics/tail.ts). */

@@ -20,8 +20,9 @@ import { EdgeIsolate } from "../../edge/serve/edge-isolate.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
-import { Predictor } from "../../edge/shard/store/predictor.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
+import { digesterWith } from "../../edge/sharing/content.worker.ts";
+import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";
 import type { TierRequest, UpstreamAnswer } from "../../edge/tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../../edge/tier/wire.ts";
@@ -103,6 +104,7 @@ class LeaseRace implements Case {
     this.#shard = new ShardCore({
       touchStorage: () => undefined,
       predictor: new Predictor(),
+      digester: digesterWith(() => undefined),
       config: CONFIG,
       store: new ShardStore("shard:enam:0", this.#entries, knowledge),
       knowledge,

@@ -4,7 +4,6 @@
 
 import type { Body, ByteSource } from "../../edge/body/source.ts";
 import { Fields } from "../../edge/http/fields.ts";
-import { DIGEST_FIELD } from "../../edge/sharing/outline.ts";
 import type { Chance } from "./chance.ts";
 import { isOverQuota, OF_MERIDIAN, type Selector } from "./customers.ts";
 import type { Scheduler } from "./scheduler.ts";
@@ -255,8 +254,6 @@ export class Origin {
     if (object % 2 === 0) fields.set("content-type", kind === "immutable-page" ? "text/html" : "text/plain");
     if (kind === "by-cookie") fields.set("vary", "Cookie");
     if (this.setsGuestCookie(object, request)) fields.set("set-cookie", `guest=fetch-${fetch.id}`);
-    // Each body names its fetch, like a page with a nonce. These stand for pages that are the same each time.
-    if ((kind === "guest" || kind === "club") && !isPrivate) fields.set(DIGEST_FIELD, `/v${version}`);
     if (kind === "dated") fields.set("last-modified", new Date(EPOCH - 86_400_000).toUTCString());
     else if (kind !== "public-by-customer") fields.set("etag", tag);
     if (isConfirmed(request, kind, tag) && status === 200) return { status: 304, fields, pieces: [], breaks: false };

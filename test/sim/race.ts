@@ -16,9 +16,10 @@ import { canonicalUrls } from "../../edge/request/cache-key.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
-import { Predictor } from "../../edge/shard/store/predictor.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import { ShieldAsker } from "../../edge/shard/upstream/ask-shield.ts";
+import { digesterWith } from "../../edge/sharing/content.worker.ts";
+import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";
 import type { ShardReply, TierRequest, TierResponse, UpstreamAnswer, UpstreamRequest } from "../../edge/tier/tier.ts";
 import type { BehindResponse } from "../../edge/tier/wire.ts";
@@ -312,6 +313,7 @@ class Tier {
     this.core = new ShardCore({
       touchStorage: () => undefined,
       predictor: new Predictor(),
+      digester: digesterWith(() => undefined),
       config: CONFIG,
       store: new ShardStore(`shard:${region}:0`, this.#entries, this.knowledge),
       knowledge: this.knowledge,

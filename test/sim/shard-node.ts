@@ -36,9 +36,10 @@ import { ShardCore } from "../../edge/shard/shard.ts";
 import { ShardVersions, type VersionRules } from "../../edge/shard/shard-versions.ts";
 import { Frequencies } from "../../edge/shard/shelf/frequencies.ts";
 import { Shelf } from "../../edge/shard/shelf/shelf.ts";
-import { Predictor } from "../../edge/shard/store/predictor.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import { ShieldAsker } from "../../edge/shard/upstream/ask-shield.ts";
+import { digesterWith } from "../../edge/sharing/content.worker.ts";
+import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";
 import type { ShardReply, TierRequest, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
 import type {
@@ -363,6 +364,7 @@ export class Instance {
       knowledge: this.knowledge,
       upstream: (request) => asker.ask(request),
       decode: CODERS.decode,
+      digester: digesterWith(() => undefined),
       now,
       after,
       invalidate: (change) =>

@@ -9,11 +9,11 @@ import type { Outcome } from "../../http/cache-status.ts";
 import { announcingCodings } from "../../http/compression.ts";
 import { Fields } from "../../http/fields.ts";
 import { ttlOf } from "../../http/terms.ts";
+import { isDisagreement } from "../../sharing/known.ts";
 import { type Entry, isHead } from "../../store/entry.ts";
 import { factsOf, type ReleaseFacts, releaseEntry, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import { lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
-import { isDisagreement } from "../fill/agreement.ts";
 import type { FillResult } from "../fill/flight.ts";
 import { bodyOf } from "../fill/part-wanted.ts";
 import { selectionFacts } from "../fill/selection.ts";
@@ -71,11 +71,11 @@ export class Releaser {
     return this.#release(shardRequest, entry, { outcome: { ...forwarded(why, answer), ...detail }, body, result });
   }
 
-  /** A response that is not stored. */
-  relayed(shardRequest: ShardRequest, result: Relayed, why: ForwardReason): TierResponse {
+  /** A response that is not stored. `detail`: why not, for `Cache-Status`. */
+  relayed(shardRequest: ShardRequest, result: Relayed, why: ForwardReason, detail = result.reason): TierResponse {
     const { answer, reason } = result;
     const { tier } = shardRequest.request.context;
-    const outcome = withDetails(forwarded(why, answer, reason), shardRequest);
+    const outcome = withDetails(forwarded(why, answer, detail), shardRequest);
     const releasing = this.releasing(shardRequest, outcome, {
       answer,
       until: this.#judge.releasableUntil(shardRequest, result),
@@ -89,8 +89,7 @@ export class Releaser {
     const own = reason === "part" || result.shared ? {} : ({ personal: true } as const);
     const differs = tier === "shield" && isDisagreement(reason) ? ({ differs: true } as const) : {};
     const marks = reason === "settling" ? ({ settling: true } as const) : { ...own, ...differs };
-    const isCacheable = reason === "scout" || reason === "compared";
-    const isEncodedLater = isCacheable && tier === "shard" && shardRequest.route.compress !== "off";
+    const isEncodedLater = reason === "scout" && tier === "shard" && shardRequest.route.compress !== "off";
     const fields = isEncodedLater ? announcingCodings(answer) : answer.fields;
     return { status: answer.status, fields, body, facts: { ...facts, ...marks } };
   }

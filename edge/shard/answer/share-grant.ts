@@ -4,8 +4,8 @@
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { StoredResponse } from "../../http/terms.ts";
-import { suits } from "../../sharing/decision.ts";
 import { guestCookiesOf } from "../../sharing/guest-cookies.ts";
+import { suits } from "../../sharing/suitability.ts";
 import type { TierResponse } from "../../tier/tier.ts";
 import type { Clearance } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";

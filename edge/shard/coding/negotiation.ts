@@ -36,8 +36,7 @@ import { variantKey, varyOf } from "../../http/vary.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import { isPersonal } from "../../request/keyed-fields.ts";
 import { selectingNames } from "../../request/withheld.ts";
-import { isBodyCompared, withoutGuestCookies } from "../../sharing/guest-cookies.ts";
-import { withBodyAtHand, withDigest } from "../../sharing/outline.ts";
+import { withoutGuestCookies } from "../../sharing/guest-cookies.ts";
 import { type MadeFor, mayAnswer, mayAnswerOthers } from "../../sharing/recipient.ts";
 import { visitorOf } from "../../sharing/visitor.ts";
 import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
@@ -241,9 +240,7 @@ export class Negotiation {
 
   async #plainOf(wanted: CodingRequest, given: UpstreamAnswer, confirm?: Fields): Promise<UpstreamAnswer | Plain> {
     const { request, coding } = wanted;
-    const cookieless = withoutGuestCookies(given, request, wanted.policy);
-    const isCompared = isBodyCompared(cookieless, request);
-    const answer = isCompared ? await withBodyAtHand(cookieless, this.#ports.after) : cookieless;
+    const answer = withoutGuestCookies(given, request, wanted.policy);
     if (answer.status === 304) {
       return confirm === undefined ? answer : { ...answer, fields: confirmedFields(answer.fields, confirm) };
     }
@@ -259,7 +256,7 @@ export class Negotiation {
     }
     const length = lengthOf(body);
     if (body.kind === "none" || (length ?? 0) > EDGE_LIMITS.entryBytes) return answer;
-    const plain = { kind: "plain", answer: encodable ? { ...answer, fields: withDigest(answer) } : answer } as const;
+    const plain = { kind: "plain", answer } as const;
     if (body.kind === "bytes" || !encodable || coding === undefined || length !== undefined)
       return { ...plain, body, encodable };
     // A body of unknown length is worth encoding unless it soon ends below the least length.

@@ -14,7 +14,7 @@ import { hasFile } from "../../http/immutable.ts";
 import { isOriginError } from "../../http/store.ts";
 import { ttlOf } from "../../http/terms.ts";
 import { fieldsOfVariant, ownNames, variantKey } from "../../http/vary.ts";
-import { suits } from "../../sharing/decision.ts";
+import { suits } from "../../sharing/suitability.ts";
 import { type Entry, isHead } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";

@@ -1,25 +1,23 @@
 // Gets a response from the next tier and decides what happens to it (keep.ts). A 304 is checked before it merges,
 // because a body that a purge has invalidated must not become valid again. If an answer varies by a field that was not
-// sent, the fill asks once more. An answer that is unlike what visitors got is not shared (agreement.ts).
+// sent, the fill asks once more. An answer that is unlike what visitors got is not shared (sharing/agreement.ts).
 
 import { targetOfUrl } from "../../../config/runtime/spelling/normal-url.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
 import { discard } from "../../body/source.ts";
 import { decideStore } from "../../http/store.ts";
 import { answersFor, conditionsOf, mergeNotModified, withoutOwnFields } from "../../http/validate.ts";
-import { doubtedTraits } from "../../sharing/decision.ts";
-import { GUEST_COOKIES_FIELD, isBodyCompared, withoutGuestCookies } from "../../sharing/guest-cookies.ts";
-import { withBodyAtHand } from "../../sharing/outline.ts";
+import { GUEST_COOKIES_FIELD, withoutGuestCookies } from "../../sharing/guest-cookies.ts";
 import { isUnvetted } from "../../sharing/recipient.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import { staysCurrent } from "../shelf/row.ts";
-import { disagreementOf } from "./agreement.ts";
+import { digested, disagreementOf, onceComparable } from "./compared-bodies.ts";
 import { fromDroppedFile, isDropped, wouldEvictFile } from "./dropped-file.ts";
 import type { FillResult } from "./flight.ts";
 import { type Fetched, type Fill, type FillPorts, keep, listing, relay, wouldReplaceByError } from "./keep.ts";
-import { lessonOfAnswer } from "./learn.ts";
+import { lessonOfAnswer } from "./observations.ts";
 import { concludePart } from "./part-fill.ts";
 import { ownByVary, selection, withheldOf, withheldToReport, withWithheld } from "./selection.ts";
 
@@ -56,22 +54,17 @@ export async function runFill(ports: FillPorts, fill: Fill): Promise<FillResult>
   const lesson = own === "whole" ? lessonOfAnswer(fill, answer) : undefined;
   // Listing a field would not help a response that is private anyway.
   const isPrivate = lesson !== undefined && lesson.kind !== "shareable";
-  const isCompared = own === undefined ? isBodyCompared(received, request) : !isPrivate && hasTraits(fill, answer);
-  return conclude(
-    ports,
-    { ...sent, withheld: isPrivate ? undefined : withheldToReport(sent, answer, withheld) },
-    isCompared ? await withBodyAtHand(received, ports.after) : received,
-  );
+  const reported = { ...sent, withheld: isPrivate ? undefined : withheldToReport(sent, answer, withheld) };
+  const comparable = own === undefined ? onceComparable(ports, reported, received) : undefined;
+  return conclude(ports, reported, comparable === undefined ? received : await comparable);
 }
-
-const hasTraits = ({ visitor }: Fill, answer: UpstreamAnswer): boolean => doubtedTraits(answer, visitor).length > 0;
 
 const wholeTarget = ({ context }: TierRequest): string => context.written ?? targetOfUrl(context.url);
 
 /** A shared fill's request, with what its response should be like: a shield may not have seen the visitors' responses. */
 function withExpectation({ request, expects }: Fill): TierRequest {
   const { context } = request;
-  const like = expects?.outlines.find(({ digest }) => digest !== undefined) ?? expects?.outlines[0];
+  const like = expects?.outlines()[0];
   if (context.fill === undefined || like === undefined) return request;
   return { ...request, context: { ...context, fill: { ...context.fill, like } } };
 }
@@ -93,8 +86,8 @@ function conclude(ports: FillPorts, fill: Fill, answer: UpstreamAnswer): FillRes
   if (answer.status === 304 && confirm !== undefined) return mergeConfirmation(ports, fill, confirm, fetched);
   if (ownBy !== undefined) return relay(ports, fill, fetched, { reason: ownBy, isShareable: false });
   // mutant: scout-stored
-  if (fill.own !== undefined) return relay(ports, fill, fetched, { reason: whyOwn(fill, answer), isShareable: false });
-  const disagreement = fill.expects && disagreementOf(answer, fill.expects);
+  if (fill.own !== undefined) return relayOwn(ports, fill, fetched);
+  const disagreement = disagreementOf(ports, fill, answer);
   // mutant: any-fill-is-shared
   if (disagreement !== undefined) return relay(ports, fill, fetched, { reason: disagreement, isShareable: false });
   const bornAt = bornAtOfAnswer(answer);
@@ -119,6 +112,11 @@ function conclude(ports: FillPorts, fill: Fill, answer: UpstreamAnswer): FillRes
   }
   if (wouldEvictFile(ports, fill, answer)) return relay(ports, fill, fetched, { reason: "status", isShareable: false });
   return keep(ports, fill, fetched, { status: answer.status, fields: answer.fields, terms: decision.terms });
+}
+
+function relayOwn(ports: FillPorts, fill: Fill, fetched: Fetched): Promise<FillResult> {
+  const reason = whyOwn(fill, fetched.answer);
+  return relay(ports, fill, fetched, { reason, isShareable: false }).then((result) => digested(ports, fill, result));
 }
 
 /** Why the response to a whole request is not stored. `scout`: only because the request was whole. */

@@ -15,6 +15,8 @@ import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 export interface ErrorMadeFor extends MadeFor {
   /** The client whose address and fields the origin has seen, on a route that forwards everything. */
   readonly sender?: string | undefined;
+  /** The fill before it succeeded, so the next one may, too. */
+  readonly isFirst?: boolean;
 }
 
 /** The result of a fill, known as soon as its answer's head is. */
@@ -38,6 +40,8 @@ export type FillResult =
       readonly spool: Spool | undefined;
       /** The body once it has arrived whole and the spool has released it. */
       readonly wholeBody?: () => Uint8Array | undefined;
+      /** Resolves when a body that is arriving has ended, whole or not. */
+      readonly ended?: Promise<void>;
       readonly answer: UpstreamAnswer;
     }
   /** The response is for the request that began the flight, or for all that wait already if `shared`. */
@@ -53,6 +57,8 @@ export type FillResult =
       readonly vary?: readonly string[] | undefined;
       /** Present if it is `shared`. */
       readonly madeFor?: ErrorMadeFor;
+      /** The digest of a visitor's own body, once that has passed; undefined if it is not known then. */
+      readonly content?: Promise<string | undefined>;
     }
   | { readonly kind: "failed"; readonly failure: UpstreamFailure };
 
@@ -78,8 +84,6 @@ export interface Flight {
   readonly abandon: () => void;
   /** Its response has turned out to be an immutable file, so a purge that spares those leaves it open. */
   isImmutable?: true | undefined;
-  /** Its shared response, once the head has arrived. */
-  arriving?: Entry;
   /** Its body, once there is one. */
   spool: Spool | undefined;
 }

@@ -8,7 +8,6 @@
 // client that joins may have more. It ends early when the last of them has left.
 
 import { LIMITS } from "../../../config/limits.ts";
-import type { After } from "../../../config/runtime/timers.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
@@ -22,31 +21,29 @@ import { isOriginError } from "../../http/store.ts";
 import type { Terms } from "../../http/terms.ts";
 import { ownNames, variantKey } from "../../http/vary.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
-import { standsForWhole } from "../../sharing/decision.ts";
+import { expectationOf } from "../../sharing/agreement.ts";
+import type { SharingDecision } from "../../sharing/decide.ts";
+import { outlineOf } from "../../sharing/outline.ts";
+import { standsForWhole } from "../../sharing/suitability.ts";
 import type { Entry } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import type { Change } from "../../tier/wire.ts";
+import type { Judge } from "../judge.ts";
 import { flightKeyOf, type ShardRequest, timeLeft, withBudget } from "../request/shard-request.ts";
-import { presentOf } from "../store/hints.ts";
-import type { Expectation } from "../store/predictor.ts";
-import { audienceOf, GUESTS } from "../store/private-marks.ts";
-import { expectedAfter } from "./agreement.ts";
+import type { Expectation } from "./compared-bodies.ts";
 import { runFill } from "./fill.ts";
 import { type FillResult, type Flight, mayJoin } from "./flight.ts";
 import { type Fill, type FillPorts, keep } from "./keep.ts";
-import { learn } from "./learn.ts";
+import { Observer } from "./observer.ts";
 import type { HowToFill } from "./part-wanted.ts";
-import { type SentFor, sentFor, withoutUnsent } from "./selection.ts";
+import { needsOtherVariant, type SentFor, sentFor, withoutUnsent } from "./selection.ts";
+import { SpareFills } from "./spare-fills.ts";
 
 /** How long a flight goes on without anybody who waits for its head: a client that tries again at once finds it. */
 export const ABANDONED_AFTER_MILLIS = 1_000;
 /** Requests that wait for the head of one flight; beyond it they are refused with 503. */
 export const MOST_FOLLOWERS = 10_000;
-/** With this many scouts under way, a shard postpones the fills that follow them: so many at most, for so long. */
-export const BURST_SCOUTS = 8;
-const POSTPONED_FILLS = 128;
-export const POSTPONED_MILLIS = 2_000;
 
 /** The flight that a request waits for, and whether it was begun for this request. */
 export interface JoinedFlight {
@@ -69,6 +66,10 @@ export interface JoinOptions {
   readonly learned?: readonly string[];
   /** What the fill asks for, if not for everything. */
   readonly how?: HowToFill;
+  /** The decision that has led to it. */
+  readonly sharing?: SharingDecision;
+  /** It is sent although no visitor can use it (spare-fills.ts). */
+  readonly isSpare?: boolean;
 }
 
 type FlightPorts = Omit<FillPorts, "finished" | "learned">;
@@ -93,8 +94,10 @@ const discardUnread = ({ head }: Flight): void =>
   });
 
 export class Flights {
-  readonly scouts: ScoutBurst;
+  readonly observer: Observer;
   readonly #ports: FlightPorts;
+  readonly #judge: Judge;
+  readonly #spare: SpareFills;
   readonly #inFlight: InFlight<string, Flight>;
   /**
    * The flights under way by cache key, and what its answers vary by as far as the flights know: the store learns it
@@ -102,9 +105,11 @@ export class Flights {
    */
   readonly #byKey = new Map<string, OfOneKey>();
 
-  constructor(ports: FlightPorts) {
+  constructor(ports: FlightPorts, judge: Judge) {
     this.#ports = ports;
-    this.scouts = new ScoutBurst(ports.after);
+    this.#judge = judge;
+    this.#spare = new SpareFills(judge, ports.after, (request, vary) => this.#fillForOthers(request, vary));
+    this.observer = new Observer(ports, (request, length) => this.#spare.follow(request, length));
     this.#inFlight = new InFlight(SHARD_LIMITS.flights, (flight) =>
       mayJoin(flight, { ...purgeTarget(flight.url, []), isImmutable: flight.isImmutable }, ports.knowledge.purges),
     );
@@ -117,12 +122,12 @@ export class Flights {
   /** Joins a flight, or begins one. Undefined if a limit is reached. */
   joinOrBegin(
     asked: ShardRequest,
-    { confirm, flightKind, learned = [], how = {} }: JoinOptions,
+    { confirm, flightKind, learned = [], how = {}, sharing, isSpare = false }: JoinOptions,
   ): JoinedFlight | undefined {
     const shardRequest = flightKind === "shared-fill" ? withoutUnsent(asked) : asked;
     const stored = this.#ports.store.varyOf(shardRequest.key) ?? [];
     const names = this.#learn(shardRequest.key, [...stored, ...learned]);
-    const key = this.#keyToJoin(shardRequest, flightKind, names);
+    const key = keyToJoin(shardRequest, { flightKind, sharing }, names);
     const arriving = flightKind === "shared-fill" ? this.#inFlight.find(arrivingKeyOf(shardRequest, names)) : undefined;
     const known = (key === undefined ? undefined : this.#inFlight.find(key)) ?? arriving;
     if (known !== undefined) {
@@ -137,40 +142,56 @@ export class Flights {
     const sent: SentFor =
       flightKind === "own-request" || flightKind === "scout" ? { own: "whole" } : sentFor(shardRequest, names);
     const expects = sent.own === undefined ? this.#expectation(shardRequest, confirm) : undefined;
-    return { flight: this.#begin(shardRequest, { key, names }, { confirm, expects, ...how, ...sent }), isLeader: true };
-  }
-
-  /** The key under which others find a flight; undefined if it is for one request. */
-  #keyToJoin(shardRequest: ShardRequest, flightKind: FlightKind, names: readonly string[]): string | undefined {
-    if (flightKind !== "scout") return flightKind === "shared-fill" ? flightKeyOf(shardRequest, names) : undefined;
-    const { key, route, request, visitor } = shardRequest;
-    // The first scout of a URL serves all. Later ones serve those whose traits their responses can clear.
-    const { isKnown } = this.#ports.predictor.predict(shardRequest, presentOf(this.#ports));
-    const logins = visitor.traits.filter(({ proof }) => proof === "body").map(({ value }) => value);
-    const audience = isKnown ? [audienceOf(visitor), ...logins] : [GUESTS];
-    // One scout serves all codings and request directives.
-    // mutant: a-scout-for-each
-    return `scout ${key}\n${audience.join("\n")}\n${variantKey(ownNames(route), request.fields)}`;
+    const flight = this.#begin(shardRequest, { key, names }, { confirm, expects, ...how, ...sent });
+    if (flight.isWhole || shardRequest.personal) this.observer.ofOwn(shardRequest, flight.head, sharing);
+    else this.observer.ofFill(shardRequest, flight.head, !isSpare);
+    return { flight, isLeader: true };
   }
 
   /** What the response to a fill must agree with; undefined if the fill is its visitor's whole request. */
   #expectation(shardRequest: ShardRequest, stale: Entry | undefined): Expectation | undefined {
-    const { visitor, personal, whole } = shardRequest;
+    const { key, visitor, personal, whole } = shardRequest;
     if (personal || (standsForWhole(visitor) && !visitor.isFill)) return undefined;
-    const { outlines, isRecent } = this.#ports.predictor.expectationOf(shardRequest, presentOf(this.#ports));
-    const isStaleKnown = stale !== undefined && !isRecent && !isOriginError(stale.response.status);
-    const others = [whole.context.fill?.like ?? [], isStaleKnown ? expectedAfter(stale) : []].flat();
-    return { outlines: [...outlines, ...others], isRecent };
+    const { kind } = this.#judge.recall(shardRequest).known.fills;
+    const isStaleKnown = stale !== undefined && kind === "unknown" && !isOriginError(stale.response.status);
+    const others = [whole.context.fill?.like ?? [], isStaleKnown ? outlineOf(stale.response) : []].flat();
+    // A shield shares every error, and leaves the repetition to the shards.
+    const follows =
+      whole.context.tier !== "shard"
+        ? undefined
+        : kind === "scouted"
+          ? "scout"
+          : kind === "shared"
+            ? "success"
+            : undefined;
+    return {
+      outlines: () => [...expectationOf(this.#judge.recall(shardRequest).known), ...others],
+      contents: () => this.observer.samplesOf(key),
+      follows,
+    };
+  }
+
+  /** Begins a fill that no visitor waits for, unless a fresh response is stored. */
+  #fillForOthers(shared: ShardRequest, vary: readonly string[]): void {
+    const found = this.#judge.look(shared);
+    if (
+      found.kind === "entry" &&
+      found.reuse.kind === "fresh" &&
+      !needsOtherVariant(shared, vary, this.#ports.store.varyOf(shared.key))
+    )
+      return;
+    this.observer.observe(shared, { kind: "spare-fill" });
+    this.refresh(shared, { confirm: this.#judge.entryToConfirm(shared, found), learned: vary, isSpare: true });
   }
 
   /**
    * Fetches a response for all clients in the background, or revalidates the stored one, unless that is already in
    * progress. No request waits for it.
    */
-  refresh(shardRequest: ShardRequest, stored?: Entry, learned: readonly string[] = []): void {
+  refresh(shardRequest: ShardRequest, options: Pick<JoinOptions, "confirm" | "learned" | "isSpare">): void {
     if (this.#mayChangeUnreported(shardRequest)) return;
     const flightKind = shardRequest.personal ? "own-fill" : "shared-fill";
-    const joined = this.joinOrBegin(shardRequest, { confirm: stored, flightKind, learned });
+    const joined = this.joinOrBegin(shardRequest, { ...options, flightKind });
     // A new flight keeps counting one waiting request, so that it is never abandoned.
     if (joined?.isLeader === false) joined.flight.waiting -= 1;
     if (joined?.isLeader === true) discardUnread(joined.flight);
@@ -288,10 +309,6 @@ export class Flights {
     void head.then((result) => {
       hasHead = true;
       if (result.kind === "kept") flight.isImmutable = result.entry.target.isImmutable;
-      const other = isWhole ? this.#inFlight.find(arrivingKeyOf(shardRequest, ofKey.names)) : undefined;
-      const audience = isWhole || shardRequest.personal ? "own" : "all";
-      learn(this.#ports, shardRequest, audience, result, other?.arriving);
-      if (result.kind === "kept") flight.arriving = result.entry;
       if (result.kind === "kept") learned(result.vary);
       // Now that its `Vary` is known, requests in other codings may read along, also if it began as a scout.
       if (result.kind === "kept" && shared && this.#inFlight.has(flight))
@@ -299,7 +316,7 @@ export class Flights {
       if (result.kind === "relay" && result.vary !== undefined) learned(result.vary);
       if (result.kind === "failed") finished();
     });
-    if (shared && isWhole) this.scouts.add(head);
+    if (shared && isWhole) this.#spare.addScout(head);
     return flight;
   }
 
@@ -329,6 +346,20 @@ export class Flights {
   }
 }
 
+/** The key under which others find a flight; undefined if it is for one request. */
+function keyToJoin(
+  shardRequest: ShardRequest,
+  { flightKind, sharing }: Pick<JoinOptions, "flightKind" | "sharing">,
+  names: readonly string[],
+): string | undefined {
+  if (flightKind === "shared-fill") return flightKeyOf(shardRequest, names);
+  if (flightKind !== "scout" || sharing?.kind !== "scout") return undefined;
+  const { key, route, request } = shardRequest;
+  // One scout serves all codings and request directives.
+  // mutant: a-scout-for-each
+  return `scout ${key}\n${sharing.audience}\n${variantKey(ownNames(route), request.fields)}`;
+}
+
 /** The key of a flight whose body is arriving, among those that vary by `names`. */
 const arrivingKeyOf = ({ key, request: { method, fields }, policy }: ShardRequest, names: readonly string[]): string =>
   ["arriving", key, method, insistenceOf(fields, policy), variantKey(names.toSorted(), fields)].join("\n");
@@ -338,45 +369,8 @@ const contentOf = ({ request }: ShardRequest): number => request.content?.byteLe
 /**
  * Whether a request has passed through Meridian before (RFC 8586), so that a flight under way may be waiting for it.
  */
-const hasLooped = ({ request }: ShardRequest): boolean => loopOf(request.fields.get("cdn-loop")) > 0;
+export const hasLooped = ({ request }: ShardRequest): boolean => loopOf(request.fields.get("cdn-loop")) > 0;
 
 /** Why a request may not join: it may be part of what it would wait for, or there is no room. */
 export const joinFailure = (shardRequest: ShardRequest): UpstreamFailure =>
   hasLooped(shardRequest) ? FAILURES.loop : FAILURES.overloaded;
-
-// Postpones the fills that follow scouts while many scouts are still under way, as after a cold start. Visitors wait
-// for the scouts, and nobody waits for these fills, which would double the work of the shard and of its origin.
-
-class ScoutBurst {
-  readonly #after: After;
-  readonly #postponed: (() => void)[] = [];
-  #scouts = 0;
-  #cancelTimer: (() => void) | undefined;
-
-  constructor(after: After) {
-    this.#after = after;
-  }
-
-  /** Counts a scout until its response's header has arrived. */
-  add(head: Promise<unknown>): void {
-    this.#scouts += 1;
-    void head.then(() => {
-      this.#scouts -= 1;
-      if (this.#scouts === 0) this.#end();
-    });
-  }
-
-  /** Begins a fill at once, or after the burst. A long poll among the scouts delays it only for a bounded time. */
-  afterwards(fill: () => void): void {
-    const isBurst = this.#scouts >= BURST_SCOUTS || this.#postponed.length > 0;
-    this.#postponed.push(fill);
-    if (!isBurst || this.#postponed.length >= POSTPONED_FILLS) this.#end();
-    else this.#cancelTimer ??= this.#after(millis(POSTPONED_MILLIS), () => this.#end());
-  }
-
-  #end(): void {
-    this.#cancelTimer?.();
-    this.#cancelTimer = undefined;
-    for (const fill of this.#postponed.splice(0)) fill();
-  }
-}

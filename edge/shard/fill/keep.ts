@@ -17,8 +17,11 @@ import { tagsOf } from "../../http/tags.ts";
 import type { Policy, StoredResponse } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
+import type { CookieComparison } from "../../observe/comparison.ts";
 import { learnable } from "../../request/withheld.ts";
 import { SEGMENT_BYTES, segmentSetOf } from "../../segments/segments.ts";
+import type { BeginDigest } from "../../sharing/content.ts";
+import type { Predictor } from "../../sharing/predictor.ts";
 import { type Entry, isHead, purgeTargetOf } from "../../store/entry.ts";
 import { ORIGIN_FAILURES } from "../../tier/failures.ts";
 import type { CacheKey, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
@@ -28,8 +31,8 @@ import type { Knowledge } from "../purges/purge-knowledge.ts";
 import { isSettling } from "../purges/settling.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
-import type { Expectation, Predictor } from "../store/predictor.ts";
 import type { ShardStore } from "../store/shard-store.ts";
+import type { Expectation } from "./compared-bodies.ts";
 import { readErrorBody } from "./error-body.ts";
 import type { FillResult, Flight } from "./flight.ts";
 import type { PartWanted } from "./part-wanted.ts";
@@ -62,6 +65,9 @@ export interface FillPorts {
   readonly upstream: Upstream;
   /** Without it, a file that the origin has dropped answers only the clients that accept its coding. */
   readonly decode?: SiblingPorts["decode"];
+  readonly digester: BeginDigest;
+  /** Counts a request that its unknown cookies have sent to the origin, for `meridian top`. */
+  readonly countComparison?: (comparison: CookieComparison) => void;
   readonly now: () => EpochMillis;
   readonly after: After;
   readonly hold: Hold;
@@ -117,7 +123,7 @@ export async function relay(
     seen,
     shared: true,
     reason,
-    madeFor: errorMadeFor(fill, answer, vary),
+    madeFor: { ...errorMadeFor(fill, answer, vary), isFirst: isFirstError(fill, answer) },
   } as const;
   if (answer.body.kind !== "stream") return shared;
   const body = await readErrorBody(sourceOf(ports, fill, answer.body), answer.body.length, ports);
@@ -125,6 +131,9 @@ export async function relay(
   if (body.kind === "stream") return { kind: "relay", answer: { ...answer, body }, seen, shared: false, reason };
   return { ...shared, answer: { ...answer, body } };
 }
+
+const isFirstError = ({ expects }: Fill, { status, facts }: UpstreamAnswer): boolean =>
+  expects?.follows === "success" && isOriginError(status) && facts?.answered.by !== "none";
 
 /**
  * Whether a response is an origin's error, and its key has a response that is not. Such an error is never stored, even
@@ -168,7 +177,7 @@ export function keep(
   if (response.terms.alwaysRevalidate || listed.settling) ports.finished(fill.flight);
   const source = sourceOf(ports, fill, answer.body);
   let body: Uint8Array | undefined;
-  void pump(ports.after, source, spool, length).then(() => {
+  const ended = pump(ports.after, source, spool, length).then(() => {
     if (spool.whole) {
       body = spool.bytes();
       store(body);
@@ -176,7 +185,7 @@ export function keep(
     ports.finished(fill.flight);
     spool.release();
   });
-  return { kind: "kept", ...listed, entry, isTooLarge, spool, wholeBody: () => body, answer };
+  return { kind: "kept", ...listed, entry, isTooLarge, spool, wholeBody: () => body, ended, answer };
 }
 
 /**

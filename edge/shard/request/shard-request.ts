@@ -8,6 +8,7 @@ import { type Policy, policyOf } from "../../http/terms.ts";
 import { candidateNames, variantKey } from "../../http/vary.ts";
 import { keyOf } from "../../request/cache-key.ts";
 import { isPersonal, withoutCredentials } from "../../request/keyed-fields.ts";
+import type { Wait } from "../../sharing/decide.ts";
 import { fillFor } from "../../sharing/guest-cookies.ts";
 import { asFill, type VisitorFacts, visitorOf } from "../../sharing/visitor.ts";
 import type { CacheKey, TierRequest } from "../../tier/tier.ts";
@@ -27,8 +28,7 @@ export interface ShardRequest extends CacheKey {
   readonly arrivedAt: EpochMillis;
   /** For a reload: when its round began (reloads.ts). A reload that arrives later must not get its response. */
   readonly roundBeganAt?: EpochMillis;
-  /** It has waited for a flight, so what that has shown is not yet outdated (store/private-marks.ts). */
-  readonly hasWaited?: boolean;
+  readonly waits: readonly Wait[];
 }
 
 /** How long the client of a request still waits at `now`; 0 if its time is up. */
@@ -62,7 +62,7 @@ export function shardRequestOf(
   const staysWhole = context.passes || visitor.isTrusted;
   const request = staysWhole ? whole : reduced({ request: whole, route, visitor });
   const personal = staysWhole && isPersonal(fields, route);
-  return { key, url, forwardPath, request, whole, visitor, route, policy, personal, leaseState, arrivedAt };
+  return { key, url, forwardPath, request, whole, visitor, route, policy, personal, leaseState, arrivedAt, waits: [] };
 }
 
 /** A request as a shared fill: of its cookies outside the key, only the names travel. */

@@ -55,14 +55,14 @@ export interface HeldVariant extends Pick<RowPlace, "vary" | "variant">, Pick<St
 }
 
 export class ShardStore {
-  readonly #name: string;
+  readonly name: string;
   readonly #memory: EntryStore;
   readonly #knowledge: Pick<Knowledge, "purges">;
   readonly #shelf: Shelf | undefined;
 
   /** `name`: the shard's, under which the isolate's `memory` lists its entries. */
   constructor(name: string, memory: EntryStore, knowledge: Pick<Knowledge, "purges">, shelf?: Shelf) {
-    this.#name = name;
+    this.name = name;
     this.#memory = memory;
     this.#knowledge = knowledge;
     this.#shelf = shelf;
@@ -92,7 +92,7 @@ export class ShardStore {
     if (entry === undefined) return { kind: "miss", reason: "vary-miss" };
     const verdict = this.verdictOf(entry);
     if (verdict === "hard") {
-      this.#memory.delete(this.#name, key, variant);
+      this.#memory.delete(this.name, key, variant);
       return { kind: "miss", reason: "uri-miss", uses: entry.uses };
     }
     entry.uses += 1;
@@ -130,7 +130,7 @@ export class ShardStore {
     if (entry === undefined) return undefined;
     // After a soft purge the head was revalidated with this entity tag, so only hard purges count.
     if (this.#knowledge.purges.verdict(target, entry.seen) !== "hard" && !isTooOld(entry)) return entry;
-    this.#memory.delete(this.#name, key, "");
+    this.#memory.delete(this.name, key, "");
     return undefined;
   }
 
@@ -145,24 +145,24 @@ export class ShardStore {
 
   /** Which request fields select a variant of this key; undefined if none is at hand. */
   varyOf(key: string): readonly string[] | undefined {
-    return this.#memory.varyOf(this.#name, key);
+    return this.#memory.varyOf(this.name, key);
   }
 
   /** The entry of a variant, purged or not. It becomes less likely to be evicted. */
   atHand(key: string, variant: string): Entry | undefined {
-    return this.#memory.get(this.#name, key, variant);
+    return this.#memory.get(this.name, key, variant);
   }
 
   /** The entries of all variants of a key, purged or not. Reading them is not a use. */
   allAtHand(key: string): Entry[] {
-    return [...this.#memory.variantsOf(this.#name, key)].map(([, entry]) => entry);
+    return [...this.#memory.variantsOf(this.name, key)].map(([, entry]) => entry);
   }
 
   /** The variants of a key in memory and on disk, purged or not. Reading them is not a use. */
   variantsOf(asked: Pick<Sought, "key" | "url" | "policy">): HeldVariant[] {
     const vary = this.varyOf(asked.key) ?? [];
     const found = new Map<string, HeldVariant>();
-    for (const [variant, entry] of this.#memory.variantsOf(this.#name, asked.key)) {
+    for (const [variant, entry] of this.#memory.variantsOf(this.name, asked.key)) {
       found.set(variant, { vary, variant, entry, tiers: ["memory"] });
     }
     for (const { place, entry } of this.#shelf?.variantsOf(asked) ?? []) {
@@ -188,12 +188,12 @@ export class ShardStore {
   }
 
   #putInMemory({ key, url, vary, variant }: RowPlace, entry: Entry): void {
-    this.#memory.put({ shard: this.#name, key, url, vary, variant }, entry);
+    this.#memory.put({ shard: this.name, key, url, vary, variant }, entry);
   }
 
   /** Deletes one variant. Never throws. */
   delete(place: RowPlace): void {
-    this.#memory.delete(this.#name, place.key, place.variant);
+    this.#memory.delete(this.name, place.key, place.variant);
     this.#shelf?.outdate(place);
   }
 
@@ -202,14 +202,14 @@ export class ShardStore {
    * members. Throws if the rows cannot be deleted; memory has lost the entries by then.
    */
   forget(change: Change, isMember: (entry: Entry) => boolean): void {
-    if (change.groups.length > 0) this.#memory.deleteWhere(this.#name, isMember);
-    for (const url of change.urls) this.#memory.deleteUrl(this.#name, url);
+    if (change.groups.length > 0) this.#memory.deleteWhere(this.name, isMember);
+    for (const url of change.urls) this.#memory.deleteUrl(this.name, url);
     this.#shelf?.forget(change);
   }
 
   /** Deletes everything. */
   clear(): void {
-    this.#memory.deleteWhere(this.#name, () => true);
+    this.#memory.deleteWhere(this.name, () => true);
     this.#shelf?.clear();
   }
 }

@@ -12,8 +12,9 @@ import { coversAll, EMPTY_VECTOR, type Vector } from "../../../control-plane/pur
 import { Judge } from "../../../edge/shard/judge.ts";
 import { IsolateKnowledge } from "../../../edge/shard/purges/isolate-knowledge.ts";
 import { Knowledge } from "../../../edge/shard/purges/purge-knowledge.ts";
-import { Predictor } from "../../../edge/shard/store/predictor.ts";
 import { ShardStore } from "../../../edge/shard/store/shard-store.ts";
+import { digesterWith } from "../../../edge/sharing/content.worker.ts";
+import { Predictor } from "../../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
 import type { Entry } from "../../../edge/store/entry.ts";
 
@@ -94,6 +95,7 @@ function judgeOf(purges: PurgeSet): Judge {
   const knowledge = new Knowledge(() => Promise.reject(new Error("nobody asks")), now, new IsolateKnowledge(purges));
   return new Judge({
     predictor: new Predictor(),
+    digester: digesterWith(() => undefined),
     store: new ShardStore("shard:weur:0", new EntryStore(bytes(1_000)), knowledge),
     knowledge,
     now,

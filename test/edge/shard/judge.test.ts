@@ -10,7 +10,7 @@ import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import type { FillResult } from "../../../edge/shard/fill/flight.ts";
 import { Judge } from "../../../edge/shard/judge.ts";
 import { type ShardRequest, shardRequestOf } from "../../../edge/shard/request/shard-request.ts";
-import { Predictor } from "../../../edge/shard/store/predictor.ts";
+import { Predictor } from "../../../edge/sharing/predictor.ts";
 import type { Entry } from "../../../edge/store/entry.ts";
 import type { UpstreamAnswer } from "../../../edge/tier/tier.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";

@@ -2,10 +2,9 @@
 
 import { describe, expect, test } from "vitest";
 import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
-import { HELD_MILLIS } from "../../../edge/shard/fill/learn.ts";
-import { COMPARISONS_MILLIS, NEW_COOKIE_MILLIS, NEW_COOKIE_TRIES } from "../../../edge/shard/store/predictor.ts";
-import { FILL_DIFFERS_MILLIS } from "../../../edge/shard/store/private-marks.ts";
-import { AGREEING_VALUES } from "../../../edge/sharing/comparisons.ts";
+import { HELD_MILLIS } from "../../../edge/shard/fill/observations.ts";
+import { AGREEING_VALUES, CLEARED_MILLIS } from "../../../edge/sharing/comparisons.ts";
+import { RETRY_MILLIS, RETRY_VISITORS } from "../../../edge/sharing/known.ts";
 import { SAMPLED_MILLIS } from "../../../edge/sharing/traits.ts";
 import { fetchFields, navigationFields, subresourceFields, withCookie } from "../../fixtures/browser-fields.ts";
 import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
@@ -64,13 +63,16 @@ describe("a fill that is unlike what visitors got", () => {
     expect(new Set((await crowd(world)).map(({ text }) => text))).toEqual(new Set(["own"]));
   });
 
-  test.each(["a pause", "a purge"])("is tried again after %s", async (event) => {
+  test.each(["many visitors and a pause", "a purge"])("is tried again after %s", async (event) => {
     let status = 403;
     const world = new TwoTiers({}, (seen) => ({ status: isFill(seen) ? status : 200, fields: PUBLIC }));
     await crowd(world);
     status = 200;
     if (event === "a purge") world.purge(EVERYTHING);
-    else await world.pass(FILL_DIFFERS_MILLIS);
+    else {
+      await world.pass(RETRY_MILLIS);
+      for (const _ of numbers(RETRY_VISITORS / 20)) await crowd(world);
+    }
     expect(await costOf(world, () => crowd(world))).toBeLessThanOrEqual(2);
   });
 
@@ -177,30 +179,29 @@ describe("a cookie that no list knows", () => {
     expect([world.asked.length, (await answer).status]).toEqual([0, 200]);
   });
 
-  test("keeps its hits on a page that differs with every request", async () => {
+  test("is never cleared by a page that differs with every request", async () => {
     const world: TwoTiers = new TwoTiers({}, () => ({ fields: PUBLIC, body: `nonce ${world.seen.length}` }));
-    for (const number of numbers(2 * AGREEING_VALUES)) await textFor(world, `seen=${number}`);
-    expect((await world.get("/a", visitor("seen=new"))).cache).toMatch(/shard;hit/);
+    for (const number of numbers(20)) expect((await world.get("/a", visitor(`seen=${number}`))).isOwn).toBe(true);
+    expect([world.seen.length, (await world.get("/a", visitor())).cache]).toEqual([
+      21,
+      expect.stringMatching(/shard;hit/),
+    ]);
   });
 
-  test("is not blamed for the login beside it", async () => {
+  test("is not blamed for the login beside it once it is cleared", async () => {
     const world = site();
-    await textFor(world);
-    await textFor(world, "seen=m; h3=member");
-    expect(await costOf(world, () => crowd(world, (number) => visitor(`seen=${number}`)))).toBe(AGREEING_VALUES);
+    await crowd(world, (number) => visitor(`seen=${number}`));
+    expect(await textFor(world, "seen=m; h3=member")).toBe("member");
+    expect(await costOf(world, () => crowd(world, (number) => visitor(`seen=new${number}`)))).toBe(0);
   });
 
-  test("that one client invents leads few requests past the stored page, and hides no other client's login", async () => {
+  test("is not cleared by the names that one client invents", async () => {
     const world = site();
     await textFor(world);
-    for (const round of [1, 2]) {
-      const invented = (number: number) => visitor(`made-up-${round}-${number}=1`);
-      expect(await costOf(world, () => crowd(world, invented))).toBe(NEW_COOKIE_TRIES);
-      expect(await textFor(world, "h3=member", { address: "192.0.2.2" })).toBe("member");
-      expect(await textFor(world, "h3=member-of-the-same-office")).toBe("member-of-the-same-office");
-      expect(await costOf(world, () => crowd(world))).toBe(0);
-      await world.pass(NEW_COOKIE_MILLIS);
-    }
+    await textFor(world, "h3=member");
+    for (const number of numbers(100)) await textFor(world, `made-up-${number}=1`);
+    for (const number of numbers(AGREEING_VALUES)) await textFor(world, `h3=${number}`);
+    expect(await textFor(world, "h3=member-b")).toBe("member-b");
   });
 
   test.each(["an hour", "a purge"])("that seemed harmless is compared again after %s", async (event) => {
@@ -208,7 +209,7 @@ describe("a cookie that no list knows", () => {
     for (const number of numbers(AGREEING_VALUES)) await textFor(world, `h3=${number}`);
     expect(await textFor(world, "h3=member")).toBe("guest");
     if (event === "a purge") world.purge(EVERYTHING, "soft");
-    else await world.pass(COMPARISONS_MILLIS);
+    else await world.pass(CLEARED_MILLIS);
     expect(await textFor(world, "h3=member")).toBe("member");
   });
 

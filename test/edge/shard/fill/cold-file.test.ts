@@ -1,7 +1,7 @@
 // The first request for a static file goes whole, and nothing of its response is stored.
 
 import { describe, expect, test } from "vitest";
-import { COMPARED_BYTES } from "../../../../edge/sharing/outline.ts";
+import { COMPARED_FILE_BYTES } from "../../../../edge/shard/fill/compared-bodies.ts";
 import { subresourceFields, withCookie } from "../../../fixtures/browser-fields.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../../fixtures/two-tiers.ts";
@@ -49,7 +49,7 @@ test.each([
 
 test("a member's large download is cancelled at the origin once it has turned out to be the stored one", async () => {
   const world = new ShardWorld();
-  const body = "x".repeat(COMPARED_BYTES + 1);
+  const body = "x".repeat(COMPARED_FILE_BYTES + 1);
   const first = world.send("/a.zip");
   (await world.only()).answer(200, FILE, body);
   await textOf(await first);

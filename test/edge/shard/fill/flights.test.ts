@@ -5,14 +5,12 @@ import { describe, expect, test } from "vitest";
 import { millis } from "../../../../config/runtime/units.ts";
 import { Cancellation } from "../../../../edge/body/in-flight.ts";
 import { Fields } from "../../../../edge/http/fields.ts";
-import {
-  ABANDONED_AFTER_MILLIS,
-  BURST_SCOUTS,
-  Flights,
-  POSTPONED_MILLIS,
-} from "../../../../edge/shard/fill/flights.ts";
+import { ABANDONED_AFTER_MILLIS, Flights } from "../../../../edge/shard/fill/flights.ts";
+import { BURST_SCOUTS, POSTPONED_MILLIS } from "../../../../edge/shard/fill/spare-fills.ts";
+import { Judge } from "../../../../edge/shard/judge.ts";
 import { type ShardRequest, shardRequestOf } from "../../../../edge/shard/request/shard-request.ts";
-import { Predictor } from "../../../../edge/shard/store/predictor.ts";
+import { digesterWith } from "../../../../edge/sharing/content.worker.ts";
+import { Predictor } from "../../../../edge/sharing/predictor.ts";
 import { navigationFields } from "../../../fixtures/browser-fields.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
 
@@ -25,6 +23,7 @@ function begin() {
     config: world.config,
     store: world.store,
     predictor: new Predictor(),
+    digester: digesterWith(() => undefined),
     knowledge: world.knowledge,
     upstream: (request) => world.upstream(request),
     now: () => world.now,

@@ -1,11 +1,8 @@
-// What a request on a cached route may share, and who may share its response. docs/caching-rules.md has the rules.
-// Two rules pull against each other. A shared response must be made from the key alone, or one client could poison the
-// cache. A private response must be made from the whole request, or the site would behave differently. Only a response
-// shows which of the two a URL has. So the first request for an unknown URL goes whole, as a *scout*, and its response
-// decides what the others may share. So does a request whose cookies or credentials may change a stored response
-// (traits.ts). A wrong prediction never lets one client's response reach another.
+// Whether a response suits a visitor, by what the origin and the route declare. Shards and edges judge alike. What only
+// comparisons can show is in traits.ts, and decide.ts puts both together.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { Fields } from "../http/fields.ts";
 import { hasRenderedTag } from "../http/freshness.ts";
 import { decideStore, isOriginError, permitsOthers, type StoreRefusal, type StoreResponse } from "../http/store.ts";
 import { selectDirectives } from "../http/targeted.ts";
@@ -14,7 +11,8 @@ import { varyOf } from "../http/vary.ts";
 import { withoutPlatformCookies } from "../request/cookies.ts";
 import { holdsFile } from "../request/static-files.ts";
 import type { Clearance, ResponseOutline } from "../tier/wire.ts";
-import { cookiesSetBy, isDeletion, missesCookies } from "./guest-cookies.ts";
+import { cookiesSetBy, GUEST_COOKIES_FIELD, isDeletion, missesCookies } from "./guest-cookies.ts";
+import type { Disagreement } from "./known.ts";
 import { wholeStatus } from "./outline.ts";
 import { mayAnswer } from "./recipient.ts";
 import { leavesSite } from "./redirects.ts";
@@ -22,75 +20,7 @@ import { isCleared, traitsInDoubt } from "./traits.ts";
 import type { Trait, VisitorFacts } from "./visitor.ts";
 
 /** Why a visitor gets a response of their own; these words appear in `Cache-Status` details. */
-export type PrivateReason =
-  | StoreRefusal
-  | "bypass-cookie"
-  | "cross-origin"
-  | "parameters"
-  | "fill-differs"
-  | "fill-fails";
-
-/** What a visitor may share with others. The shard decides that after its lookup. */
-export type SharingDecision =
-  /** The stored response answers. If it is stale, a shared fill renews it. */
-  | { readonly kind: "stored" }
-  /** It joins a shared fill, or begins one. */
-  | { readonly kind: "fill" }
-  /**
-   * It goes whole while others wait, or waits for the request that does. `traits`: those that keep it from a stored
-   * response.
-   */
-  | { readonly kind: "scout"; readonly traits: readonly Trait[] }
-  /** It goes whole, at once, and from the edge if possible. */
-  | { readonly kind: "private"; readonly reason: PrivateReason };
-
-/** What earlier responses have shown about a URL, for visitors like this one. */
-export interface Prediction {
-  /** Whether any response for its key has been seen. */
-  readonly isKnown: boolean;
-  /** What a shared fill should get; absent unless that is expected to be stored. */
-  readonly expected?: ResponseOutline | undefined;
-  /** The last fill could not be shared. */
-  readonly isDoubted?: boolean;
-  /** Why such visitors got private responses. */
-  readonly privateBy?: PrivateReason | undefined;
-  readonly clearance?: Clearance;
-  /** The names of traits that count as cleared, because this client has brought too many new ones. */
-  readonly waived?: readonly string[] | undefined;
-  /** The request fields that the last response varied by. */
-  readonly vary: readonly string[];
-}
-
-const STORED: SharingDecision = { kind: "stored" };
-const FILL: SharingDecision = { kind: "fill" };
-const SCOUT: SharingDecision = { kind: "scout", traits: [] };
-const own = (reason: PrivateReason): SharingDecision => ({ kind: "private", reason });
-
-/** What a request may share, by what is stored for its key and variant, and by what is known of its URL. */
-export function decideSharing(
-  visitor: VisitorFacts,
-  stored: StoredResponse | undefined,
-  { expected, privateBy, clearance, waived }: Prediction,
-  { policy, now }: { readonly policy: Policy; readonly now: EpochMillis },
-): SharingDecision {
-  if (isOwnPage(visitor)) return own("bypass-cookie");
-  const objection = stored && objectionTo(stored, visitor, policy);
-  // A response that answers no second request counts as absent. Releases up to 0.4.0 have stored such responses.
-  if (stored !== undefined && objection !== "vary") {
-    if (objection !== undefined) return own(objection);
-    const traits = unclearedTraits(stored, visitor, clearance, now).filter(({ name }) => !waived?.includes(name));
-    // mutant: traits-without-doubt, with true
-    if (traits.length === 0) return STORED;
-    return privateBy === undefined ? { kind: "scout", traits } : own(privateBy);
-  }
-  if (visitor.isFill) return FILL;
-  if (privateBy !== undefined) return own(privateBy);
-  if (expected !== undefined) return FILL;
-  // An event stream never ends, so no request may wait for it.
-  if (visitor.wants === "events") return own("event-stream");
-  // mutant: no-scouts
-  return standsForWhole(visitor) ? FILL : SCOUT;
-}
+export type PrivateReason = StoreRefusal | "bypass-cookie" | "cross-origin" | "parameters" | Disagreement;
 
 /** Whether a request is private whatever is stored. */
 export const isOwnPage = ({ unkeyed, wants }: VisitorFacts): boolean =>
@@ -100,7 +30,18 @@ export const isOwnPage = ({ unkeyed, wants }: VisitorFacts): boolean =>
 export const suits = (response: StoredResponse, visitor: VisitorFacts, policy: Policy): boolean =>
   objectionTo(response, visitor, policy) === undefined;
 
-type Head = Pick<StoredResponse, "status" | "fields">;
+export type Head = Pick<StoredResponse, "status" | "fields">;
+
+/** The header of a response that is expected, as far as its outline has it. */
+export function headOf({ status, type, location, vary, allowsOrigins, cookies }: ResponseOutline): Head {
+  const fields = new Fields();
+  if (type) fields.set("content-type", type);
+  if (location !== undefined) fields.set("location", location);
+  if (vary.length > 0) fields.set("vary", vary.join(", "));
+  if (allowsOrigins) fields.set("access-control-allow-origin", "*");
+  if (cookies !== undefined) fields.set(GUEST_COOKIES_FIELD, cookies.join(";"));
+  return { status, fields };
+}
 
 /** The traits of a visitor for which the origin may send another response than this one. */
 export function doubtedTraits(response: Head, visitor: VisitorFacts): readonly Trait[] {
@@ -120,28 +61,34 @@ export const unclearedTraits = (
   now: EpochMillis,
 ): readonly Trait[] => doubtedTraits(response, visitor).filter((trait) => !isCleared(trait, clearance, now));
 
-/** Why a visitor is private whose own cacheable response is not the shared one. */
-export function differsBy({ unkeyed, isCrossOrigin }: VisitorFacts): PrivateReason {
-  if (unkeyed === "session") return "bypass-cookie";
-  if (unkeyed === "credentials") return "authorization";
-  return unkeyed === "cookies" ? "cookie" : isCrossOrigin ? "cross-origin" : "fill-differs";
-}
-
 /** Whether a visitor's fill withholds nothing, so that it may have a response which cannot be shared. */
 export const standsForWhole = ({ unkeyed, isTrusted, isForwarded }: VisitorFacts): boolean =>
   unkeyed === "nothing" || (isTrusted && isForwarded);
 
 /** Why a cacheable response is certainly not what the origin would send to this visitor. */
-function objectionTo(response: StoredResponse, visitor: VisitorFacts, policy: Policy): PrivateReason | undefined {
+export function objectionTo(
+  response: StoredResponse,
+  visitor: VisitorFacts,
+  policy: Policy,
+): PrivateReason | undefined {
   const { unkeyed } = visitor;
-  const verdict = mayAnswer(response, visitor, "same-variant");
-  if (verdict !== "yes" && verdict !== "other-variant") return verdict;
-  if (unkeyed === "nothing" || visitor.isTrusted) return undefined;
-  if (visitor.parameters.length > 0 && leavesSite(response, visitor.url)) return "parameters";
+  const objection = objectionByHead(response, visitor);
+  if (objection !== undefined || unkeyed === "nothing" || visitor.isTrusted) return objection;
   if (isFileFor(visitor, response) && isForBrowsers(response, visitor, policy)) return undefined;
-  if (unkeyed === "session" && !(visitor.wants === "embedded" && holdsFile(response))) return "bypass-cookie";
   if (unkeyed === "credentials" && !isPublic(response, policy)) return "authorization";
   return isMeantForCaches(response, policy) ? undefined : "no-freshness";
+}
+
+/** The same, as far as it does not depend on the response's lifetime. */
+export function objectionByHead(response: Head, visitor: VisitorFacts): PrivateReason | undefined {
+  const { unkeyed, wants } = visitor;
+  const verdict = mayAnswer(response, visitor, "same-variant");
+  if (verdict !== "yes" && verdict !== "other-variant") return verdict;
+  if (visitor.hasBarredCookie && !(wants === "asset" && holdsFile(response))) return "cookie";
+  if (unkeyed === "nothing" || visitor.isTrusted) return undefined;
+  if (visitor.parameters.length > 0 && leavesSite(response, visitor.url)) return "parameters";
+  const isFile = wants !== "page" && wants !== "events" && holdsFile(response);
+  return unkeyed === "session" && !isFile ? "bypass-cookie" : undefined;
 }
 
 /** What a response shows about its URL. */

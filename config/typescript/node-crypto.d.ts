@@ -1,0 +1,10 @@
+// What Meridian uses of `node:crypto` in workerd. The platform's own digests cannot be taken chunk by chunk without a
+// wait.
+
+declare module "node:crypto" {
+  interface Hash {
+    update(chunk: Uint8Array): Hash;
+    digest(encoding: "base64url"): string;
+  }
+  export function createHash(algorithm: "sha256"): Hash;
+}

@@ -1,0 +1,98 @@
+// The content of responses that are compared (sharing/content.ts). A visitor's own body is digested while it streams. A
+// fill's body is read whole only if it cannot be shared before its content is known (sharing/agreement.ts).
+
+import { MiB, millis } from "../../../config/runtime/units.ts";
+import { lengthOf } from "../../body/body-parts.ts";
+import { flightMemory } from "../../body/flight-memory.ts";
+import { pump } from "../../body/pump.ts";
+import { bodyFrom, Spool } from "../../body/spool.ts";
+import { gathered } from "../../body/whole-body.ts";
+import { isOriginError } from "../../http/store.ts";
+import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
+import { judgeFill } from "../../sharing/agreement.ts";
+import { digesting, digestOf } from "../../sharing/content.ts";
+import type { Disagreement } from "../../sharing/known.ts";
+import { type ContentVerdict, isStrong, isTaggedFile, outlineOf, withContent } from "../../sharing/outline.ts";
+import { doubtedTraits } from "../../sharing/suitability.ts";
+import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { ResponseOutline } from "../../tier/wire.ts";
+import type { FillResult } from "./flight.ts";
+import { type Fill, type FillPorts, sourceOf } from "./keep.ts";
+
+/** Of a longer static file, the strong entity tag counts as its content. The store has no such body in one piece. */
+export const COMPARED_FILE_BYTES = 1 * MiB;
+/** The longest body of a fill that waits until it has been compared. */
+const GATHERED_BYTES = 2 * MiB;
+
+/** What a shared fill must agree with. */
+export interface Expectation {
+  /** What visitors have got by now. */
+  readonly outlines: () => readonly ResponseOutline[];
+  /** Resolves once the content of their responses is known. */
+  readonly contents: () => Promise<unknown>;
+  /**
+   * What came before this fill. After a `scout`, an error is for nobody, because the origin may need something that fills
+   * withhold. After a `success`, it is for the fill's own visitor, and the others ask once more.
+   */
+  readonly follows: "scout" | "success" | undefined;
+}
+
+/** A visitor's own cacheable response with the promise of its digest, if anything is compared with that. */
+export function digested(ports: FillPorts, fill: Fill, result: FillResult): FillResult {
+  if (result.kind !== "relay" || result.reason !== "scout") return result;
+  const { answer } = result;
+  const { status, fields, body } = answer;
+  const { visitor } = fill;
+  const isWanted =
+    visitor.cookies.length > 0 || isStrong(fields.get("etag")) || doubtedTraits(answer, visitor).length > 0;
+  const most = isTaggedFile(answer) ? COMPARED_FILE_BYTES : EDGE_LIMITS.entryBytes;
+  if (!isWanted || status === 206 || status === 304 || (lengthOf(body) ?? 0) > most) return result;
+  if (body.kind !== "stream") {
+    const digest = digestOf(ports.digester, fields, body.kind === "bytes" ? body.bytes : new Uint8Array());
+    return { ...result, content: Promise.resolve(digest) };
+  }
+  // The spool reads ahead of a slow client, because others may be waiting for the digest.
+  const spool = new Spool("unread", ports.hold);
+  const relayed = bodyFrom(spool, answer);
+  const digester = ports.digester(fields.get("content-encoding"));
+  const content = pump(ports.after, digesting(sourceOf(ports, fill, body), digester), spool, body.length).then(() =>
+    spool.isComplete ? digester.end() : void digester.cancel(),
+  );
+  return { ...result, answer: { ...answer, body: relayed }, content };
+}
+
+/** A fill's answer once it can be judged; undefined if it can be at once. Never rejects. */
+export function onceComparable(
+  ports: FillPorts,
+  fill: Fill,
+  answer: UpstreamAnswer,
+): Promise<UpstreamAnswer> | undefined {
+  const { expects, request } = fill;
+  const { status, body } = answer;
+  if (expects === undefined || request.method !== "GET" || status === 304) return undefined;
+  if (isOriginError(status) || verdictOn(ports, expects, answer) !== "unknown") return undefined;
+  const most = Math.min(isTaggedFile(answer) ? COMPARED_FILE_BYTES : GATHERED_BYTES, flightMemory.allowance);
+  const mayGather = body.kind === "stream" && status !== 206 && (body.length ?? 0) <= most;
+  const whole = mayGather ? gathered(body, most, millis(SHARD_LIMITS.contentMillis), ports.after) : body;
+  return Promise.all([whole, expects.contents()]).then(([body]) => ({ ...answer, body }));
+}
+
+/** Why the response to a fill is not what visitors would get; undefined if nothing shows that. */
+export function disagreementOf(ports: FillPorts, { expects }: Fill, answer: UpstreamAnswer): Disagreement | undefined {
+  const { status, facts } = answer;
+  if (expects === undefined) return undefined;
+  if (isOriginError(status)) return expects.follows === "scout" || facts?.differs ? "fill-fails" : undefined;
+  return verdictOn(ports, expects, answer) === "same" ? undefined : "fill-differs";
+}
+
+function verdictOn({ digester }: FillPorts, expects: Expectation, answer: UpstreamAnswer): ContentVerdict {
+  const { status, fields, body, facts, madeOf } = answer;
+  if (facts?.differs) return "different";
+  // The next tier has judged what it stores.
+  const isFromCache = madeOf === "stored" || ((facts?.cacheStatus.length ?? 0) > 0 && facts?.personal !== true);
+  if (isFromCache || status === 412 || status === 416) return "same";
+  const outlines = expects.outlines();
+  const byHeader = judgeFill(withContent(outlineOf(answer), answer, undefined), outlines);
+  if (byHeader !== "unknown" || body.kind !== "bytes" || status === 206) return byHeader;
+  return judgeFill(withContent(outlineOf(answer), answer, digestOf(digester, fields, body.bytes)), outlines);
+}

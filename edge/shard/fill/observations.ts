@@ -1,0 +1,85 @@
+// What the result of a flight shows about sharing its URL, as observations for `learn` (sharing/learn.ts). A client's own
+// response speaks for visitors like that client, and a shared fill's for guests.
+
+import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { isOriginError } from "../../http/store.ts";
+import { triedOf } from "../../sharing/comparisons.ts";
+import { isDeletion } from "../../sharing/guest-cookies.ts";
+import type { Known } from "../../sharing/known.ts";
+import type { Observation } from "../../sharing/learn.ts";
+import { outlineOf } from "../../sharing/outline.ts";
+import type { PrivateResponse } from "../../sharing/private-marks.ts";
+import { doubtedTraits, headOf, type Lesson, lessonOf, standsForWhole } from "../../sharing/suitability.ts";
+import { asFill, type VisitorFacts } from "../../sharing/visitor.ts";
+import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { ResponseOutline } from "../../tier/wire.ts";
+import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
+import type { ShardRequest } from "../request/shard-request.ts";
+import type { FillResult } from "./flight.ts";
+
+/** Statuses for a malformed or oversized request, such as one with too many cookies. */
+const CLIENT_FAULTS: ReadonlySet<number> = new Set([400, 414, 431]);
+/** An origin that takes so long may be holding a long poll, and nobody should wait for two of those. */
+export const HELD_MILLIS = 2_000;
+
+type Asked = Pick<ShardRequest, "visitor" | "policy">;
+
+/** What an answer shows about sharing its URL with visitors like that of the request. */
+export const lessonOfAnswer = ({ visitor, policy }: Asked, answer: UpstreamAnswer): Lesson =>
+  answer.facts?.answered.by === "none"
+    ? { kind: "nothing" }
+    : lessonOf({ ...answer, bornAt: bornAtOfAnswer(answer), receivedAt: answer.responseAt }, visitor, policy);
+
+export const isHeld = ({ timings }: UpstreamAnswer): boolean => (timings.origin ?? 0) >= HELD_MILLIS;
+
+/** The observation that a visitor's own response with this outline is cacheable. */
+export function cacheable(visitor: VisitorFacts, outline: ResponseOutline): Observation & { kind: "cacheable" } {
+  const isGuest = visitor.traits.length === 0 && doubtedTraits(headOf(outline), visitor).length === 0;
+  return { kind: "cacheable", visitor, outline: { ...outline, isGuests: isGuest ? true : undefined } };
+}
+
+/** What the answer to a client's whole request shows. */
+export function ofOwnAnswer(
+  request: Asked,
+  answer: UpstreamAnswer,
+  { known, sentAt }: { readonly known: Known; readonly sentAt: EpochMillis },
+): Observation | undefined {
+  const { visitor } = request;
+  if (isErrorOfOrigin(answer)) return { kind: "error" };
+  const lesson = lessonOfAnswer(request, answer);
+  if (lesson.kind === "nothing" || CLIENT_FAULTS.has(answer.status)) return undefined;
+  if (lesson.kind === "shareable") return cacheable(visitor, outlineOf(answer, visitor.parameters));
+  // A missing page is missing for all, and a missing cookie is not the fault of the others.
+  const isBlamed = (lesson.unless ?? []).every(isDeletion) && (answer.status < 400 || known.page !== undefined);
+  const blamed = isBlamed ? visitor.traits.filter(({ proof }) => proof !== "none").map(triedOf) : [];
+  return { kind: "private", visitor, response: privateResponse(lesson, answer), blamed, sentAt };
+}
+
+/** What the response to a shared fill shows that was not stored. */
+export function ofUnstoredFill(
+  request: Asked,
+  { answer, reason }: FillResult & { readonly kind: "relay" },
+): Observation | undefined {
+  if (isErrorOfOrigin(answer)) return { kind: "fill-fails" };
+  const visitor = asFill(request.visitor);
+  const lesson = lessonOfAnswer({ ...request, visitor }, answer);
+  if (lesson.kind !== "private") {
+    return reason === "fill-differs" ? { kind: "fill-differs", outline: outlineOf(answer) } : undefined;
+  }
+  // The fill was a guest's whole request, or its visitor lacked a cookie that every guest is given.
+  const isGuests = lesson.unless !== undefined || (standsForWhole(request.visitor) && !request.visitor.isFill);
+  if (!isGuests) return { kind: "fill-differs" };
+  return { kind: "private", visitor, response: privateResponse(lesson, answer), blamed: [], sentAt: answer.requestAt };
+}
+
+const isErrorOfOrigin = ({ status, facts }: UpstreamAnswer): boolean =>
+  isOriginError(status) && facts?.answered.by !== "none";
+
+function privateResponse(
+  { reason, unless }: Lesson & { readonly kind: "private" },
+  answer: UpstreamAnswer,
+): PrivateResponse {
+  const isSuccess = answer.status < 300 || answer.status === 304;
+  const weight = isSuccess && isHeld(answer) ? "held" : isSuccess || unless !== undefined ? "success" : "status";
+  return { reason, unless, weight };
+}

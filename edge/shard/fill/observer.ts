@@ -1,0 +1,247 @@
+// Tells the predictor what a shard's flights show: at once what their headers do, and later what their content does. No
+// response waits for that. Requests that need the result wait here, so that a crowd causes only as many comparisons as
+// it takes to clear its traits, and these run side by side.
+
+import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
+import { waitFor } from "../../body/in-flight.ts";
+import { isOriginError } from "../../http/store.ts";
+import { tagsOf } from "../../http/tags.ts";
+import { ttlOf } from "../../http/terms.ts";
+import { variantKey } from "../../http/vary.ts";
+import { SHARD_LIMITS } from "../../limits.ts";
+import { verdictOf } from "../../sharing/agreement.ts";
+import { type Lacking, type Sample, triedOf } from "../../sharing/comparisons.ts";
+import { digestOf } from "../../sharing/content.ts";
+import { type SharingDecision, uncleared } from "../../sharing/decide.ts";
+import { isDisagreement, type Known } from "../../sharing/known.ts";
+import type { Observation } from "../../sharing/learn.ts";
+import { type ContentVerdict, isTaggedFile, outlineOf, withContent } from "../../sharing/outline.ts";
+import { type Evidence, presentOf } from "../../sharing/predictor.ts";
+import { doubtedTraits, headOf, isForBrowsers } from "../../sharing/suitability.ts";
+import { isCookie } from "../../sharing/traits.ts";
+import type { Entry } from "../../store/entry.ts";
+import type { UpstreamAnswer } from "../../tier/tier.ts";
+import type { ResponseFacts, ResponseOutline } from "../../tier/wire.ts";
+import type { ShardRequest } from "../request/shard-request.ts";
+import type { FillResult } from "./flight.ts";
+import type { FillPorts } from "./keep.ts";
+import { cacheable, isHeld, ofOwnAnswer, ofUnstoredFill } from "./observations.ts";
+import { needsOtherVariant } from "./selection.ts";
+
+type ObserverPorts = Pick<
+  FillPorts,
+  "predictor" | "store" | "knowledge" | "now" | "after" | "digester" | "countComparison"
+>;
+type Kept = FillResult & { readonly kind: "kept" };
+
+/** How a comparison has ended. `failed`: the origin did not answer, or sent an error. */
+export type Ending = ContentVerdict | "failed";
+
+/** Work under way, by a name and an id. */
+class UnderWay<Id, Result> {
+  readonly #byName = new Map<string, Map<Id, Promise<Result>>>();
+
+  of(name: string): ReadonlyMap<Id, Promise<Result>> {
+    return this.#byName.get(name) ?? new Map();
+  }
+
+  /** `work` must not reject. Of two with one id, the first counts. */
+  add(name: string, id: Id, work: Promise<Result>): void {
+    const all = this.#byName.get(name) ?? new Map<Id, Promise<Result>>();
+    if (all.has(id)) return;
+    this.#byName.set(name, all.set(id, work));
+    void work.then(() => all.delete(id) && all.size === 0 && this.#byName.delete(name));
+  }
+}
+
+export class Observer {
+  readonly #ports: ObserverPorts;
+  /** Begins a fill that no visitor waits for. `length`: of the visitor's own body, if known. */
+  readonly #fillForOthers: (request: ShardRequest, length: number | undefined) => void;
+  /** By variant and name of a trait, and by its value. */
+  readonly #comparisons = new UnderWay<string, Ending>();
+  /** By key: fills, and visitors' own responses, whose content is not known yet. */
+  readonly #fills = new UnderWay<object, unknown>();
+  readonly #samples = new UnderWay<object, unknown>();
+
+  constructor(ports: ObserverPorts, fillForOthers: (request: ShardRequest, length: number | undefined) => void) {
+    this.#ports = ports;
+    this.#fillForOthers = fillForOthers;
+  }
+
+  /** Observes a request that goes whole, after this decision. */
+  ofOwn(request: ShardRequest, head: Promise<FillResult>, sharing: SharingDecision | undefined): void {
+    if (request.request.method !== "GET") return;
+    const { route, visitor } = request;
+    const lacking = sharing?.kind === "compare" ? sharing.traits : undefined;
+    const sentAt = this.#ports.now();
+    if (lacking?.some(({ proof }) => proof === "sample")) this.observe(request, { kind: "sampling" });
+    const ending = head.then((result) => this.#ownEnded(request, result, sentAt));
+    const variant = this.#ports.predictor.variantOf(request, presentOf(this.#ports));
+    for (const { name, token } of lacking ?? (sharing?.kind === "scout" ? visitor.traits.map(triedOf) : [])) {
+      this.#comparisons.add(`${variant} ${name}`, token, ending);
+    }
+    const cookies = (lacking ?? []).filter(isCookie).map(({ name }) => name.slice(0, -1));
+    if (cookies.length === 0 || request.request.context.tier !== "shard") return;
+    void ending.then((verdict) => {
+      if (verdict !== "failed") this.#ports.countComparison?.({ route: route.name, cookies, verdict });
+    });
+  }
+
+  /** Observes a shared fill. `isWanted`: a visitor can use it. */
+  ofFill(request: ShardRequest, head: Promise<FillResult>, isWanted: boolean): void {
+    if (request.request.method !== "GET") return;
+    const ended = head.then((result) => {
+      if (result.kind === "kept") return this.#kept(request, result, isWanted);
+      if (result.kind === "failed") return isWanted || this.observe(request, { kind: "fill-fails" });
+      const observation = ofUnstoredFill(request, result);
+      return observation && this.observe(request, observation, evidenceOf(result.seen, result.answer));
+    });
+    this.#fills.add(request.key, head, ended);
+  }
+
+  /** An edge has sent a referred request to the origin, and reports that the response was cacheable. */
+  ofReport(request: ShardRequest, outline: ResponseOutline): void {
+    const evidence = { seen: this.#ports.knowledge.vector, tags: [], vary: outline.vary };
+    // Without the body it clears no trait. The visitor's next request is a comparison.
+    const known = this.observe(request, cacheable(request.visitor, outline), evidence);
+    if (known.isFillDue) this.#fillForOthers(request, lengthOf(outline));
+  }
+
+  observe(request: ShardRequest, observation: Observation, evidence?: Evidence): Known {
+    return this.#ports.predictor.observe(request, observation, presentOf(this.#ports), evidence);
+  }
+
+  /** The comparisons under way that clear all these traits if they agree; undefined if there are too few. */
+  clearing(request: ShardRequest, traits: readonly Lacking[]): Promise<Ending[]> | undefined {
+    const variant = this.#ports.predictor.variantOf(request, presentOf(this.#ports));
+    const needed = new Set<Promise<Ending>>();
+    for (const { name, token, values } of traits) {
+      const underWay = this.#comparisons.of(`${variant} ${name}`);
+      const same = underWay.get(token);
+      if (same === undefined && underWay.size < values) return undefined;
+      for (const one of same === undefined ? [...underWay.values()].slice(0, values) : [same]) needed.add(one);
+    }
+    return Promise.all(needed);
+  }
+
+  /** Resolves once the content of the visitors' responses is known that are arriving for a key. */
+  samplesOf(key: string): Promise<unknown> {
+    return Promise.all(this.#samples.of(key).values());
+  }
+
+  /** What a shield tells the shard that has sent a whole request, so that each region does not pay for a fill again. */
+  adviceFor(request: ShardRequest): ResponseFacts["fills"] {
+    const { fills, page, isFillDue } = this.#known(request);
+    if (fills.kind === "refused") return fills.reason;
+    const isKnown = page !== undefined && !page.isPurged && !isFillDue;
+    return isKnown && this.#freshEntry(request, page.vary) === undefined ? "needless" : undefined;
+  }
+
+  #known(request: ShardRequest): Known {
+    return this.#ports.predictor.recall(request, presentOf(this.#ports)).known;
+  }
+
+  /** All that the header shows is observed before the first `await`, and so before any request that waited continues. */
+  async #ownEnded(request: ShardRequest, result: FillResult, sentAt: EpochMillis): Promise<Ending> {
+    if (result.kind === "failed") return "failed";
+    if (result.kind === "kept") return this.#clearedAbove(request, result);
+    const { answer, seen, content } = result;
+    const evidence = evidenceOf(seen, answer);
+    this.#recallStored(request, evidence);
+    const observation = ofOwnAnswer(request, answer, { known: this.#known(request), sentAt });
+    if (observation === undefined) return isOriginError(answer.status) ? "failed" : "unknown";
+    this.observe(request, observation, evidence);
+    if (observation.kind !== "cacheable") return observation.kind === "error" ? "failed" : "different";
+    const { outline } = observation;
+    const advice = answer.facts?.fills;
+    if (advice !== undefined && isDisagreement(advice))
+      this.observe(request, { kind: "refused", reason: advice }, evidence);
+    const fillIfDue = (): void => {
+      if (advice === undefined && this.#known(request).isFillDue) this.#fillForOthers(request, lengthOf(outline));
+    };
+    const traits = doubtedTraits(headOf(this.#known(request).page ?? outline), request.visitor).map(triedOf);
+    const sampled = (digest: string | undefined): Sample => {
+      const sample = { traits, outline: withContent(outline, answer, digest), sentAt };
+      this.observe(request, { kind: "content", sample }, evidence);
+      fillIfDue();
+      return sample;
+    };
+    const arriving = content?.then(sampled);
+    if (arriving !== undefined) {
+      fillIfDue();
+      this.#samples.add(request.key, arriving, this.#bounded(arriving));
+    }
+    const sample = arriving === undefined ? sampled(undefined) : await this.#bounded(arriving);
+    if (sample === undefined) return "unknown";
+    const verdict = (): ContentVerdict => verdictOf(sample, this.#known(request).page);
+    if (verdict() !== "same") await Promise.all(this.#fills.of(request.key).values());
+    return verdict();
+  }
+
+  /** A whole request gets a shared response if the next tier has cleared it. */
+  #clearedAbove(request: ShardRequest, result: Kept): Ending {
+    const { response, seen } = result.entry;
+    if (isOriginError(response.status)) return "failed";
+    this.#fills.add(request.key, result, Promise.resolve(this.#kept(request, result, true)));
+    const traits = uncleared(this.#known(request), request.visitor, response, this.#ports.now()).map(triedOf);
+    if (traits.length > 0) this.observe(request, { kind: "cleared", traits }, evidenceOf(seen, response));
+    return "same";
+  }
+
+  #kept(request: ShardRequest, { entry, answer, ended, wholeBody }: Kept, isWanted: boolean): unknown {
+    const { response, seen } = entry;
+    const evidence = evidenceOf(seen, response);
+    if (isOriginError(response.status)) return undefined;
+    if (!isForBrowsers(response, request.visitor, request.policy)) {
+      return this.observe(request, { kind: "fill-differs" }, evidence);
+    }
+    const shared = (outline: ResponseOutline): Known =>
+      this.observe(request, { kind: "shared", outline, isWanted, isHeld: isHeld(answer) }, evidence);
+    // Few visitors of a script or an image have a trait that counts, so its digest waits until one does.
+    if (request.visitor.wants === "asset" && isTaggedFile(response)) return shared(this.#outlineOf(entry, undefined));
+    if (ended === undefined) return shared(this.#outlineOf(entry, entry.body));
+    shared(outlineOf(response));
+    return this.#bounded(ended.then(() => shared(this.#outlineOf(entry, wholeBody?.()))));
+  }
+
+  /** A stored response outlasts what is known of it, as after a restart. */
+  #recallStored(request: ShardRequest, { vary = [] }: Evidence): void {
+    const { page } = this.#known(request);
+    const entry = page?.digest === undefined || page.isPurged ? this.#freshEntry(request, vary) : undefined;
+    if (entry === undefined || !isForBrowsers(entry.response, request.visitor, request.policy)) return;
+    const outline = this.#outlineOf(entry, entry.body);
+    if (page !== undefined && !page.isPurged && outline.digest === undefined) return;
+    const observation = { kind: "shared", outline, isWanted: false, isHeld: false } as const;
+    this.observe(request, observation, evidenceOf(entry.seen, entry.response));
+  }
+
+  #outlineOf({ response, part }: Entry, body: Uint8Array | undefined): ResponseOutline {
+    const bytes = response.status === 204 ? new Uint8Array() : part === undefined ? body : undefined;
+    return withContent(outlineOf(response), response, bytes && digestOf(this.#ports.digester, response.fields, bytes));
+  }
+
+  /** The shared response for a request whose own response varies by `named`, unless it may have changed at the origin. */
+  #freshEntry(request: ShardRequest, named: readonly string[]): Entry | undefined {
+    const { store, now } = this.#ports;
+    const vary = store.varyOf(request.key) ?? [];
+    if (needsOtherVariant(request, named, vary)) return undefined;
+    const entry = store.atHand(request.key, variantKey(vary, request.request.fields));
+    if (entry === undefined || store.verdictOf(entry) !== "alive" || isOriginError(entry.response.status))
+      return undefined;
+    return ttlOf(entry.response.terms, now()) > 0 ? entry : undefined;
+  }
+
+  /** A body may stream for long, or have a slow client. Its content still counts when it is known. */
+  #bounded<Result>(content: Promise<Result>): Promise<Result | undefined> {
+    return waitFor(content, millis(SHARD_LIMITS.contentMillis), this.#ports.after);
+  }
+}
+
+function evidenceOf(seen: Evidence["seen"], response: Pick<UpstreamAnswer, "status" | "fields">): Evidence {
+  const vary = isOriginError(response.status) ? undefined : outlineOf(response).vary;
+  return { seen, tags: tagsOf(response.fields), vary };
+}
+
+const lengthOf = ({ length }: ResponseOutline): number | undefined =>
+  length === undefined ? undefined : Number(length);

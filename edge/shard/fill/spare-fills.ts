@@ -1,0 +1,65 @@
+// Fills that no visitor waits for. One follows the first cacheable response for a URL, so that its second visitor already
+// gets a hit. While many scouts are still under way, as after a cold start, they are postponed: visitors wait for the
+// scouts, and these fills would double the work of the shard and of its origin.
+
+import type { After } from "../../../config/runtime/timers.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import { EDGE_LIMITS } from "../../limits.ts";
+import type { Judge } from "../judge.ts";
+import { impersonal, plainGet, type ShardRequest } from "../request/shard-request.ts";
+
+/** With this many scouts under way, a shard postpones the fills that follow them: so many at most, for so long. */
+export const BURST_SCOUTS = 8;
+const POSTPONED_FILLS = 128;
+export const POSTPONED_MILLIS = 2_000;
+
+/** Begins a shared fill. `vary`: the fields that are expected to select its variant. */
+type BeginFill = (request: ShardRequest, vary: readonly string[]) => void;
+
+export class SpareFills {
+  readonly #judge: Judge;
+  readonly #after: After;
+  readonly #begin: BeginFill;
+  readonly #postponed: ShardRequest[] = [];
+  #scouts = 0;
+  #cancelTimer: (() => void) | undefined;
+
+  constructor(judge: Judge, after: After, begin: BeginFill) {
+    this.#judge = judge;
+    this.#after = after;
+    this.#begin = begin;
+  }
+
+  /** Counts a scout until its response's header has arrived. */
+  addScout(head: Promise<unknown>): void {
+    this.#scouts += 1;
+    void head.then(() => {
+      this.#scouts -= 1;
+      if (this.#scouts === 0) this.#endBurst();
+    });
+  }
+
+  /** Fetches the URL of a client's own response by the key alone. `length`: of that client's body in bytes, if known. */
+  follow(own: ShardRequest, length: number | undefined): void {
+    // The shard that has sent the request sends the fill too.
+    if (own.request.context.tier === "shield") return;
+    const mayBeLarge = own.request.fields.has("range") || (length ?? 0) > EDGE_LIMITS.entryBytes;
+    // A large object is fetched when its next client reads it.
+    if (mayBeLarge && this.#judge.decide(own, undefined).kind === "fill") return;
+    const isBurst = this.#scouts >= BURST_SCOUTS || this.#postponed.length > 0;
+    // The origin may refuse a fill without credentials, and the route trusts this visitor's.
+    this.#postponed.push(own.personal ? { ...own, request: plainGet(own.request) } : impersonal(own));
+    // A long poll among the scouts delays the fills only for a bounded time.
+    if (!isBurst || this.#postponed.length >= POSTPONED_FILLS) this.#endBurst();
+    else this.#cancelTimer ??= this.#after(millis(POSTPONED_MILLIS), () => this.#endBurst());
+  }
+
+  #endBurst(): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    for (const shared of this.#postponed.splice(0)) {
+      const { known, vary } = this.#judge.recall(shared);
+      if (known.isFillDue && !this.#judge.hasUnlistedField(shared, vary)) this.#begin(shared, vary);
+    }
+  }
+}

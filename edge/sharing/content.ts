@@ -1,0 +1,40 @@
+// The digest of a body's content, which is the same in every content coding (RFC 9110 section 8.4). A body that streams
+// is digested on its way, so that no response waits for it. A body that cannot be digested has unknown content.
+
+import type { ByteSource } from "../body/source.ts";
+import type { Fields } from "../http/fields.ts";
+
+/** Takes a body in one coding, chunk by chunk. It never throws. */
+export interface Digester {
+  write(chunk: Uint8Array): void;
+  /** Undefined if the body is too large or cannot be decoded. */
+  end(): string | undefined;
+  /** Frees its memory without a digest. */
+  cancel(): void;
+}
+
+/** `coding`: the body's Content-Encoding. */
+export type BeginDigest = (coding: string | undefined) => Digester;
+
+/** A revalidated response keeps its bytes, however often that happens. */
+const digests = new WeakMap<Uint8Array, string | undefined>();
+
+/** The digest of a whole body with these fields. */
+export function digestOf(begin: BeginDigest, fields: Fields, bytes: Uint8Array): string | undefined {
+  if (!digests.has(bytes)) {
+    const digester = begin(fields.get("content-encoding"));
+    digester.write(bytes);
+    digests.set(bytes, digester.end());
+  }
+  return digests.get(bytes);
+}
+
+/** The same source, which also writes its chunks to a digester. */
+export const digesting = (source: ByteSource, digester: Digester): ByteSource => ({
+  async read(most) {
+    const chunk = await source.read(most);
+    if (chunk !== undefined) digester.write(chunk);
+    return chunk;
+  },
+  cancel: () => source.cancel(),
+});

@@ -1,0 +1,148 @@
+// What a request on a cached route may share, by what is stored and what is known of its URL (known.ts).
+// Two rules pull against each other. A shared response must be made from the key alone, or one client could poison the
+// cache. A private response must be made from the whole request, or the site would behave differently. Only a response
+// shows which of the two a URL has. So the first request for an unknown URL goes whole, as a *scout*. So does a request
+// whose cookies or credentials may change the response, as a *comparison*. docs/caching-rules.md has the rules.
+
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { Policy, StoredResponse } from "../http/terms.ts";
+import { clearanceOf, isInDoubtOnly, type Lacking, lackingFor } from "./comparisons.ts";
+import { expectedOf, type Known } from "./known.ts";
+import { audienceOf, GUESTS, marksFor, privateBy } from "./private-marks.ts";
+import {
+  doubtedTraits,
+  type Head,
+  headOf,
+  isOwnPage,
+  objectionByHead,
+  objectionTo,
+  type PrivateReason,
+  standsForWhole,
+} from "./suitability.ts";
+import { isCleared } from "./traits.ts";
+import type { Trait, VisitorFacts } from "./visitor.ts";
+
+/** What a request has waited for without getting a response. */
+export type Wait = "scout" | "fill" | "comparison";
+
+/**
+ * How often a request waits for each before it goes alone. Scouts: for a refused robot, the first and the second. Fills:
+ * for one and its repetition. Comparisons: once more if the first ones showed nothing.
+ */
+const MOST_WAITS: Readonly<Record<Wait, number>> = { scout: 3, fill: 2, comparison: 2 };
+
+export interface Visit {
+  readonly visitor: VisitorFacts;
+  readonly policy: Policy;
+  readonly waits: readonly Wait[];
+}
+
+/** The stored response for a visit. `needsFill`: it can answer only after a fill has succeeded. */
+export interface Stored {
+  readonly response: StoredResponse;
+  readonly needsFill: boolean;
+}
+
+export type SharingDecision =
+  /** The stored response answers. If it is stale, a shared fill renews it. */
+  | { readonly kind: "stored" }
+  /** It joins a shared fill, or begins one. */
+  | { readonly kind: "fill" }
+  /** It goes whole while others of its `audience` wait, or waits for the one that does. Without one it goes alone. */
+  | { readonly kind: "scout"; readonly audience: string | undefined }
+  /** It goes whole to clear its traits. If `mayWait`, it waits for comparisons under way that can do that. */
+  | {
+      readonly kind: "compare";
+      readonly traits: readonly Lacking[];
+      readonly mayWait: boolean;
+      readonly cause: PrivateReason | "compared";
+    }
+  /** It goes whole, at once, and from the edge if possible. */
+  | { readonly kind: "private"; readonly reason: PrivateReason };
+
+const STORED: SharingDecision = { kind: "stored" };
+const FILL: SharingDecision = { kind: "fill" };
+const own = (reason: PrivateReason): SharingDecision => ({ kind: "private", reason });
+
+/** The way of a request. A request that has waited asks again. */
+export function decide(known: Known, visit: Visit, stored: Stored | undefined, now: EpochMillis): SharingDecision {
+  const { visitor, policy, waits } = visit;
+  const { fills } = known;
+  if (isOwnPage(visitor)) return own("bypass-cookie");
+  const objection = stored && objectionTo(stored.response, visitor, policy);
+  // A response that answers no second request counts as absent. Releases up to 0.4.0 have stored such responses.
+  if (stored !== undefined && objection !== "vary") {
+    if (objection !== undefined) return own(objection);
+    const comparison = comparisonFor(known, visit, stored.response, now);
+    // mutant: traits-without-doubt
+    if (comparison !== undefined) return comparison;
+    const isFillInDoubt = fills.kind === "failing" || fills.kind === "doubted" || fills.kind === "refused";
+    if (!stored.needsFill || !isFillInDoubt || standsForWhole(visitor)) return STORED;
+  }
+  if (visitor.isFill) return FILL;
+  const reason = privateBy(known.marks, visitor, waits.length > 0, now);
+  if (reason !== undefined) return own(reason);
+  const expected = isFillExpected(known, visit) ? expectedOf(known) : undefined;
+  const head = expected && headOf(expected);
+  if (head !== undefined && objectionByHead(head, visitor) === undefined) {
+    // mutant: fills-for-the-uncleared, with undefined
+    const comparison = comparisonFor(known, visit, head, now);
+    return comparison ?? (mayWait(waits, "fill") ? FILL : { kind: "scout", audience: undefined });
+  }
+  // An event stream never ends, so no request may wait for it.
+  if (visitor.wants === "events") return own("event-stream");
+  if (fills.kind === "refused" && !standsForWhole(visitor)) return own(fills.reason);
+  // mutant: no-scouts
+  return standsForWhole(visitor) ? FILL : scoutFor(known, visit);
+}
+
+/**
+ * Whether a stored response may answer a visitor if the origin fails, because only cookies keep the visitor from it that
+ * are neither logins nor suspect.
+ */
+export const mayFallBack = (known: Known, visitor: VisitorFacts, response: Head, now: EpochMillis): boolean =>
+  uncleared(known, visitor, response, now).every((trait) => isInDoubtOnly(known.comparisons, trait));
+
+/** The traits that keep a visitor from a shared response. */
+export function uncleared(known: Known, visitor: VisitorFacts, response: Head, now: EpochMillis): readonly Trait[] {
+  const traits = doubtedTraits(response, visitor);
+  if (traits.length === 0) return traits;
+  const clearance = clearanceOf(known.comparisons, now, traits);
+  return traits.filter((trait) => !isCleared(trait, clearance, now));
+}
+
+const mayWait = (waits: readonly Wait[], wait: Wait): boolean =>
+  waits.filter((earlier) => earlier === wait).length < MOST_WAITS[wait];
+
+/** After a private response, only a scout can show that such visitors share again. */
+function isFillExpected({ fills, marks }: Known, { visitor, waits }: Visit): boolean {
+  if (marksFor(marks, visitor).length > 0) return false;
+  return fills.kind === "scouted" || fills.kind === "shared" || (fills.kind === "failing" && waits.includes("scout"));
+}
+
+/** The first scout of a URL serves all. Later ones serve visitors like their own. */
+function scoutFor({ fills, marks }: Known, { visitor, waits }: Visit): SharingDecision {
+  if (!mayWait(waits, "scout")) return { kind: "scout", audience: undefined };
+  return { kind: "scout", audience: fills.kind === "unknown" && marks.length === 0 ? GUESTS : audienceOf(visitor) };
+}
+
+/** The way of a visitor whose traits keep it from the shared response; undefined if none does. */
+function comparisonFor(known: Known, visit: Visit, shared: Head, now: EpochMillis): SharingDecision | undefined {
+  const { visitor, waits } = visit;
+  const traits = uncleared(known, visitor, shared, now).map((trait) => lackingFor(known.comparisons, trait, now));
+  if (traits.length === 0) return undefined;
+  const reason = privateBy(known.marks, visitor, waits.length > 0, now);
+  if (reason !== undefined) return own(reason);
+  const differences = Math.max(...traits.map((trait) => trait.differences));
+  // After one difference a request waits once, and after two in a row not at all.
+  const waited = waits.filter((wait) => wait === "comparison").length;
+  const cause = traits.some(({ hasDiffered }) => hasDiffered) ? differsBy(visitor) : "compared";
+  return { kind: "compare", traits, mayWait: waited + differences < MOST_WAITS.comparison, cause };
+}
+
+/** Why a visitor's own cacheable response is not the shared one. */
+function differsBy({ unkeyed, isCrossOrigin }: VisitorFacts): PrivateReason | "compared" {
+  if (unkeyed === "session") return "bypass-cookie";
+  if (unkeyed === "credentials") return "authorization";
+  return unkeyed === "cookies" ? "cookie" : isCrossOrigin ? "cross-origin" : "compared";
+}

@@ -1,0 +1,249 @@
+// How an observation changes what is known of a URL (known.ts has the diagram). Doubt is never agreement: only equal
+// content clears a trait, a difference outweighs what agreed before, and one response never decides for all.
+
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { ResponseOutline } from "../tier/wire.ts";
+import { verdictOf } from "./agreement.ts";
+import { agreed, clearanceOf, differed, forgetAgreement, type Sample, type Tried } from "./comparisons.ts";
+import {
+  type Disagreement,
+  expectedOf,
+  type Fills,
+  type Known,
+  RETRY_MILLIS,
+  RETRY_VISITORS,
+  SPARE_FILLS,
+} from "./known.ts";
+import { agrees, compareContent, hasContent, haveOtherTags, withoutContent } from "./outline.ts";
+import { lapsed, marked, type PrivateResponse, unmarked, unmarkedForGuests, used } from "./private-marks.ts";
+import { doubtedTraits, headOf } from "./suitability.ts";
+import { isCleared } from "./traits.ts";
+import type { VisitorFacts } from "./visitor.ts";
+
+/** Samples that wait for a fill: as many as it takes to clear a name after a difference. */
+const MOST_SAMPLES = 10;
+
+export type Observation =
+  /** The header of a visitor's own response shows that it is cacheable. */
+  | { readonly kind: "cacheable"; readonly visitor: VisitorFacts; readonly outline: ResponseOutline }
+  /** Its body has ended, so its content is as well known as it will be. */
+  | { readonly kind: "content"; readonly sample: Sample }
+  /** A visitor's own response is private. `blamed`: the traits that may be the reason. */
+  | {
+      readonly kind: "private";
+      readonly visitor: VisitorFacts;
+      readonly response: PrivateResponse;
+      readonly blamed: readonly Tried[];
+      readonly sentAt: EpochMillis;
+    }
+  /** The origin has answered a visitor's own request with an error. */
+  | { readonly kind: "error" }
+  /** A visitor was sent to the origin as private. */
+  | { readonly kind: "referred"; readonly visitor: VisitorFacts }
+  /** The next tier has cleared these traits. */
+  | { readonly kind: "cleared"; readonly traits: readonly Tried[] }
+  /** A comparison leaves that tries a new credential. */
+  | { readonly kind: "sampling" }
+  /** A fill leaves that no visitor waits for. */
+  | { readonly kind: "spare-fill" }
+  /**
+   * A response is shared. It is observed with its header, and again with its content. `isWanted`: a visitor could use its
+   * fill. `isHeld`: the origin took as long as for a long poll.
+   */
+  | { readonly kind: "shared"; readonly outline: ResponseOutline; readonly isWanted: boolean; readonly isHeld: boolean }
+  /** A fill's response is unlike what visitors got. Without `outline`, it is private. */
+  | { readonly kind: "fill-differs"; readonly outline?: ResponseOutline | undefined }
+  | { readonly kind: "fill-fails" }
+  /** The next tier has refused this URL's fills. */
+  | { readonly kind: "refused"; readonly reason: Disagreement }
+  | { readonly kind: "purged" };
+
+/** What is known after an observation. */
+export function learn(known: Known, observation: Observation, now: EpochMillis): Known {
+  const { fills, comparisons, marks } = known;
+  switch (observation.kind) {
+    case "cacheable":
+      return afterCacheable(known, observation, now);
+    case "content":
+      return afterContent(known, observation.sample, now);
+    case "private":
+      return afterPrivate(known, observation, now);
+    case "error":
+      // Visitors get errors too, so the origin was down, and has not refused the fills.
+      return fills.kind === "refused" && fills.reason === "fill-fails" ? withFills(known, UNKNOWN) : known;
+    case "referred":
+      return { ...known, marks: used(marks, observation.visitor, now) };
+    case "cleared":
+      return { ...known, comparisons: agreed(comparisons, observation.traits, now) };
+    case "sampling":
+      return { ...known, comparisons: { ...comparisons, sampledAt: now } };
+    case "spare-fill":
+      return { ...known, spareFills: Math.max(0, known.spareFills - 1), isFillDue: false, triedAt: now };
+    case "shared":
+      return afterShared(known, observation, now);
+    case "fill-differs":
+      return withFills(known, afterDifferentFill(known, observation.outline));
+    case "fill-fails":
+      return withFills(known, afterFailedFill(fills));
+    case "refused":
+      return "scout" in fills ? withFills(known, refused(fills.scout, observation.reason)) : known;
+    case "purged":
+      return afterPurge(known);
+  }
+}
+
+type Observed<Kind extends Observation["kind"]> = Extract<Observation, { readonly kind: Kind }>;
+
+const UNKNOWN: Fills = { kind: "unknown" };
+const refused = (scout: ResponseOutline, reason: Disagreement): Fills => ({ kind: "refused", scout, reason });
+
+/** A spare fill is due whenever the state becomes `scouted`. */
+const withFills = (known: Known, fills: Fills): Known =>
+  fills === known.fills ? known : { ...known, fills, isFillDue: fills.kind === "scouted" && known.spareFills > 0 };
+
+function afterCacheable(known: Known, { visitor, outline }: Observed<"cacheable">, now: EpochMillis): Known {
+  const { fills, page, retryAfter } = known;
+  const counted = { ...known, marks: unmarked(known.marks, visitor, now), passed: known.passed + 1 };
+  const scouted = { kind: "scouted", scout: outline } as const;
+  // Only another guest can show whether fills still differ from guests.
+  const mayRetry = fills.kind !== "refused" || outline.isGuests === true || fills.scout.isGuests !== true;
+  if (mayRetry && counted.passed >= retryAfter && now - known.triedAt >= RETRY_MILLIS) {
+    const isStuck = fills.kind === "refused" || fills.kind === "doubted";
+    const next = isStuck ? { ...scouted, hasFailed: true } : fills;
+    return { ...counted, fills: next, spareFills: 1, isFillDue: true, passed: 0, retryAfter: retryAfter * 10 };
+  }
+  switch (fills.kind) {
+    case "unknown":
+      return withFills(counted, scouted);
+    case "failing":
+      return withFills(counted, { ...scouted, hasFailed: true });
+    case "shared":
+      return outline.isGuests && !(page && agrees(outline, page)) ? withFills(counted, scouted) : counted;
+    case "scouted":
+      return { ...counted, fills: withScout(fills, outline) };
+    case "doubted":
+      return withFills(counted, afterSecondScout(fills, outline, mayUseFill(known, visitor, outline, now)));
+    case "refused":
+      return counted;
+  }
+}
+
+/** A guest's response outweighs all others, because a fill is a guest's request. */
+function withScout(fills: Fills & { readonly kind: "scouted" }, scout: ResponseOutline): Fills {
+  if (fills.scout.isGuests && !scout.isGuests) return fills;
+  return { ...fills, scout: fills.hasDiffered ? { ...scout, isGuests: undefined } : scout };
+}
+
+/** A fill was unlike the first scout. If the second is like the first, fills differ. Otherwise the page has changed. */
+function afterSecondScout(
+  doubt: Fills & { readonly kind: "doubted" },
+  second: ResponseOutline,
+  mayUseFill: boolean,
+): Fills {
+  const { scout: first, fill } = doubt;
+  const again: Fills = { kind: "scouted", scout: { ...second, isGuests: undefined }, hasDiffered: true };
+  if (fill === undefined || !agrees(second, fill)) {
+    if (!mayUseFill) return doubt;
+    return agrees(second, first) ? refused(first, "fill-differs") : { ...doubt, scout: second };
+  }
+  if (!first.isGuests || !agrees(first, fill) || !haveOtherTags(first, fill) || second.etag === fill.etag) return again;
+  if (!second.isGuests) return doubt;
+  return second.etag === first.etag ? refused(first, "fill-differs") : again;
+}
+
+function mayUseFill({ comparisons }: Known, visitor: VisitorFacts, own: ResponseOutline, now: EpochMillis): boolean {
+  const traits = doubtedTraits(headOf(own), visitor);
+  const clearance = clearanceOf(comparisons, now, traits);
+  return traits.every((trait) => isCleared(trait, clearance, now));
+}
+
+function afterContent(before: Known, sample: Sample, now: EpochMillis): Known {
+  const { fills, page, comparisons } = before;
+  const known = fills.kind === "scouted" ? { ...before, fills: withScout(fills, sample.outline) } : before;
+  if (sample.traits.length === 0) return known;
+  const verdict = verdictOf(sample, page);
+  // mutant: unknown-content-agrees, with verdict !== "different"
+  // mutant: any-content-agrees, with true
+  if (verdict === "same") return { ...known, comparisons: agreed(comparisons, sample.traits, now), passed: 0 };
+  if (verdict === "different" && page?.isPurged === undefined) {
+    return { ...known, comparisons: differed(comparisons, sample.traits, sample.sentAt, now) };
+  }
+  // After a purge, other content is a new page, which gets a new URL's fill.
+  const isNew = page?.isPurged === true && (verdict === "different" || !hasContent(page));
+  const due = { ...known, isFillDue: known.isFillDue || (isNew && known.spareFills === SPARE_FILLS) };
+  return hasContent(sample.outline) || isNew ? withSample(due, sample, now) : due;
+}
+
+/** A sample that has to make room may have been the one that differs. */
+function withSample(known: Known, sample: Sample, now: EpochMillis): Known {
+  const all = [...known.samples, sample];
+  const [oldest = sample, ...samples] = all;
+  if (all.length <= MOST_SAMPLES) return { ...known, samples: all };
+  if (compareContent(oldest.outline, sample.outline) === "same") return { ...known, samples };
+  return { ...known, samples, comparisons: differed(known.comparisons, oldest.traits, oldest.sentAt, now) };
+}
+
+function afterPrivate(known: Known, observed: Observed<"private">, now: EpochMillis): Known {
+  const { visitor, response, blamed, sentAt } = observed;
+  const { fills } = known;
+  const isLikeFill = fills.kind === "doubted" && response.unless === undefined && visitor.traits.length === 0;
+  return {
+    ...(isLikeFill ? withFills(known, UNKNOWN) : known),
+    marks: marked(known.marks, visitor, response, now),
+    comparisons: differed(known.comparisons, blamed, sentAt, now),
+  };
+}
+
+function afterShared(known: Known, { outline, isWanted }: Observed<"shared">, now: EpochMillis): Known {
+  const shared: Known = {
+    ...known,
+    fills: { kind: "shared" },
+    page: outline,
+    samples: [],
+    marks: unmarkedForGuests(known.marks),
+    spareFills: 0,
+    isFillDue: false,
+    passed: 0,
+    retryAfter: isWanted ? RETRY_VISITORS : known.retryAfter,
+  };
+  return known.samples.reduce((so, sample) => afterContent(so, sample, now), shared);
+}
+
+function afterDifferentFill(known: Known, fill: ResponseOutline | undefined): Fills {
+  const { fills } = known;
+  const scout = expectedOf(known);
+  if (scout === undefined || fills.kind === "refused") return fills;
+  // mutant: one-fill-decides, with true
+  if (fills.kind === "scouted" && fills.hasDiffered) return refused(scout, "fill-differs");
+  return { kind: "doubted", scout, fill };
+}
+
+function afterFailedFill(fills: Fills): Fills {
+  if (fills.kind === "shared") return { kind: "failing" };
+  if (fills.kind !== "scouted") return fills;
+  // mutant: one-failed-fill-decides, with true
+  if (fills.hasFailed) return refused(fills.scout, "fill-fails");
+  return { ...fills, hasFailed: true };
+}
+
+/** A purge keeps what fills should look like, so that a purged page costs one request. It keeps all differences too. */
+function afterPurge(known: Known): Known {
+  const { fills, page } = known;
+  const isShared = fills.kind === "shared" || fills.kind === "failing";
+  const isScouted = fills.kind === "scouted";
+  return {
+    ...known,
+    fills: isShared
+      ? { kind: "shared" }
+      : isScouted
+        ? { kind: "scouted", scout: withoutContent(fills.scout) }
+        : UNKNOWN,
+    page: page && { ...page, isPurged: true },
+    comparisons: forgetAgreement(known.comparisons),
+    samples: [],
+    marks: lapsed(known.marks),
+    spareFills: SPARE_FILLS,
+    isFillDue: isScouted,
+    retryAfter: RETRY_VISITORS,
+  };
+}

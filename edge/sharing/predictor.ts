@@ -1,0 +1,179 @@
+// The memory of what is known of URLs (known.ts), for all shards of an isolate. It decides nothing. It is apart from the
+// entries, so it never replaces one, and it is bounded in bytes and in time: a URL that it has forgotten costs a scout.
+// Records are kept as JSON text. That takes a quarter of the memory of objects, and holds on to no request's text.
+
+import { LRUCache } from "lru-cache";
+import { hash32 } from "../../config/runtime/hash.ts";
+import { ownCopy } from "../../config/runtime/own-copy.ts";
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import { type EpochMillis, MiB } from "../../config/runtime/units.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import type { PurgeSet } from "../../control-plane/purge/purge-set.ts";
+import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
+import type { Vector } from "../../control-plane/purge/vector.ts";
+import { ownNames, variantKey } from "../http/vary.ts";
+import { learnable } from "../request/withheld.ts";
+import type { CacheKey, TierRequest } from "../tier/tier.ts";
+import { expectedOf, type Known, NOTHING_KNOWN } from "./known.ts";
+import { learn, type Observation } from "./learn.ts";
+import { withoutContent } from "./outline.ts";
+import { guessFrom, type KnownPath, learnOfPath } from "./paths.ts";
+import { audienceOf } from "./private-marks.ts";
+import type { VisitorFacts } from "./visitor.ts";
+
+/** What an isolate remembers of URLs: two to five thousand. It counts as memory for entries. */
+export const PREDICTOR_BYTES = 4 * MiB;
+/** A URL of which nothing was observed for this long is new again. */
+const KNOWN_MILLIS = 86_400_000;
+/** Variants of one key, as many as the store keeps. */
+const MOST_VARIANTS = 32;
+/** The objects around one id's records, and its place in the LRU. */
+const ITEM_BYTES = 400;
+
+export interface Predicted extends Pick<CacheKey, "key" | "url"> {
+  readonly route: Route;
+  readonly request: Pick<TierRequest, "fields">;
+  readonly visitor: VisitorFacts;
+}
+
+/** The shard that asks, and what it knows now. A shard and its shield may share an isolate, and each learns by itself. */
+export interface Present {
+  readonly shard: string;
+  readonly purges: PurgeSet;
+  readonly now: EpochMillis;
+}
+
+export const presentOf = (node: {
+  readonly store: { readonly name: string };
+  readonly knowledge: { readonly purges: PurgeSet };
+  readonly now: () => EpochMillis;
+}): Present => ({ shard: node.store.name, purges: node.knowledge.purges, now: node.now() });
+
+/** The response that an observation comes from. A purge of that response is a purge of what was learned. */
+export interface Evidence {
+  readonly seen: Vector;
+  readonly tags: readonly string[];
+  /** The request fields that it varies by. */
+  readonly vary?: readonly string[] | undefined;
+}
+
+interface Kept<Value> extends Omit<Evidence, "vary"> {
+  readonly value: Value;
+  readonly at: EpochMillis;
+}
+
+/** The records of a key by variant, or the one of a path. */
+interface Item {
+  /** What the last response varied by. */
+  readonly vary: readonly string[];
+  /** All fields that have selected a variant. It only grows, so that no response can hide a difference from another. */
+  readonly selecting: readonly string[];
+  readonly records: Map<number, string>;
+}
+
+const NO_FIELDS = { vary: [], selecting: [] } as const;
+
+export class Predictor {
+  readonly #items = new LRUCache<string, Item>({ maxSize: PREDICTOR_BYTES });
+  /** The last record that was read, because the steps of a request read the same one. */
+  #last: { readonly text: string; readonly kept: Kept<unknown> } | undefined;
+
+  /** The bytes that the records take. */
+  get held(): number {
+    return this.#items.calculatedSize;
+  }
+
+  clear(): void {
+    this.#items.clear();
+  }
+
+  /** What is known of a request's variant, and the fields that the last response for its key varied by. */
+  recall(request: Predicted, present: Present): { readonly known: Known; readonly vary: readonly string[] } {
+    const item = this.#items.get(idOf(request, present));
+    if (item !== undefined) return { known: this.#knownIn(item, request, present), vary: item.vary };
+    return { known: guessFrom(this.#pathOf(request, present), request.url, present.now), vary: [] };
+  }
+
+  /** Records an observation, and returns what is known afterwards. Without `evidence`, it comes from no response. */
+  observe(request: Predicted, observation: Observation, present: Present, evidence?: Evidence): Known {
+    const { now, purges } = present;
+    const id = idOf(request, present);
+    const earlier = this.#items.get(id);
+    const item = withVary(earlier, request.route, evidence?.vary);
+    // A private path lets only the first request for a URL pass.
+    const guess = earlier === undefined && { ...this.recall(request, present).known, marks: [] };
+    const before = guess || this.#knownIn(item, request, present);
+    const known = learn(before, observation, now);
+    const variant = variantOf(item, request);
+    const seen = evidence?.seen ?? purges.vector;
+    const tags = evidence?.tags.length ? evidence.tags : (this.#read(item.records.get(variant))?.tags ?? []);
+    this.#write(id, item, variant, { value: known, seen, tags, at: now });
+
+    const pathId = pathIdOf(request, present);
+    const path = this.#pathOf(request, present);
+    const value = pathId && learnOfPath(path, observation, { url: request.url, before }, now);
+    if (pathId && value !== path)
+      this.#write(pathId, withVary(undefined, request.route), 0, { value, seen, tags, at: now });
+    return known;
+  }
+
+  /** A name for the variant of a request, in any coding. */
+  variantOf(request: Predicted, present: Present): string {
+    return `${variantOf(this.#items.get(idOf(request, present)) ?? NO_FIELDS, request)} ${request.key}`;
+  }
+
+  #knownIn(item: Item, request: Predicted, present: Present): Known {
+    const own = this.#read<Known>(item.records.get(variantOf(item, request)));
+    const kept = own ?? this.#read<Known>([...item.records.values()].at(-1));
+    if (kept === undefined || present.now - kept.at >= KNOWN_MILLIS) return NOTHING_KNOWN;
+    // mutant: markers-for-ever, with kept.value
+    const known = isPurged(kept, request, present) ? learn(kept.value, { kind: "purged" }, present.now) : kept.value;
+    if (own !== undefined) return known;
+    // Other variants need no scouts of their own.
+    const other = known.fills.kind === "shared" || known.fills.kind === "scouted" ? expectedOf(known) : undefined;
+    if (other === undefined) return NOTHING_KNOWN;
+    return { ...NOTHING_KNOWN, fills: { kind: "scouted", scout: withoutContent(other) }, isFillDue: true };
+  }
+
+  #pathOf(request: Predicted, present: Present): KnownPath | undefined {
+    const kept = this.#read<KnownPath>(this.#items.get(pathIdOf(request, present) ?? "")?.records.get(0));
+    return kept?.value.kind === "private" && isPurged(kept, request, present) ? undefined : kept?.value;
+  }
+
+  #read<Value>(text: string | undefined): Kept<Value> | undefined {
+    if (text === undefined) return undefined;
+    if (this.#last?.text !== text) this.#last = { text, kept: JSON.parse(text) as Kept<unknown> };
+    return this.#last.kept as Kept<Value>;
+  }
+
+  #write(id: string, { vary, selecting, records }: Item, variant: number, kept: Kept<unknown>): void {
+    setLatest(records, variant, JSON.stringify(kept), MOST_VARIANTS);
+    const texts = [...records.values(), ...vary, ...selecting];
+    const size = texts.reduce((sum, text) => sum + sizeOf(text), ITEM_BYTES + sizeOf(id));
+    this.#items.set(ownCopy(id), { vary, selecting, records }, { size });
+  }
+}
+
+/** V8 keeps Latin-1 text in one byte a character, and any other in two. */
+const sizeOf = (text: string): number => 32 + text.length * (/[\u0100-\uffff]/.test(text) ? 2 : 1);
+
+const idOf = ({ key }: Predicted, { shard }: Present): string => `${shard} key ${key}`;
+
+/** Undefined for a URL without a query. */
+function pathIdOf({ url, route, visitor }: Predicted, { shard }: Present): string | undefined {
+  const query = url.indexOf("?");
+  return query < 0 ? undefined : `${shard} path ${audienceOf(visitor)} ${route.name} ${url.slice(0, query)}`;
+}
+
+const variantOf = ({ selecting }: Pick<Item, "selecting">, { route, request }: Predicted): number =>
+  hash32(variantKey([...ownNames(route), ...selecting], request.fields));
+
+const isPurged = ({ seen, tags }: Kept<unknown>, { url }: Predicted, { purges }: Present): boolean =>
+  purges.verdict(purgeTarget(url, tags), seen) !== "alive";
+
+function withVary(earlier: Item | undefined, route: Route, named?: readonly string[]): Item {
+  const item: Item = earlier ?? { ...NO_FIELDS, records: new Map() };
+  if (named === undefined || named.join() === item.vary.join()) return item;
+  const vary = named.map(ownCopy);
+  return { ...item, vary, selecting: learnable(route, [...new Set([...item.selecting, ...vary])]) };
+}
