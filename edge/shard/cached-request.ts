@@ -21,7 +21,7 @@ import type { CancelSignal } from "../../origin/ports.ts";
 import { lengthOf } from "../body/body-parts.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { waitFor } from "../body/in-flight.ts";
-import { discard } from "../body/source.ts";
+import { discard, NO_BODY } from "../body/source.ts";
 import { equalsStrongly } from "../http/entity-tag.ts";
 import { onlyIfCached } from "../http/reuse.ts";
 import { isErrorForAll, isOriginError } from "../http/store.ts";
@@ -30,7 +30,7 @@ import { ttlOf } from "../http/terms.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { clearanceOf } from "../sharing/comparisons.ts";
 import type { SharingDecision, Wait } from "../sharing/decide.ts";
-import { isDisagreement } from "../sharing/known.ts";
+import { isDisagreement } from "../sharing/reasons.ts";
 import { mayAnswer } from "../sharing/recipient.ts";
 import { standsForWhole } from "../sharing/suitability.ts";
 import type { Entry } from "../store/entry.ts";
@@ -370,8 +370,8 @@ export class CachedRequest {
         const answer = this.#relayed(outcome, decision.result, why);
         // mutant: own-responses-shared
         if (!isForAll || !decision.result.shared) return done(answer);
-        const { vary = [], sender, isFirst } = decision.result.madeFor ?? {};
-        if (isFirst) return done(answer);
+        if (decision.result.isFirstError) return done(answer);
+        const { vary = [], sender } = decision.result.madeFor ?? {};
         // The followers at the edge are other clients, and the origin may have refused only this one.
         // mutant: one-clients-error-shared-at-the-edge
         if (sender !== undefined && (this.#failedFor ?? sender) === sender) return done(answer);
@@ -408,10 +408,12 @@ export class CachedRequest {
 
   /** A response that is not stored. If it is cacheable, `Cache-Status` says why its request was whole. */
   #relayed({ sharing }: FillOutcome, result: Relayed, why: ForwardReason): TierResponse {
-    const { releaser, flights } = this.#parts;
+    const { releaser, flights, judge } = this.#parts;
     const shardRequest = this.#request;
     if (result.reason !== "scout") return releaser.relayed(shardRequest, result, why);
-    const cause = sharing.kind === "compare" ? sharing.cause : sharing.kind === "private" ? sharing.reason : "scout";
+    const { fills } = judge.recall(shardRequest).known;
+    const ofScout = fills.kind === "refused" ? fills.reason : fills.kind === "doubted" ? "fill-differs" : "scout";
+    const cause = sharing.kind === "compare" ? sharing.cause : sharing.kind === "private" ? sharing.reason : ofScout;
     const answer = releaser.relayed(shardRequest, result, why, cause);
     if (shardRequest.request.context.tier !== "shield") return answer;
     return { ...answer, facts: { ...answer.facts, fills: flights.observer.adviceFor(shardRequest) } };
@@ -468,6 +470,11 @@ export class CachedRequest {
     const relay = { do: "relay", result } as const;
     const isError = isOriginError(answer.status);
     if (flight.isWhole) return isLeader ? relay : { do: "retry" };
+    const { tier, fill } = shardRequest.whole.context;
+    // A shield leaves the repetition to the shards.
+    // mutant: first-error-for-all, with false
+    const isRepeated = result.isFirstError === true && !isLeader && tier === "shard";
+    if (isRepeated) return { do: "retry-as", flightKind: "shared-fill", failedFor: madeFor?.sender };
     // mutant: fill-as-own-response
     const isEnough = standsForWhole(visitor);
     if (madeFor !== undefined) {
@@ -476,6 +483,11 @@ export class CachedRequest {
       return this.#insteadOfError(joined, result, madeFor) ?? relay;
     }
     const isUnlike = isDisagreement(reason);
+    // A shard that has said what it expects will drop this response, so it needs only the header.
+    if (isUnlike && !isLeader && tier === "shield" && fill?.like !== undefined) {
+      const fields = answer.fields.only((name) => name !== "content-length");
+      return { do: "relay", result: { ...result, answer: { ...answer, fields, body: NO_BODY } } };
+    }
     const lesson = lessonOfAnswer(shardRequest, answer).kind;
     // A HEAD or a part that all may have is only fetched separately.
     const isForAll =
@@ -499,11 +511,8 @@ export class CachedRequest {
     const verdict = mayAnswer(answer, visitor, { asked: request.fields, madeFor });
     if (verdict === "other-variant") return { do: "retry", learned: madeFor.vary };
     if (verdict !== "yes") return { do: "retry-as", flightKind: "own-request" };
-    const { sender, isFirst } = madeFor;
-    if (isLeader) return undefined;
-    // mutant: first-error-for-all
-    if (isFirst) return { do: "retry-as", flightKind: "shared-fill", failedFor: sender };
-    if (sender === undefined) return undefined;
+    const { sender } = madeFor;
+    if (sender === undefined || isLeader) return undefined;
     // Rate limits go by the client's address, and say so in no `Vary`. So the waiting requests share one more fill. Its
     // error is for all of them, unless the same client has caused it again.
     const isRepeated = this.#failedFor !== undefined && (this.#failedFor !== sender || sender === senderOf(request));

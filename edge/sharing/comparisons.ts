@@ -88,7 +88,7 @@ export function differed(
   sentAt: EpochMillis,
   now: EpochMillis,
 ): Comparisons {
-  const wasCleared = (at: EpochMillis | undefined): boolean => isRecent(at, sentAt) && at < sentAt;
+  const wasCleared = (at: EpochMillis | undefined): boolean => isRecent(at, sentAt) && at <= sentAt;
   const byName = ({ name, proof }: Tried): boolean => proof === "name" && wasCleared(nameIn(before, name).clearedAt);
   const byValue = ({ name, token }: Tried): boolean =>
     nameIn(before, name).agreed.some(([other, at]) => other === token && wasCleared(at));

@@ -9,6 +9,7 @@ import type { Policy, StoredResponse } from "../http/terms.ts";
 import { clearanceOf, isInDoubtOnly, type Lacking, lackingFor } from "./comparisons.ts";
 import { expectedOf, type Known } from "./known.ts";
 import { audienceOf, GUESTS, marksFor, privateBy } from "./private-marks.ts";
+import type { PrivateReason } from "./reasons.ts";
 import {
   doubtedTraits,
   type Head,
@@ -16,7 +17,6 @@ import {
   isOwnPage,
   objectionByHead,
   objectionTo,
-  type PrivateReason,
   standsForWhole,
 } from "./suitability.ts";
 import { isCleared } from "./traits.ts";
@@ -84,7 +84,9 @@ export function decide(known: Known, visit: Visit, stored: Stored | undefined, n
   if (reason !== undefined) return own(reason);
   const expected = isFillExpected(known, visit) ? expectedOf(known) : undefined;
   const head = expected && headOf(expected);
-  if (head !== undefined && objectionByHead(head, visitor) === undefined) {
+  const unfit = head && objectionByHead(head, visitor);
+  if (unfit === "parameters") return own(unfit);
+  if (head !== undefined && unfit === undefined) {
     // mutant: fills-for-the-uncleared, with undefined
     const comparison = comparisonFor(known, visit, head, now);
     return comparison ?? (mayWait(waits, "fill") ? FILL : { kind: "scout", audience: undefined });
@@ -122,7 +124,9 @@ function isFillExpected({ fills, marks }: Known, { visitor, waits }: Visit): boo
 
 /** The first scout of a URL serves all. Later ones serve visitors like their own. */
 function scoutFor({ fills, marks }: Known, { visitor, waits }: Visit): SharingDecision {
-  if (!mayWait(waits, "scout")) return { kind: "scout", audience: undefined };
+  // A scout that has left the doubt was one with traits, and so will the next of its audience be.
+  const isInVain = fills.kind === "doubted" && waits.at(-1) === "scout" && visitor.traits.length > 0;
+  if (isInVain || !mayWait(waits, "scout")) return { kind: "scout", audience: undefined };
   return { kind: "scout", audience: fills.kind === "unknown" && marks.length === 0 ? GUESTS : audienceOf(visitor) };
 }
 

@@ -18,9 +18,7 @@ import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { type Comparisons, NO_COMPARISONS, type Sample } from "./comparisons.ts";
 import type { PrivateMark } from "./private-marks.ts";
-
-/** Why a fill's response is for nobody; these words appear in `Cache-Status` details. */
-export type Disagreement = "fill-differs" | "fill-fails";
+import type { Disagreement } from "./reasons.ts";
 
 /** What fills are expected to get. `scout` is the visitor's response that a fill has to agree with. */
 export type Fills =
@@ -82,6 +80,3 @@ export const NOTHING_KNOWN: Known = {
 /** The response that fills are expected to get, or that they have been unlike. */
 export const expectedOf = ({ fills, page }: Known): ResponseOutline | undefined =>
   "scout" in fills ? fills.scout : fills.kind === "unknown" ? undefined : page;
-
-export const isDisagreement = (reason: string): reason is Disagreement =>
-  reason === "fill-differs" || reason === "fill-fails";

@@ -5,17 +5,10 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { verdictOf } from "./agreement.ts";
 import { agreed, clearanceOf, differed, forgetAgreement, type Sample, type Tried } from "./comparisons.ts";
-import {
-  type Disagreement,
-  expectedOf,
-  type Fills,
-  type Known,
-  RETRY_MILLIS,
-  RETRY_VISITORS,
-  SPARE_FILLS,
-} from "./known.ts";
+import { expectedOf, type Fills, type Known, RETRY_MILLIS, RETRY_VISITORS, SPARE_FILLS } from "./known.ts";
 import { agrees, compareContent, hasContent, haveOtherTags, withoutContent } from "./outline.ts";
 import { lapsed, marked, type PrivateResponse, unmarked, unmarkedForGuests, used } from "./private-marks.ts";
+import type { Disagreement } from "./reasons.ts";
 import { doubtedTraits, headOf } from "./suitability.ts";
 import { isCleared } from "./traits.ts";
 import type { VisitorFacts } from "./visitor.ts";

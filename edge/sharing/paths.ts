@@ -7,7 +7,7 @@ import { type Known, NOTHING_KNOWN } from "./known.ts";
 import type { Observation } from "./learn.ts";
 import { withoutContent } from "./outline.ts";
 import { GUESTS, marksFor, PRIVATE_IDLE_MILLIS } from "./private-marks.ts";
-import type { PrivateReason } from "./suitability.ts";
+import type { PrivateReason } from "./reasons.ts";
 
 /** After this many private URLs of a path, and no cacheable one, its new URLs are expected to be private. */
 export const PRIVATE_URLS_OF_PATH = 3;

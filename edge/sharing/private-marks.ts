@@ -13,7 +13,7 @@
 import { hash32 } from "../../config/runtime/hash.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { missesCookies } from "./guest-cookies.ts";
-import type { PrivateReason } from "./suitability.ts";
+import type { PrivateReason } from "./reasons.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** A private URL that nobody has requested for this long needs a scout again. Long polls return sooner. */

@@ -4,7 +4,7 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { Fields } from "../http/fields.ts";
 import { hasRenderedTag } from "../http/freshness.ts";
-import { decideStore, isOriginError, permitsOthers, type StoreRefusal, type StoreResponse } from "../http/store.ts";
+import { decideStore, isOriginError, permitsOthers, type StoreResponse } from "../http/store.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import type { Policy, StoredResponse } from "../http/terms.ts";
 import { varyOf } from "../http/vary.ts";
@@ -12,15 +12,12 @@ import { withoutPlatformCookies } from "../request/cookies.ts";
 import { holdsFile } from "../request/static-files.ts";
 import type { Clearance, ResponseOutline } from "../tier/wire.ts";
 import { cookiesSetBy, GUEST_COOKIES_FIELD, isDeletion, missesCookies } from "./guest-cookies.ts";
-import type { Disagreement } from "./known.ts";
 import { wholeStatus } from "./outline.ts";
+import type { PrivateReason } from "./reasons.ts";
 import { mayAnswer } from "./recipient.ts";
 import { leavesSite } from "./redirects.ts";
 import { isCleared, traitsInDoubt } from "./traits.ts";
 import type { Trait, VisitorFacts } from "./visitor.ts";
-
-/** Why a visitor gets a response of their own; these words appear in `Cache-Status` details. */
-export type PrivateReason = StoreRefusal | "bypass-cookie" | "cross-origin" | "parameters" | Disagreement;
 
 /** Whether a request is private whatever is stored. */
 export const isOwnPage = ({ unkeyed, wants }: VisitorFacts): boolean =>

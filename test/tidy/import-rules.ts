@@ -106,7 +106,7 @@ export const runtimeSplit: Rule = (files) =>
 
 /** The places where each package may be imported, by the beginning of the path. Tests may import all packages. */
 const HOMES: Readonly<Record<string, readonly string[]>> = {
-  "lru-cache": ["edge/store/", "edge/shard/store/"],
+  "lru-cache": ["edge/store/", "edge/sharing/predictor.ts"],
   maxmind: ["edge/route/geo/", "control-plane/tools/local/door/geo-database.node.ts"],
   hono: ["control-plane/api/", "config/own-worker/", "config/meridian."],
   meridian: ["config/own-worker/", "config/meridian."],

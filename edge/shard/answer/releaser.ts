@@ -9,7 +9,7 @@ import type { Outcome } from "../../http/cache-status.ts";
 import { announcingCodings } from "../../http/compression.ts";
 import { Fields } from "../../http/fields.ts";
 import { ttlOf } from "../../http/terms.ts";
-import { isDisagreement } from "../../sharing/known.ts";
+import { isDisagreement } from "../../sharing/reasons.ts";
 import { type Entry, isHead } from "../../store/entry.ts";
 import { factsOf, type ReleaseFacts, releaseEntry, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";

@@ -11,31 +11,17 @@ import { isOriginError } from "../../http/store.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
 import { judgeFill } from "../../sharing/agreement.ts";
 import { digesting, digestOf } from "../../sharing/content.ts";
-import type { Disagreement } from "../../sharing/known.ts";
 import { type ContentVerdict, isStrong, isTaggedFile, outlineOf, withContent } from "../../sharing/outline.ts";
+import type { Disagreement } from "../../sharing/reasons.ts";
 import { doubtedTraits } from "../../sharing/suitability.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
-import type { ResponseOutline } from "../../tier/wire.ts";
 import type { FillResult } from "./flight.ts";
-import { type Fill, type FillPorts, sourceOf } from "./keep.ts";
+import { type Expectation, type Fill, type FillPorts, sourceOf } from "./keep.ts";
 
 /** Of a longer static file, the strong entity tag counts as its content. The store has no such body in one piece. */
 export const COMPARED_FILE_BYTES = 1 * MiB;
 /** The longest body of a fill that waits until it has been compared. */
 const GATHERED_BYTES = 2 * MiB;
-
-/** What a shared fill must agree with. */
-export interface Expectation {
-  /** What visitors have got by now. */
-  readonly outlines: () => readonly ResponseOutline[];
-  /** Resolves once the content of their responses is known. */
-  readonly contents: () => Promise<unknown>;
-  /**
-   * What came before this fill. After a `scout`, an error is for nobody, because the origin may need something that fills
-   * withhold. After a `success`, it is for the fill's own visitor, and the others ask once more.
-   */
-  readonly follows: "scout" | "success" | undefined;
-}
 
 /** A visitor's own cacheable response with the promise of its digest, if anything is compared with that. */
 export function digested(ports: FillPorts, fill: Fill, result: FillResult): FillResult {

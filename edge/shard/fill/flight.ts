@@ -15,8 +15,6 @@ import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 export interface ErrorMadeFor extends MadeFor {
   /** The client whose address and fields the origin has seen, on a route that forwards everything. */
   readonly sender?: string | undefined;
-  /** The fill before it succeeded, so the next one may, too. */
-  readonly isFirst?: boolean;
 }
 
 /** The result of a fill, known as soon as its answer's head is. */
@@ -57,6 +55,8 @@ export type FillResult =
       readonly vary?: readonly string[] | undefined;
       /** Present if it is `shared`. */
       readonly madeFor?: ErrorMadeFor;
+      /** It is an error, and the fill before it succeeded. So the next one may, too. */
+      readonly isFirstError?: boolean;
       /** The digest of a visitor's own body, once that has passed; undefined if it is not known then. */
       readonly content?: Promise<string | undefined>;
     }

@@ -31,10 +31,9 @@ import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import type { Change } from "../../tier/wire.ts";
 import type { Judge } from "../judge.ts";
 import { flightKeyOf, type ShardRequest, timeLeft, withBudget } from "../request/shard-request.ts";
-import type { Expectation } from "./compared-bodies.ts";
 import { runFill } from "./fill.ts";
 import { type FillResult, type Flight, mayJoin } from "./flight.ts";
-import { type Fill, type FillPorts, keep } from "./keep.ts";
+import { type Expectation, type Fill, type FillPorts, keep } from "./keep.ts";
 import { Observer } from "./observer.ts";
 import type { HowToFill } from "./part-wanted.ts";
 import { needsOtherVariant, type SentFor, sentFor, withoutUnsent } from "./selection.ts";
@@ -155,19 +154,10 @@ export class Flights {
     const { kind } = this.#judge.recall(shardRequest).known.fills;
     const isStaleKnown = stale !== undefined && kind === "unknown" && !isOriginError(stale.response.status);
     const others = [whole.context.fill?.like ?? [], isStaleKnown ? outlineOf(stale.response) : []].flat();
-    // A shield shares every error, and leaves the repetition to the shards.
-    const follows =
-      whole.context.tier !== "shard"
-        ? undefined
-        : kind === "scouted"
-          ? "scout"
-          : kind === "shared"
-            ? "success"
-            : undefined;
     return {
       outlines: () => [...expectationOf(this.#judge.recall(shardRequest).known), ...others],
       contents: () => this.observer.samplesOf(key),
-      follows,
+      follows: kind === "scouted" ? "scout" : kind === "shared" ? "success" : undefined,
     };
   }
 

@@ -25,6 +25,7 @@ import type { Predictor } from "../../sharing/predictor.ts";
 import { type Entry, isHead, purgeTargetOf } from "../../store/entry.ts";
 import { ORIGIN_FAILURES } from "../../tier/failures.ts";
 import type { CacheKey, TierRequest, Upstream, UpstreamAnswer } from "../../tier/tier.ts";
+import type { ResponseOutline } from "../../tier/wire.ts";
 import { inheritedUses } from "../../upstream/demand.ts";
 import type { SiblingPorts } from "../coding/siblings.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
@@ -32,9 +33,9 @@ import { isSettling } from "../purges/settling.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
 import type { ShardStore } from "../store/shard-store.ts";
-import type { Expectation } from "./compared-bodies.ts";
 import { readErrorBody } from "./error-body.ts";
 import type { FillResult, Flight } from "./flight.ts";
+import { isErrorOfOrigin } from "./observations.ts";
 import type { PartWanted } from "./part-wanted.ts";
 import { errorMadeFor, type SentFor, selection } from "./selection.ts";
 
@@ -55,6 +56,19 @@ export interface Fill extends SentFor, CacheKey, Pick<ShardRequest, "whole" | "v
   readonly expects?: Expectation | undefined;
   /** The object is replaced again and again: relay it as one answer, or store it whole. */
   readonly unsegmented?: true | undefined;
+}
+
+/** What a shared fill must agree with. */
+export interface Expectation {
+  /** What visitors have got by now. */
+  readonly outlines: () => readonly ResponseOutline[];
+  /** Resolves once the content of their responses is known. */
+  readonly contents: () => Promise<unknown>;
+  /**
+   * What came before this fill. After a `scout`, an error is for nobody, because the origin may need something that fills
+   * withhold. After a `success`, it is for the fill's own visitor, and the others ask once more.
+   */
+  readonly follows: "scout" | "success" | undefined;
 }
 
 export interface FillPorts {
@@ -116,14 +130,16 @@ export async function relay(
   if (fill.own !== undefined && !isShareable) return { kind: "relay", answer, seen, shared: false, reason, withheld };
   // A fill that forwards everything is not anonymous, so `no-store` may protect what its client has sent.
   const isOfClient = reason === "no-store" && fill.route.forward === "all";
-  if (!isShareable || isOfClient) return { kind: "relay", answer, seen, shared: false, reason };
+  const isFirstError = fill.expects?.follows === "success" && isErrorOfOrigin(answer);
+  if (!isShareable || isOfClient) return { kind: "relay", answer, seen, shared: false, reason, isFirstError };
   const shared = {
     kind: "relay",
     answer,
     seen,
     shared: true,
     reason,
-    madeFor: { ...errorMadeFor(fill, answer, vary), isFirst: isFirstError(fill, answer) },
+    madeFor: errorMadeFor(fill, answer, vary),
+    isFirstError,
   } as const;
   if (answer.body.kind !== "stream") return shared;
   const body = await readErrorBody(sourceOf(ports, fill, answer.body), answer.body.length, ports);
@@ -131,9 +147,6 @@ export async function relay(
   if (body.kind === "stream") return { kind: "relay", answer: { ...answer, body }, seen, shared: false, reason };
   return { ...shared, answer: { ...answer, body } };
 }
-
-const isFirstError = ({ expects }: Fill, { status, facts }: UpstreamAnswer): boolean =>
-  expects?.follows === "success" && isOriginError(status) && facts?.answered.by !== "none";
 
 /**
  * Whether a response is an origin's error, and its key has a response that is not. Such an error is never stored, even

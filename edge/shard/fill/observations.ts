@@ -72,7 +72,8 @@ export function ofUnstoredFill(
   return { kind: "private", visitor, response: privateResponse(lesson, answer), blamed: [], sentAt: answer.requestAt };
 }
 
-const isErrorOfOrigin = ({ status, facts }: UpstreamAnswer): boolean =>
+/** An error of a shield itself says nothing about a URL. */
+export const isErrorOfOrigin = ({ status, facts }: UpstreamAnswer): boolean =>
   isOriginError(status) && facts?.answered.by !== "none";
 
 function privateResponse(

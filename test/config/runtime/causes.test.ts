@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { explainCause } from "../../../config/runtime/causes.ts";
-import type { PrivateReason } from "../../../edge/sharing/suitability.ts";
+import type { PrivateReason } from "../../../edge/sharing/reasons.ts";
 
 const HAS_REMEDY: Record<PrivateReason | "scout" | "other-cache", boolean> = {
   authorization: true,

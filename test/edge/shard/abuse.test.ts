@@ -171,11 +171,8 @@ describe("one client's own request", () => {
       timings: {},
     } as const;
     first.answer(200, { ...FRESH, "cache-tag": "t" }, "purged", { facts });
-    // A fill, and then the comparison of the visitor's cookie.
-    for (let count = 0; count < 2; count += 1) {
-      const next = await world.only();
-      next.answer(200, { ...FRESH, "cache-tag": "t" }, "new", { facts: { ...facts, seen: next.request.vector } });
-    }
+    const next = await world.only();
+    next.answer(200, { ...FRESH, "cache-tag": "t" }, "new", { facts: { ...facts, seen: next.request.vector } });
     expect(await textOf(await asked)).toBe("new");
   });
 });

@@ -168,13 +168,16 @@ describe("a cookie that no list knows", () => {
   test("is compared with a shared response whose body is still arriving", async () => {
     const world = new ShardWorld();
     void world.send("/a");
-    (await world.only()).stream(200, PUBLIC);
+    const pipe = (await world.only()).stream(200, PUBLIC);
     for (const number of numbers(AGREEING_VALUES)) {
       void world.send("/a", { cookie: `seen=${number}` });
-      (await world.only()).answer(200, PUBLIC);
+      (await world.only()).answer(200, PUBLIC, "page");
     }
     await world.settle();
     const answer = world.send("/a", { cookie: "seen=new" });
+    await world.settle();
+    pipe.write("page");
+    pipe.end();
     await world.settle();
     expect([world.asked.length, (await answer).status]).toEqual([0, 200]);
   });

@@ -362,7 +362,7 @@ test("URLs that clients make up push old hints out, instead of filling the memor
   await cacheOfKnown();
   expect(await cacheOfKnown()).toContain("fwd=bypass");
   const long = "x".repeat(7_000);
-  for (let number = 0; number * long.length < PREDICTOR_BYTES / 2; number += 1) {
+  for (let number = 0; number * long.length < PREDICTOR_BYTES; number += 1) {
     await world.get(`/${number}/${long}`, visitor(1));
   }
   expect(await cacheOfKnown()).toContain("fwd=uri-miss");

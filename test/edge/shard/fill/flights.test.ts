@@ -19,7 +19,7 @@ const SHARED = { confirm: undefined, flightKind: "shared-fill" } as const;
 
 function begin() {
   const world = new ShardWorld();
-  const flights = new Flights({
+  const ports = {
     config: world.config,
     store: world.store,
     predictor: new Predictor(),
@@ -32,7 +32,8 @@ function begin() {
     large: undefined as never,
     wholeUpTo: Number.POSITIVE_INFINITY,
     hold: () => undefined,
-  });
+  };
+  const flights = new Flights(ports, new Judge(ports));
   const asked = (path: string, fields: Record<string, string> = {}): ShardRequest => {
     const context = {
       v: 1,

@@ -1,0 +1,12 @@
+// Why a visitor gets a response of their own. These words appear in `Cache-Status` details, and
+// config/runtime/causes.ts explains each.
+
+import type { StoreRefusal } from "../http/store.ts";
+
+/** Why a fill's response is for nobody. */
+export type Disagreement = "fill-differs" | "fill-fails";
+
+export type PrivateReason = StoreRefusal | "bypass-cookie" | "cross-origin" | "parameters" | Disagreement;
+
+export const isDisagreement = (reason: string): reason is Disagreement =>
+  reason === "fill-differs" || reason === "fill-fails";
