@@ -408,15 +408,15 @@ export class CachedRequest {
 
   /** A response that is not stored. If it is cacheable, `Cache-Status` says why its request was whole. */
   #relayed({ sharing }: FillOutcome, result: Relayed, why: ForwardReason): TierResponse {
-    const { releaser, flights, judge } = this.#parts;
+    const { releaser, judge } = this.#parts;
     const shardRequest = this.#request;
     if (result.reason !== "scout") return releaser.relayed(shardRequest, result, why);
     const { fills } = judge.recall(shardRequest).known;
     const ofScout = fills.kind === "refused" ? fills.reason : fills.kind === "doubted" ? "fill-differs" : "scout";
     const cause = sharing.kind === "compare" ? sharing.cause : sharing.kind === "private" ? sharing.reason : ofScout;
     const answer = releaser.relayed(shardRequest, result, why, cause);
-    if (shardRequest.request.context.tier !== "shield") return answer;
-    return { ...answer, facts: { ...answer.facts, fills: flights.observer.adviceFor(shardRequest) } };
+    if (shardRequest.request.context.tier !== "shield" || fills.kind !== "refused") return answer;
+    return { ...answer, facts: { ...answer.facts, refused: fills.reason } };
   }
 
   #decide({ found, joined, result, sharing: planned }: FillOutcome): Decision {

@@ -89,8 +89,9 @@ export interface RequestContext {
   /**
    * The request is a shared fill, and has no credentials. `cookies`: the names of those that its first client had
    * (edge/sharing/guest-cookies.ts). `like`: what visitors have got, which its response must agree with.
+   * `isSpare`: no visitor waits for it, so a shield may decline it (edge/shard/fill/spare-fills.ts).
    */
-  readonly fill?: { readonly cookies: readonly string[]; readonly like?: ResponseOutline };
+  readonly fill?: { readonly cookies: readonly string[]; readonly like?: ResponseOutline; readonly isSpare?: true };
   /**
    * The request's cookies that its edge has seen the origin treat as logins (edge/sharing/logins.ts). `since`: when a
    * form last gave the value a new meaning. `isGuess`: the only evidence is `HttpOnly`.
@@ -296,8 +297,8 @@ export interface ResponseFacts {
   readonly personal?: true;
   /** From a shield: the response to this fill is unlike what visitors have got, and is for none of them. */
   readonly differs?: true;
-  /** From a shield, with a client's own response: why no fill should follow it. */
-  readonly fills?: "needless" | "fill-differs" | "fill-fails";
+  /** From a shield, with a client's own response: it has refused this URL's fills, for this reason. */
+  readonly refused?: "fill-differs" | "fill-fails";
   /** This is no response: the request is private for this reason, and the edge should send it to the origin. */
   readonly referred?: string;
   /** Somebody listens to the region's requests (config/runtime/metrics/tail.ts). */

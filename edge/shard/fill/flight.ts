@@ -55,7 +55,7 @@ export type FillResult =
       readonly vary?: readonly string[] | undefined;
       /** Present if it is `shared`. */
       readonly madeFor?: ErrorMadeFor;
-      /** It is an error, and the fill before it succeeded. So the next one may, too. */
+      /** It is an error that the next fill may not get: the one before succeeded, or a shield has declined a spare one. */
       readonly isFirstError?: boolean;
       /** The digest of a visitor's own body, once that has passed; undefined if it is not known then. */
       readonly content?: Promise<string | undefined>;

@@ -21,6 +21,7 @@ import { isOriginError } from "../../http/store.ts";
 import type { Terms } from "../../http/terms.ts";
 import { ownNames, variantKey } from "../../http/vary.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
+import { learnable } from "../../request/withheld.ts";
 import { expectationOf } from "../../sharing/agreement.ts";
 import type { SharingDecision } from "../../sharing/decide.ts";
 import { outlineOf } from "../../sharing/outline.ts";
@@ -29,6 +30,7 @@ import type { Entry } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import type { Change } from "../../tier/wire.ts";
+import { siblingOf } from "../coding/siblings.ts";
 import type { Judge } from "../judge.ts";
 import { flightKeyOf, type ShardRequest, timeLeft, withBudget } from "../request/shard-request.ts";
 import { runFill } from "./fill.ts";
@@ -37,7 +39,7 @@ import { type Expectation, type Fill, type FillPorts, keep } from "./keep.ts";
 import { Observer } from "./observer.ts";
 import type { HowToFill } from "./part-wanted.ts";
 import { needsOtherVariant, type SentFor, sentFor, withoutUnsent } from "./selection.ts";
-import { SpareFills } from "./spare-fills.ts";
+import { isDue, isSpare, SpareFills } from "./spare-fills.ts";
 
 /** How long a flight goes on without anybody who waits for its head: a client that tries again at once finds it. */
 export const ABANDONED_AFTER_MILLIS = 1_000;
@@ -67,8 +69,6 @@ export interface JoinOptions {
   readonly how?: HowToFill;
   /** The decision that has led to it. */
   readonly sharing?: SharingDecision;
-  /** It is sent although no visitor can use it (spare-fills.ts). */
-  readonly isSpare?: boolean;
 }
 
 type FlightPorts = Omit<FillPorts, "finished" | "learned">;
@@ -118,10 +118,10 @@ export class Flights {
     return this.#inFlight.size;
   }
 
-  /** Joins a flight, or begins one. Undefined if a limit is reached. */
+  /** Joins a flight, or begins one. Undefined if a limit is reached, or a spare fill is declined. */
   joinOrBegin(
     asked: ShardRequest,
-    { confirm, flightKind, learned = [], how = {}, sharing, isSpare = false }: JoinOptions,
+    { confirm, flightKind, learned = [], how = {}, sharing }: JoinOptions,
   ): JoinedFlight | undefined {
     const shardRequest = flightKind === "shared-fill" ? withoutUnsent(asked) : asked;
     const stored = this.#ports.store.varyOf(shardRequest.key) ?? [];
@@ -137,14 +137,22 @@ export class Flights {
       known.waiting += 1;
       return { flight: known, isLeader: false };
     }
-    if (this.#inFlight.isFull) return undefined;
+    if (this.#inFlight.isFull || (isSpare(shardRequest) && !this.#takeSpareFill(shardRequest))) return undefined;
     const sent: SentFor =
       flightKind === "own-request" || flightKind === "scout" ? { own: "whole" } : sentFor(shardRequest, names);
     const expects = sent.own === undefined ? this.#expectation(shardRequest, confirm) : undefined;
     const flight = this.#begin(shardRequest, { key, names }, { confirm, expects, ...how, ...sent });
     if (flight.isWhole || shardRequest.personal) this.observer.ofOwn(shardRequest, flight.head, sharing);
-    else this.observer.ofFill(shardRequest, flight.head, !isSpare);
+    else this.observer.ofFill(shardRequest, flight.head, !isSpare(shardRequest));
     return { flight, isLeader: true };
+  }
+
+  /** Whether a spare fill may begin. One that is made from a stored response in another coding costs the origin nothing. */
+  #takeSpareFill(spare: ShardRequest): boolean {
+    const isFree = siblingOf(this.#ports, { ...spare, coding: undefined }) !== undefined;
+    if (!isFree && !isDue(this.#judge.recall(spare).known)) return false;
+    this.observer.observe(spare, { kind: "spare-fill" });
+    return true;
   }
 
   /** What the response to a fill must agree with; undefined if the fill is its visitor's whole request. */
@@ -170,15 +178,17 @@ export class Flights {
       !needsOtherVariant(shared, vary, this.#ports.store.varyOf(shared.key))
     )
       return;
-    this.observer.observe(shared, { kind: "spare-fill" });
-    this.refresh(shared, { confirm: this.#judge.entryToConfirm(shared, found), learned: vary, isSpare: true });
+    // A fill in another coding will show the same.
+    if (this.observer.isFilling(shared.key) && learnable(shared.route, vary).length === 0) return;
+    if (shared.personal) this.observer.observe(shared, { kind: "spare-fill" });
+    this.refresh(shared, { confirm: this.#judge.entryToConfirm(shared, found), learned: vary });
   }
 
   /**
    * Fetches a response for all clients in the background, or revalidates the stored one, unless that is already in
    * progress. No request waits for it.
    */
-  refresh(shardRequest: ShardRequest, options: Pick<JoinOptions, "confirm" | "learned" | "isSpare">): void {
+  refresh(shardRequest: ShardRequest, options: Pick<JoinOptions, "confirm" | "learned">): void {
     if (this.#mayChangeUnreported(shardRequest)) return;
     const flightKind = shardRequest.personal ? "own-fill" : "shared-fill";
     const joined = this.joinOrBegin(shardRequest, { ...options, flightKind });
@@ -361,6 +371,6 @@ const contentOf = ({ request }: ShardRequest): number => request.content?.byteLe
  */
 export const hasLooped = ({ request }: ShardRequest): boolean => loopOf(request.fields.get("cdn-loop")) > 0;
 
-/** Why a request may not join: it may be part of what it would wait for, or there is no room. */
+/** Why a request may not join: it may be part of what it would wait for, it is a spare fill, or there is no room. */
 export const joinFailure = (shardRequest: ShardRequest): UpstreamFailure =>
-  hasLooped(shardRequest) ? FAILURES.loop : FAILURES.overloaded;
+  hasLooped(shardRequest) ? FAILURES.loop : isSpare(shardRequest) ? FAILURES.notCached : FAILURES.overloaded;

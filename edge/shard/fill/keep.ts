@@ -130,7 +130,8 @@ export async function relay(
   if (fill.own !== undefined && !isShareable) return { kind: "relay", answer, seen, shared: false, reason, withheld };
   // A fill that forwards everything is not anonymous, so `no-store` may protect what its client has sent.
   const isOfClient = reason === "no-store" && fill.route.forward === "all";
-  const isFirstError = fill.expects?.follows === "success" && isErrorOfOrigin(answer);
+  const isDeclined = reason === "shield-error" && fill.request.context.fill?.isSpare === true;
+  const isFirstError = isDeclined || (fill.expects?.follows === "success" && isErrorOfOrigin(answer));
   if (!isShareable || isOfClient) return { kind: "relay", answer, seen, shared: false, reason, isFirstError };
   const shared = {
     kind: "relay",

@@ -17,12 +17,11 @@ import type { Known } from "../../sharing/known.ts";
 import type { Observation } from "../../sharing/learn.ts";
 import { type ContentVerdict, isTaggedFile, outlineOf, withContent } from "../../sharing/outline.ts";
 import { type Evidence, presentOf } from "../../sharing/predictor.ts";
-import { isDisagreement } from "../../sharing/reasons.ts";
 import { doubtedTraits, headOf, isForBrowsers } from "../../sharing/suitability.ts";
 import { isCookie } from "../../sharing/traits.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
-import type { ResponseFacts, ResponseOutline } from "../../tier/wire.ts";
+import type { ResponseOutline } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { FillResult } from "./flight.ts";
 import type { FillPorts } from "./keep.ts";
@@ -131,12 +130,9 @@ export class Observer {
     return Promise.all(this.#samples.of(key).values());
   }
 
-  /** What a shield tells the shard that has sent a whole request, so that each region does not pay for a fill again. */
-  adviceFor(request: ShardRequest): ResponseFacts["fills"] {
-    const { fills, page, isFillDue } = this.#known(request);
-    if (fills.kind === "refused") return fills.reason;
-    const isKnown = page !== undefined && !page.isPurged && !isFillDue;
-    return isKnown && this.#freshEntry(request, page.vary) === undefined ? "needless" : undefined;
+  /** Whether a fill for a key has not shown its content yet. */
+  isFilling(key: string): boolean {
+    return this.#fills.of(key).size > 0;
   }
 
   #known(request: ShardRequest): Known {
@@ -155,11 +151,10 @@ export class Observer {
     this.observe(request, observation, evidence);
     if (observation.kind !== "cacheable") return observation.kind === "error" ? "failed" : "different";
     const { outline } = observation;
-    const advice = answer.facts?.fills;
-    if (advice !== undefined && isDisagreement(advice))
-      this.observe(request, { kind: "refused", reason: advice }, evidence);
+    const reason = answer.facts?.refused;
+    if (reason !== undefined) this.observe(request, { kind: "refused", reason }, evidence);
     const fillIfDue = (): void => {
-      if (advice === undefined && this.#known(request).isFillDue) this.#fillForOthers(request, lengthOf(outline));
+      if (this.#known(request).isFillDue) this.#fillForOthers(request, lengthOf(outline));
     };
     const traits = doubtedTraits(headOf(this.#known(request).page ?? outline), request.visitor).map(triedOf);
     const sampled = (digest: string | undefined): Sample => {

@@ -1,10 +1,12 @@
 // Fills that no visitor waits for. One follows the first cacheable response for a URL, so that its second visitor already
 // gets a hit. While many scouts are still under way, as after a cold start, they are postponed: visitors wait for the
-// scouts, and these fills would double the work of the shard and of its origin.
+// scouts, and these fills would double the work of the shard and of its origin. All regions share a URL's spare fills: a
+// shield declines one that it would not have sent itself.
 
 import type { After } from "../../../config/runtime/timers.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
+import type { Known } from "../../sharing/known.ts";
 import type { Judge } from "../judge.ts";
 import { impersonal, plainGet, type ShardRequest } from "../request/shard-request.ts";
 
@@ -12,6 +14,21 @@ import { impersonal, plainGet, type ShardRequest } from "../request/shard-reques
 export const BURST_SCOUTS = 8;
 const POSTPONED_FILLS = 128;
 export const POSTPONED_MILLIS = 2_000;
+
+export const isSpare = ({ whole }: ShardRequest): boolean => whole.context.fill?.isSpare === true;
+
+/** Whether a spare fill may go on. A shield has not seen the responses that edges have reported to their shards. */
+export const isDue = ({ isFillDue, fills, spareFills }: Known): boolean =>
+  isFillDue || (fills.kind === "unknown" && spareFills > 0);
+
+function asSpare(shared: ShardRequest): ShardRequest {
+  const { context } = shared.request;
+  const request = {
+    ...shared.request,
+    context: { ...context, fill: { cookies: [], ...context.fill, isSpare: true } },
+  } as const;
+  return { ...shared, request, whole: request };
+}
 
 /** Begins a shared fill. `vary`: the fields that are expected to select its variant. */
 type BeginFill = (request: ShardRequest, vary: readonly string[]) => void;
@@ -48,7 +65,7 @@ export class SpareFills {
     if (mayBeLarge && this.#judge.decide(own, undefined).kind === "fill") return;
     const isBurst = this.#scouts >= BURST_SCOUTS || this.#postponed.length > 0;
     // The origin may refuse a fill without credentials, and the route trusts this visitor's.
-    this.#postponed.push(own.personal ? { ...own, request: plainGet(own.request) } : impersonal(own));
+    this.#postponed.push(own.personal ? { ...own, request: plainGet(own.request) } : asSpare(impersonal(own)));
     // A long poll among the scouts delays the fills only for a bounded time.
     if (!isBurst || this.#postponed.length >= POSTPONED_FILLS) this.#endBurst();
     else this.#cancelTimer ??= this.#after(millis(POSTPONED_MILLIS), () => this.#endBurst());
