@@ -1,0 +1,64 @@
+// Visitors' cookies on their way through a real CDN to the list of `meridian top`, and to the line that it advises.
+
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { ENOUGH_COMPARISONS } from "../../control-plane/api/observe/cookie-advice.ts";
+import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
+import { type Running, startCdn } from "../fixtures/cluster.node.ts";
+
+const origin = createServer(({ url = "", headers: { cookie = "" } }, response) => {
+  const fields = url === "/welcome" ? { "set-cookie": "banner=secret; Path=/" } : {};
+  const vary = url === "/varying" ? { vary: "Cookie" } : {};
+  response.writeHead(200, { "content-type": "text/html", "cache-control": "max-age=3600", ...fields, ...vary });
+  response.end(cookie.includes("who=") ? "Hello member" : "Hello");
+});
+
+let cdn: Running;
+beforeAll(async () => {
+  await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
+  cdn = await startCdn(25_410, {
+    input: {
+      regions: { weur: {} },
+      origins: { site: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}` } },
+      routes: [{ name: "all", origin: "site", ignoreCookies: ["old"] }],
+    },
+  });
+});
+afterAll(async () => {
+  await cdn?.end();
+  origin.close();
+});
+
+const visit = (path: string, cookie: string) => cdn.visit(path, undefined, { headers: { cookie } });
+const tops = async (): Promise<TopsAnswer> => (await cdn.api("/v1/top")).json as TopsAnswer;
+const advice = async () => (await tops()).cookieAdvice?.map(({ kind, cookies, line }) => [kind, line ?? cookies]);
+const PATIENTLY = { timeout: 45_000 };
+
+test("cookies that miss without a comparison are named, and no line is advised for them", async () => {
+  await cdn.prime("/varying");
+  await visit("/varying", "basket=secret");
+  await visit("/varying", "permutive-session=secret");
+  await expect.poll(advice, PATIENTLY).toEqual([
+    ["not-compared", ["basket"]],
+    ["login", ["permutive-session"]],
+  ]);
+  expect(JSON.stringify(await tops())).not.toContain("secret");
+}, 60_000);
+
+test("a harmless cookie and a login get their lines, and no value is shown", async () => {
+  await cdn.visit("/welcome");
+  for (let page = 0; page < ENOUGH_COMPARISONS; page++) {
+    await cdn.prime(`/${page}`);
+    await visit(`/${page}`, `banner=secret${page}`);
+    await visit(`/${page}`, `who=secret${page}`);
+  }
+  await expect.poll(advice, PATIENTLY).toEqual(
+    expect.arrayContaining([
+      ["ignore", 'ignoreCookies: ["old", "banner"]'],
+      ["differs", 'bypassCookies: ["who"]'],
+    ]),
+  );
+  await expect.poll(async () => (await tops()).cookieAdvice?.[0]?.text, PATIENTLY).toContain("The origin sets banner");
+  expect(JSON.stringify(await tops())).not.toContain("secret");
+}, 120_000);
