@@ -33,7 +33,7 @@ afterAll(async () => {
 const visit = (path: string, cookie: string) => cdn.visit(path, undefined, { headers: { cookie } });
 const tops = async (): Promise<TopsAnswer> => (await cdn.api("/v1/top")).json as TopsAnswer;
 const advice = async () => (await tops()).cookieAdvice?.map(({ kind, cookies, line }) => [kind, line ?? cookies]);
-const PATIENTLY = { timeout: 45_000 };
+const PATIENTLY = { timeout: 20_000 };
 
 test("cookies that miss without a comparison are named, and no line is advised for them", async () => {
   await cdn.prime("/varying");

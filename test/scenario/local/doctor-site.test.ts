@@ -84,7 +84,8 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
   rails: ({ cookie }) => ({
     fields: cookie?.includes("_app_session") ? {} : { "set-cookie": "_app_session=1; Path=/" },
   }),
-  counted: (headers) => ({ fields: guestCookie(headers), body: '<a href="/noisy">More</a>' }),
+  counted: (headers) => ({ fields: guestCookie(headers), body: '<a href="/plain">More</a>' }),
+  tracked: (headers) => ({ fields: guestCookie(headers), body: '<a href="/noisy">More</a>' }),
   lasting: () => ({ fields: HOURS, body: '<img src="/logo"><img src="/3f2a9c1b/logo">' }),
   logo: () => ({ fields: { ...HOURS, "content-type": "image/png" } }),
   home: (headers) => ({
@@ -212,6 +213,12 @@ test("a body that changes by itself is named as the cause of misses, and Origin 
   const lines = await report("/timed");
   expect(lines[0]).toMatch(/hits for 1 of 1/);
   expect(lines.join()).not.toMatch(/cross-origin|variantHeaders/);
+});
+
+test("a nonce is named as the reason why guests with a cookie miss, and their cookie is not", async () => {
+  const found = await findings("/tracked");
+  expect(found).toMatch(/^warning site cache: \/noisy: .*changes by itself.*unknownCookies: "ignore".*$/);
+  expect(found).not.toMatch(/ignoreCookies|has set guest/);
 });
 
 test("a nonce that has cost the visitors no hit is mentioned with what it costs others", async () => {
