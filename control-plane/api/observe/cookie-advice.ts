@@ -33,7 +33,7 @@ export const costlyCookieSchema = z.strictObject({
   same: count("Comparisons in which the visitor got the shared page"),
   different: count("Comparisons with another or a private page. Each counts for all uncleared cookies of the visitor"),
   unknown: count("Comparisons without content to compare, such as a 304"),
-  notCompared: count('Misses with the cause cookie: Vary: Cookie, unknownCookies: "origin", or a known difference'),
+  notCompared: count('Further misses with the cause cookie, as with Vary: Cookie or unknownCookies: "origin"'),
   asLogin: count("Misses because its name looks like that of a login"),
   isSetByOrigin: z.boolean().meta({ description: "Whether a response on any route was seen to set it" }),
 });
@@ -107,14 +107,14 @@ const stillCosts = ({ misses, notCompared, asLogin }: CostlyCookie, route: Route
 
 /** Counts fade. What speaks against ignoring a cookie is rounded up, so that it outlasts the agreements of its time. */
 function countsOf(sum: (what: CookieCount) => number): Omit<CostlyCookie, "route" | "name" | "isSetByOrigin"> {
-  const lasting = (what: CookieCount): number =>
-    sum(what) < FADED_COOKIE_COUNT ? 0 : Math.max(1, Math.round(sum(what)));
+  const lasting = (faded: number): number => (faded < FADED_COOKIE_COUNT ? 0 : Math.max(1, Math.round(faded)));
   const counts = {
     same: Math.round(sum("same")),
-    different: lasting("different"),
+    different: lasting(sum("different")),
     unknown: Math.round(sum("unknown")),
-    notCompared: lasting("cookie"),
-    asLogin: lasting("bypass-cookie"),
+    // A value that is known to differ misses with the cause `cookie`, and is compared all the same.
+    notCompared: lasting(sum("cookie") - sum("different")),
+    asLogin: lasting(sum("bypass-cookie")),
   };
   return { misses: Object.values(counts).reduce((all, one) => all + one), ...counts };
 }

@@ -53,6 +53,10 @@ test("the line keeps the route's entries, and listed cookies are not named again
   expect(advice[0]?.line).toBe('ignoreCookies: ["old_*", "b"]');
 });
 
+test("a request that both the edge and the shard have counted is one miss", () => {
+  expect(advise({ a: { different: 28, cookie: 14 } }).cookies).toMatchObject([{ misses: 28, notCompared: 0 }]);
+});
+
 test("the line of an unknown route is an addition", () => {
   expect(adviseOnCookies(topsOf({ a: AGREED }), []).advice[0]?.text).toMatch(/Add to the route's present entries:$/);
 });
