@@ -18,6 +18,7 @@ import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { FillResult } from "./flight.ts";
 import { type Fetched, type Fill, type FillPorts, keep, keepInSegments, listing, relay, sourceOf } from "./keep.ts";
+import { lessonOfAnswer } from "./observations.ts";
 import { type PartWanted, partToAsk } from "./part-wanted.ts";
 
 /** The part cannot be used: the fill is repeated, for this part or for everything. */
@@ -47,7 +48,7 @@ export async function concludePart(
     return { kind: "relay", answer, seen, shared: false, reason: "status" };
   }
   const relayed = (reason: string): Promise<FillResult> | AskAgain =>
-    part.kind === "verbatim"
+    part.kind === "verbatim" || isDropped(fill, answer)
       ? relay(ports, fill, fetched, { reason, isShareable: false })
       : fetchAgain(fill, answer, "verbatim");
   if (where === undefined || answer.body.kind !== "stream" || fill.unsegmented) return relayed("status");
@@ -78,6 +79,12 @@ export async function concludePart(
     case "rest":
       return combine(ports, fill, fetched, { where, held: part.held });
   }
+}
+
+/** Whether an answer is private, and its visitor will send their whole request in any case. */
+function isDropped(fill: Fill, answer: UpstreamAnswer): boolean {
+  const hasVisitor = fill.visitor.isFill ? fill.whole.context.fill?.like !== undefined : fill.expects !== undefined;
+  return hasVisitor && lessonOfAnswer(fill, answer).kind === "private";
 }
 
 /** Asks once more: for the client's range as it was written, or for everything. */
