@@ -24,7 +24,7 @@ export const UNUSABLE_CAUSES: CauseTexts = {
   compared: {
     text: "sent to the origin to find out whether the visitor's cookies or credentials change the response",
     advice:
-      "A few for each URL are normal. npx meridian explain URL names the cookies: list those that change nothing in ignoreCookies.",
+      'A few for each URL are normal. npx meridian top names the cookies, and prints the line for ignoreCookies. Pages with a nonce need that line, or unknownCookies: "ignore".',
   },
   query: {
     text: "each query is cached by itself",
@@ -68,7 +68,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
     advice: "Send public or s-maxage if the response is the same for all.",
   },
   cookie: {
-    text: "requests have cookies that are not in the key, and the response varies by them",
+    text: 'requests have cookies that are not in the key, and the response varies by them, has differed with them, or the route has unknownCookies: "origin"',
     advice: "List the cookies that change the response in key.cookies, and the others in ignoreCookies.",
   },
   authorization: {
@@ -89,7 +89,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
     advice: "Let the edge answer it with actions.redirect, or add the parameters to key.query.",
   },
   "fill-differs": {
-    text: "a request without the visitors' headers and cookies gets another status, type, redirect or form than they do",
+    text: "a request without the visitors' headers and cookies gets another status, type, redirect or content than they do",
     advice: "Let the origin name the header that it reads in Vary, or list it in variantHeaders.",
   },
   "fill-fails": {

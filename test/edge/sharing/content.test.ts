@@ -1,0 +1,45 @@
+// The digest of a body's content.
+
+import { randomBytes } from "node:crypto";
+import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from "node:zlib";
+import { expect, test } from "vitest";
+import { EDGE_LIMITS } from "../../../edge/limits.ts";
+import { digesterWith, ENCODED_BYTES } from "../../../edge/sharing/content.worker.ts";
+
+const PAGE = Buffer.from("<p>tea</p>".repeat(500));
+
+function digest(coding: string | undefined, bytes: Uint8Array, chunk = 7) {
+  let held = 0;
+  const digester = digesterWith((more) => {
+    held += more;
+  })(coding);
+  for (let at = 0; at < bytes.length; at += chunk) digester.write(bytes.subarray(at, at + chunk));
+  const result = digester.end();
+  expect(held).toBe(0);
+  return result;
+}
+
+test.each([
+  ["identity", (bytes) => bytes],
+  ["gzip", gzipSync],
+  [" GZIP", gzipSync],
+  ["deflate", deflateSync],
+  ["br", brotliCompressSync],
+  ["zstd", zstdCompressSync],
+])("content in %j has the digest of the plain bytes, and other content has another", (coding, encode) => {
+  expect(digest(coding, encode(PAGE))).toBe(digest(undefined, PAGE, PAGE.length));
+  expect(digest(coding, encode(PAGE.subarray(1)))).not.toBe(digest(undefined, PAGE));
+});
+
+test("equal bytes in an unknown coding are not taken for plain content", () => {
+  expect(digest("dcb", PAGE)).not.toBe(digest(undefined, PAGE));
+});
+
+test.each([
+  ["is not in its coding", () => PAGE],
+  ["breaks off", () => gzipSync(PAGE).subarray(0, 30)],
+  ["decodes to too much", () => gzipSync(Buffer.alloc(EDGE_LIMITS.entryBytes + 1))],
+  ["is too long", () => gzipSync(randomBytes(ENCODED_BYTES))],
+])("a body that %s has no digest", (_, bytes) => {
+  expect(digest("gzip", bytes(), 65_536)).toBeUndefined();
+});

@@ -1,0 +1,166 @@
+// What visitors with unknown cookies get and cost: rules 3, 4 and 6 of docs/caching-rules.md, and `unknownCookies`.
+
+import { describe, expect, test } from "vitest";
+import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
+import { AGREEING_VALUES } from "../../../edge/sharing/comparisons.ts";
+import { COMMON_VALUE_CLIENTS } from "../../../edge/sharing/logins.ts";
+import { navigationFields, subresourceFields, withCookie } from "../../fixtures/browser-fields.ts";
+import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
+import { type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
+
+const PUBLIC = { "content-type": "text/html", "cache-control": "public, max-age=60" };
+const visitor = (cookie?: string) => (cookie ? withCookie(navigationFields(1), cookie) : navigationFields(1));
+const numbers = (count: number) => Array.from({ length: count }, (_, number) => number);
+const isFill = ({ fields }: Seen) => fields.get("user-agent") === FILL_AGENT;
+const cookieOf = ({ fields }: Seen, name: string) =>
+  new RegExp(`\\b${name}=([^;]*)`).exec(fields.get("cookie") ?? "")?.[1];
+const crowd = (world: TwoTiers) => Promise.all(numbers(20).map(() => world.get("/a", visitor())));
+
+describe("a page that has expired", () => {
+  test("is compared without a fill, and is filled for the first visitor who can use it", async () => {
+    const world = new TwoTiers({}, () => ({ fields: PUBLIC, body: "page" }));
+    await world.get("/a", visitor());
+    await world.pass(61_000);
+    world.seen.length = 0;
+    for (const number of numbers(9)) await world.get("/a", visitor(`id=${number}`));
+    expect(world.seen.map(isFill)).toEqual([false, false, false, true]);
+  });
+
+  test.each(["purges", "new regions"])("costs members no fill, despite %s", async (event) => {
+    const world = new TwoTiers({}, () => ({ fields: PUBLIC, body: "page" }));
+    for (const number of numbers(9)) {
+      await world.get("/a", visitor(`seen_${number}=1`));
+      await world.pass(61_000);
+      if (event === "purges") world.purge({ kind: "everything" });
+      else world.moveToColdRegion();
+    }
+    expect(world.seen.filter(isFill)).toHaveLength(1);
+  });
+});
+
+test("each currency keeps its own prices, however many there are", async () => {
+  const world = new TwoTiers({}, (seen) => ({ fields: PUBLIC, body: cookieOf(seen, "currency") ?? "USD" }));
+  const currencies = ["EUR", "GBP", "JPY", "USD", "EUR", "CHF", "USD", "JPY"];
+  const texts = [];
+  for (const currency of currencies) texts.push((await world.get("/a", visitor(`currency=${currency}`))).text);
+  expect(texts).toEqual(currencies);
+});
+
+describe("a fill with another strong ETag than a guest's scout", () => {
+  const tagged = (body: string) => ({ fields: { ...PUBLIC, etag: `"${body}"` }, body });
+
+  test("reaches nobody if a second scout is like the first", async () => {
+    const world = new TwoTiers({}, (seen) => tagged(isFill(seen) ? "Hello" : "Hallo"));
+    const all = [...(await crowd(world)), ...(await crowd(world))];
+    expect([new Set(all.map(({ text }) => text)), world.seen.filter(isFill).length]).toEqual([new Set(["Hallo"]), 1]);
+  });
+
+  test("costs one more scout and fill if the page changes by itself", async () => {
+    const world: TwoTiers = new TwoTiers({}, () => tagged(`${world.seen.length}`));
+    await crowd(world);
+    await crowd(world);
+    expect(world.seen.map(isFill)).toEqual([false, true, false, true]);
+  });
+
+  test("is shared at once if its content is the same", async () => {
+    const world: TwoTiers = new TwoTiers({}, () => ({ ...tagged(`${world.seen.length}`), body: "page" }));
+    await crowd(world);
+    expect(world.seen).toHaveLength(2);
+  });
+});
+
+test("one failed fill costs a crowd one request more, and none of its visitors the page", async () => {
+  const world: TwoTiers = new TwoTiers({}, () => ({ status: world.seen.length === 2 ? 503 : 200, fields: PUBLIC }));
+  const all = await crowd(world);
+  expect([new Set(all.map(({ status }) => status)), world.seen.length]).toEqual([new Set([200]), 3]);
+});
+
+test("a crowd's comparisons run side by side, and no response waits for its end", async () => {
+  const world = new ShardWorld();
+  void world.send("/a");
+  (await world.only()).answer(200, PUBLIC, "page");
+  await world.settle();
+  const all = numbers(9).map((number) => world.send("/a", { cookie: `id=${number}` }));
+  await world.settle();
+  const pipes = world.asked.splice(0).map((asked) => asked.stream(200, PUBLIC));
+  expect([pipes.length, (await all[0]).status]).toEqual([AGREEING_VALUES, 200]);
+  for (const pipe of pipes) {
+    pipe.write("page");
+    pipe.end();
+  }
+  await world.settle();
+  expect([world.asked.length, await textOf(await all[8])]).toEqual([0, "page"]);
+});
+
+describe("an edge", () => {
+  const shop = (route = {}) => {
+    const carts = new Set();
+    const world = new TwoTiers(route, (seen) => {
+      const cart = cookieOf(seen, "cart");
+      if (seen.method === "POST") carts.add(cart);
+      const cookie = seen.path === "/welcome" && !cart && { "set-cookie": "cart=new; HttpOnly" };
+      return { fields: { ...PUBLIC, ...cookie }, body: cart && carts.has(cart) ? "full" : "empty" };
+    });
+    const edge = world.newEdge();
+    const get = (cookie?: string, path = "/a", method = "GET", address = "192.0.2.1") =>
+      world.get(path, visitor(cookie), method, { edge, address });
+    return { get };
+  };
+
+  test("shows the sender of a form their cart, although its cookie was cleared", async () => {
+    const { get } = shop();
+    for (const number of numbers(5)) await get(`cart=${number}`);
+    await get("cart=4", "/add", "POST");
+    expect([(await get("cart=4")).text, (await get("cart=5")).text]).toEqual(["full", "empty"]);
+  });
+
+  test("does not void a value that many senders have", async () => {
+    const { get } = shop();
+    await get("agreed=yes");
+    for (const number of numbers(COMMON_VALUE_CLIENTS)) await get("agreed=yes", "/add", "POST", `192.0.2.${number}`);
+    expect((await get("agreed=yes")).isOwn).toBe(false);
+  });
+
+  test("takes no HttpOnly cookie for a login that guests get with a cacheable page", async () => {
+    const { get } = shop();
+    await get(undefined, "/welcome");
+    for (const number of numbers(AGREEING_VALUES)) await get(`cart=${number}`);
+    expect((await get("cart=other")).isOwn).toBe(false);
+  });
+});
+
+describe("unknownCookies", () => {
+  const site = (unknownCookies: string, fields = {}) =>
+    new TwoTiers({ unknownCookies, bypassCookies: ["who"], ignoreCookies: ["seen"] }, (seen) => {
+      if (seen.method === "POST") return { fields: { "set-cookie": "h3=ann; HttpOnly" } };
+      const type = seen.path.endsWith(".png") ? "image/png" : "text/html";
+      return { fields: { ...PUBLIC, "content-type": type, ...fields }, body: cookieOf(seen, "h3") ?? "page" };
+    });
+
+  test.each([
+    ["compare", [true, true, true, false]],
+    ["ignore", [false, false, false, false]],
+    ["origin", [true, true, true, true]],
+  ])("%j decides who goes to the origin", async (setting, expected) => {
+    const world = site(setting);
+    await world.get("/a", visitor());
+    const own = [];
+    for (const number of numbers(4)) own.push((await world.get("/a", visitor(`id=${number}`))).isOwn);
+    expect(own).toEqual(expected);
+  });
+
+  test.each(["compare", "ignore", "origin"])("%j keeps logins, lists, Vary: Cookie and images", async (setting) => {
+    const [world, varying] = [site(setting), site(setting, { vary: "Cookie" })];
+    const from = { edge: world.newEdge() };
+    const image = subresourceFields("image", 1);
+    await Promise.all([world.get("/a", visitor()), varying.get("/a", visitor()), world.get("/a.png", image)]);
+    await world.get("/in", visitor(), "POST", from);
+    const own = [];
+    for (const cookie of ["PHPSESSID=1", "who=1", "h3=bob", "seen=1"]) {
+      own.push((await world.get("/a", visitor(cookie), "GET", from)).isOwn);
+    }
+    own.push((await varying.get("/a", visitor("id=1"))).isOwn);
+    own.push((await world.get("/a.png", withCookie(image, "id=1"))).isOwn);
+    expect(own).toEqual([true, true, true, false, true, false]);
+  });
+});
