@@ -96,7 +96,8 @@ const withFills = (known: Known, fills: Fills): Known =>
 
 function afterCacheable(known: Known, { visitor, outline }: Observed<"cacheable">, now: EpochMillis): Known {
   const { fills, page, retryAfter } = known;
-  const counted = { ...known, marks: unmarked(known.marks, visitor, now), passed: known.passed + 1 };
+  const isLikeGuest = mayUseFill(known, visitor, outline, now);
+  const counted = { ...known, marks: unmarked(known.marks, visitor, isLikeGuest), passed: known.passed + 1 };
   const scouted = { kind: "scouted", scout: outline } as const;
   // Only another guest can show whether fills still differ from guests.
   const mayRetry = fills.kind !== "refused" || outline.isGuests === true || fills.scout.isGuests !== true;
@@ -115,7 +116,7 @@ function afterCacheable(known: Known, { visitor, outline }: Observed<"cacheable"
     case "scouted":
       return { ...counted, fills: withScout(fills, outline) };
     case "doubted":
-      return withFills(counted, afterSecondScout(fills, outline, mayUseFill(known, visitor, outline, now)));
+      return withFills(counted, afterSecondScout(fills, outline, isLikeGuest));
     case "refused":
       return counted;
   }

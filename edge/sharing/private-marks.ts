@@ -87,12 +87,10 @@ export function used(marks: Marks, visitor: VisitorFacts, now: EpochMillis): Mar
   return marks.map((mark) => (own.includes(mark) ? use(mark) : mark));
 }
 
-/** A visitor's response was cacheable. That ends its own mark, and the guests' unless that holds for all. */
-export function unmarked(marks: Marks, visitor: VisitorFacts, now: EpochMillis): Marks {
+/** A visitor's response was cacheable. That ends its own mark. A member's response says nothing about guests. */
+export function unmarked(marks: Marks, visitor: VisitorFacts, isLikeGuest: boolean): Marks {
   const audience = audienceOf(visitor);
-  const ended = marksFor(marks, visitor).filter(
-    (mark) => mark.audience === audience || !isLive(mark, now) || !holds(mark, false),
-  );
+  const ended = marksFor(marks, visitor).filter((mark) => isLikeGuest || mark.audience === audience);
   return marks.filter((mark) => !ended.includes(mark));
 }
 

@@ -38,6 +38,12 @@ describe("a page that has expired", () => {
   });
 });
 
+test("members between guests whose page is private cost no fills but the new URL's", async () => {
+  const world = new TwoTiers({}, (seen) => (cookieOf(seen, "h3") ? { fields: PUBLIC } : { status: 404 }));
+  for (const number of numbers(20)) await world.get("/a", visitor(number % 2 ? undefined : `h3=${number}`));
+  expect(world.seen.filter(isFill).length).toBeLessThanOrEqual(2);
+});
+
 test("each currency keeps its own prices, however many there are", async () => {
   const world = new TwoTiers({}, (seen) => ({ fields: PUBLIC, body: cookieOf(seen, "currency") ?? "USD" }));
   const currencies = ["EUR", "GBP", "JPY", "USD", "EUR", "CHF", "USD", "JPY"];
