@@ -2,9 +2,8 @@
 // values. A comparison cannot tell which of a visitor's cookies made a difference, so its verdict counts for each.
 
 import { addTop, type CookieCount, cookieEntry, type TopCounts, type Tops } from "../../config/runtime/metrics/tops.ts";
-import type { Route } from "../../config/schema/schema.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { roleOf } from "../request/cookies.ts";
+import { commonRoleOf } from "../request/cookies.ts";
 
 /** Cookies of one request or response that are counted. Clients can invent any number; real ones send a few dozen. */
 export const COUNTED_COOKIES = 64;
@@ -39,8 +38,5 @@ export function addCookies(
     addTop(tops, list, cookieEntry(route, name), countsOf(name), EDGE_LIMITS.topNames);
 }
 
-/** All that `roleOf` needs of a route without settings for cookies. The edge does not load the schema to make one. */
-const WITHOUT_SETTINGS = { bypassCookies: [], key: { cookies: [] } } as unknown as Route;
-
 /** A login's cookie is compared while it is empty. Its agreements must not lead to the advice to ignore it. */
-const hasLoginName = (name: string): boolean => roleOf({ name, value: "any" }, WITHOUT_SETTINGS) === "session";
+const hasLoginName = (name: string): boolean => commonRoleOf(name).isSession && !commonRoleOf(name).isIgnored;

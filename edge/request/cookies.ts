@@ -118,7 +118,7 @@ export function withoutPlatformCookies(response: Fields): Fields {
 }
 
 /** What a name commonly stands for. */
-const commonRoleOf = memoized((name) => ({
+export const commonRoleOf = memoized((name) => ({
   isIgnored: IGNORED.test(name),
   isLocale: LOCALE.test(name),
   isSession: SESSION.test(name) || (SESSION_WORDS.test(name) && !isNoLogin(name) && !GUEST_WORDS.test(name)),
