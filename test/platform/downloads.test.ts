@@ -33,8 +33,12 @@ async function download(path: string, from: "weur" | "enam", first = 0) {
   return got.headers["cache-status"];
 }
 
-/** What a cold file costs the origin: the scout, and the HEAD that lets its body be shared. */
-const sentOnce = (path: string): string[] => [`GET ${path}`, `HEAD ${path}`];
+/** Sends the first request for a file. It goes to the origin as it is, and nothing of its response is stored. */
+async function scout(path: string, from: "weur" | "enam"): Promise<void> {
+  const { headers } = await platform.fetch(path, { from, headers: { range: "bytes=0-0" } });
+  expect(headers["cache-status"]).toMatch(/detail=scout$/);
+  origin.asked.length = 0;
+}
 
 /** The requests for responses and segments that shards have sent to other shards. */
 async function callsBetweenShards() {
@@ -45,29 +49,32 @@ async function callsBetweenShards() {
   );
 }
 
-test("sixteen downloads of 40 MiB at once arrive whole, cost the origin a GET and a HEAD each, and are then hits", async () => {
+test("sixteen downloads of 40 MiB at once arrive whole, cost the origin a GET each after their scouts, and are then hits", async () => {
   const films = Array.from({ length: 16 }, (_, number) => `/${"f".repeat(number + 1)}.mp4`);
   const all = () => Promise.all(films.map((path, number) => download(path, number % 2 === 0 ? "weur" : "enam")));
+  for (const [number, path] of films.entries()) await scout(path, number % 2 === 0 ? "weur" : "enam");
   await all();
-  expect(origin.asked.toSorted()).toEqual(films.flatMap(sentOnce).toSorted());
+  expect(origin.asked.toSorted()).toEqual(films.map((path) => `GET ${path}`).toSorted());
   await callsBetweenShards();
 
   // Stored segments go from their owners to the edge, so no shard calls another.
   expect(await all()).toEqual(films.map(() => expect.stringMatching(/^meridian-shard;hit/)));
   expect(await callsBetweenShards()).toEqual([]);
-  expect(origin.asked).toHaveLength(2 * films.length);
+  expect(origin.asked).toHaveLength(films.length);
 }, 600_000);
 
-test("an origin that ignores ranges sends a file once, for its end and then for all of it", async () => {
+test("an origin that ignores ranges sends a file once after its scout, for its end and then for all of it", async () => {
+  await scout("/unranged/film.mp4", "enam");
   await download("/unranged/film.mp4", "enam", 30 * MiB + 7);
   await download("/unranged/film.mp4", "weur");
-  expect(origin.asked.filter((line) => line.includes("/unranged/"))).toEqual(sentOnce("/unranged/film.mp4"));
+  expect(origin.asked).toEqual([expect.stringMatching(/^GET \/unranged\/film.mp4/)]);
   await callsBetweenShards();
 }, 300_000);
 
 test("downloads arrive whole while their region changes to other shards", async () => {
   const films = ["/a.mp4", "/ab.mp4", "/abc.mp4", "/abcd.mp4"];
   const all = () => Promise.all(films.map((path) => download(path, "weur")));
+  for (const path of films) await scout(path, "weur");
   await all();
   const asked = origin.asked.length;
   expect((await platform.api("/v1/regions/weur/shards", { shards: 9 })).status).toBe(200);

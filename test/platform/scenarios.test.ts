@@ -94,7 +94,7 @@ test("many cold pages at once all arrive, although each shard has only six conne
   expect(await Promise.all(paths.map(textsOf))).toEqual(paths.map(inAll));
 });
 
-test("many cold files at once cost a GET and a HEAD each, which need connections too", async () => {
+test("many cold files at once cost a scout and a fill each, which need connections too", async () => {
   const asked: string[] = [];
   site.serve("/cold.png", ({ method, url = "" }, response) => {
     asked.push(`${method} ${url}`);
@@ -103,7 +103,7 @@ test("many cold files at once cost a GET and a HEAD each, which need connections
   });
   const paths = Array.from({ length: 16 }, (_, index) => `/cold.png?file=${index}`);
   expect(await Promise.all(paths.map(textsOf))).toEqual(paths.map(inAll));
-  expect(asked.toSorted()).toEqual(paths.flatMap((path) => [`GET ${path}`, `HEAD ${path}`]).toSorted());
+  await expect.poll(() => asked.toSorted()).toEqual(paths.flatMap((path) => [`GET ${path}`, `GET ${path}`]).toSorted());
 });
 
 test.each([

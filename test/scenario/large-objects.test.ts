@@ -160,13 +160,14 @@ test("a large object that is stored in part is not a hit until all requested byt
 });
 
 describe("ranges of a large object whose origin ignores them", () => {
-  test("have their bytes in every region, and cost the origin the object once", async () => {
+  test("have their bytes in every region, and cost the origin a scout and the object once", async () => {
     const ranges = [
       [MiB - 6, MiB + 9],
       [100, 3 * MiB],
       [5 * MiB + 5, TOTAL - 1],
       [0, 1],
     ] as const;
+    await scout("/unranged/all.mp4");
     for (const from of ["DE", "US"]) {
       for (const [first, last] of ranges) {
         const got = await get("/unranged/all.mp4", `bytes=${first}-${last === TOTAL - 1 ? "" : last}`, from);
@@ -179,14 +180,15 @@ describe("ranges of a large object whose origin ignores them", () => {
 });
 
 describe("a whole large object", () => {
-  test("is fetched once; the next client, in any region, gets it from segments", async () => {
+  test("is fetched once after its scout; the next client, in any region, gets it from segments", async () => {
+    await scout("/whole/all.mp4");
     const first = await get("/whole/all.mp4");
     expect([first.status, same(first.bytes, 1, 0, TOTAL - 1)]).toEqual([200, true]);
     const again = await cdn.visit("/whole/all.mp4", "DE", { method: "HEAD" });
     expect(cacheStatusOf(again)).toMatch(HIT);
     for (const from of ["DE", "US"])
       expect(same((await get("/whole/all.mp4", undefined, from)).bytes, 1, 0, TOTAL - 1)).toBe(true);
-    expect(askedFor("/whole/all.mp4")).toEqual(["whole", "HEAD"]);
+    expect(askedFor("/whole/all.mp4")).toEqual(["bytes=0-0", "whole"]);
   });
 
   test("without an extension costs a scout as well", async () => {

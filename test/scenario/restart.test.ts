@@ -86,14 +86,14 @@ test("all regions are killed: the origin gets no request for what they had store
   expect(notices.filter((text) => text.includes("sends tags only in Cache-Tag"))).toHaveLength(1);
 }, 180_000);
 
-test("a file that is larger than memory costs the origin one download", async () => {
+test("a file that is larger than memory costs the origin a scout and one download", async () => {
   const body = Buffer.alloc(60 * MiB, "a film ");
   origin.pages.set("/film.mp4", { body, fields: { etag: '"1"', "content-type": "video/mp4" } });
   for (const country of [CLIENTS.weur, CLIENTS.weur, CLIENTS.enam]) {
     const response = await fetch(`${cdn.cluster.frontDoor}/film.mp4`, { headers: { "meridian-from": country } });
     expect(body.equals(await response.bytes())).toBe(true);
   }
-  expect(["GET", "HEAD"].map((method) => origin.requests("/film.mp4", method))).toEqual([1, 1]);
+  expect(["GET", "HEAD"].map((method) => origin.requests("/film.mp4", method))).toEqual([2, 0]);
 }, 120_000);
 
 test("files that one visitor requested outlast a deployment and a restart, in every region and coding", async () => {
