@@ -470,10 +470,8 @@ export class CachedRequest {
     const relay = { do: "relay", result } as const;
     const isError = isOriginError(answer.status);
     if (flight.isWhole) return isLeader ? relay : { do: "retry" };
-    const { tier, fill } = shardRequest.whole.context;
-    // A shield leaves the repetition to the shards.
     // mutant: first-error-for-all, with false
-    const isRepeated = result.isFirstError === true && !isLeader && tier === "shard";
+    const isRepeated = result.isFirstError === true && !isLeader;
     if (isRepeated) return { do: "retry-as", flightKind: "shared-fill", failedFor: madeFor?.sender };
     // mutant: fill-as-own-response
     const isEnough = standsForWhole(visitor);
@@ -483,6 +481,7 @@ export class CachedRequest {
       return this.#insteadOfError(joined, result, madeFor) ?? relay;
     }
     const isUnlike = isDisagreement(reason);
+    const { tier, fill } = shardRequest.whole.context;
     // A shard that has said what it expects will drop this response, so it needs only the header.
     if (isUnlike && !isLeader && tier === "shield" && fill?.like !== undefined) {
       const fields = answer.fields.only((name) => name !== "content-length");

@@ -187,9 +187,9 @@ test("an origin that is tried out gets copies of requests, and clients do not wa
     const { text } = await cdn.ask(`${cdn.cluster.control}/metrics`, { headers });
     return text.split("\n").find((line) => line.startsWith("meridian_shadow_requests_total{")) ?? "";
   };
-  // A file costs one request. Of a page's two, the second is copied only if the first copy has ended.
+  // Of a scout and its fill, the second is copied only if the first copy has ended.
   expect(copyOf(await cdn.visit("/tried/1.css", "DE"))).toBe("200 a");
-  await expect.poll(compared).toMatch(/compared="same".*\} 1$/);
+  await expect.poll(compared).toMatch(/compared="same".*\} [12]$/);
   b.pause();
   expect(copyOf(await cdn.visit("/tried/2", "DE"))).toBe("200 a");
 });

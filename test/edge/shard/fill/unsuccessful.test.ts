@@ -6,15 +6,18 @@ import { SHARED_ERROR_BYTES, SHARED_ERROR_MILLIS } from "../../../../edge/shard/
 import { CONFIG, ShardWorld, textOf } from "../../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../../fixtures/two-tiers.ts";
 
-/** A page that everybody shares has expired, and three regions wait for the shield's fill. */
+/** A page that everybody shares has expired, its fill has failed, and three requests wait for the next one. */
 async function waitingForFill(route: object = {}) {
   const world = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", ...route }] });
-  const send = () => world.send("/a", {}, { tier: "shield", fill: { cookies: [] } });
+  const send = () => world.send("/a", {}, { fill: { cookies: [] } });
   const first = send();
   (await world.only()).answer(200, { "cache-control": "s-maxage=1", etag: '"1"' }, "page");
   await textOf(await first);
   await world.settle();
   await world.pass(2_000);
+  const failed = send();
+  (await world.only()).answer(503, {});
+  await textOf(await failed);
   const leader = send();
   const fill = await world.only();
   const all = [leader, send(), send()] as const;
