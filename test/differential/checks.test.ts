@@ -3,25 +3,29 @@
 import { describe, expect, test } from "vitest";
 import { differenceIn } from "./checks/answers.ts";
 import { failuresIn } from "./checks/failures.ts";
-import { isPlain, loadFaultsOf } from "./checks/load.ts";
+import { hitFaultsOf, isPlain } from "./checks/hits.ts";
+import { needsField } from "./checks/limits.ts";
+import { loadFaultsOf } from "./checks/load.ts";
 import { isPrivate, type Request, type Response } from "./messages.ts";
 import { Origin } from "./origin.ts";
 import { originsOf, play, type Run } from "./play.ts";
+import { withoutCampaign } from "./sites/routes.ts";
 import { scriptOf } from "./sites/script.ts";
-import { siteOf } from "./sites/site.ts";
+import { type Site, siteOf } from "./sites/site.ts";
 
 const SITES = 200;
 
-/** A cache for one site. A purge empties its store. */
+/** A cache for one site. A purge or an expiry empties its store. */
 type Policy = (request: Request, origin: Origin, store: Map<string, Response>) => Response;
 
-function runsWith(policy: Policy): Promise<Run[]> {
-  const origins = originsOf(1, SITES);
+function runsWith(policy: Policy, sites = SITES): Promise<Run[]> {
+  const origins = originsOf(1, sites);
   const stores = new Map([...origins.keys()].map((seed) => [seed, new Map<string, Response>()]));
   return play(origins, {
     send: async ({ seed }, request) =>
       policy(request, origins.get(seed) as Origin, stores.get(seed) as Map<string, Response>),
     purge: async ({ seed }) => stores.get(seed)?.clear(),
+    expire: async ({ seed }) => stores.get(seed)?.clear(),
   });
 }
 
@@ -35,6 +39,28 @@ const naive: Policy = (request, origin, store) => {
   return response;
 };
 
+const anonymous = ({ target }: Request): Request => ({ method: "GET", target, fields: {} });
+
+/** Answers everybody with the response to an anonymous request. */
+const stripping: Policy = (request, origin) => origin.answer(request.method === "GET" ? anonymous(request) : request);
+
+/** Forwards every request, and follows the first ones for each cacheable URL with a fill, until the store is emptied. */
+const filling =
+  (times: number): Policy =>
+  (request, origin, store) => {
+    const response = origin.answer(request);
+    const { route, story } = origin.site;
+    const names = Array.from({ length: times }, (_, time) => `${time} ${withoutCampaign(request.target)}`);
+    const name = names.find((one) => !store.has(one));
+    const mayFill = route !== "bypass" && story !== "failing" && !isPrivate(response);
+    if (mayFill && name !== undefined) store.set(name, origin.answer(anonymous(request)));
+    return response;
+  };
+
+/** The sites at which a URL has cost more than its visits and fills. */
+const overloadedIn = (runs: readonly Run[]): Site[] =>
+  runs.filter((run) => loadFaultsOf(run).some((fault) => /^\d+ visits of/.test(fault))).map(({ site }) => site);
+
 /** Forwards every request, and changes its response. */
 const changing =
   (change: (response: Response) => Partial<Response>): Policy =>
@@ -47,8 +73,10 @@ const replacing = (name: string, value: string): Policy =>
   changing(({ fields }) => (name in fields ? { fields: { ...fields, [name]: value } } : {}));
 
 const differencesIn = (runs: readonly Run[]): string[] =>
-  runs.flatMap(({ site, exchanges }) =>
-    exchanges.flatMap((exchange) => differenceIn(site, exchange) ?? []).map(({ kind, detail }) => `${kind}: ${detail}`),
+  runs.flatMap((run) =>
+    run.exchanges
+      .flatMap((exchange) => differenceIn(run, exchange) ?? [])
+      .map(({ kind, limit, detail }) => `${limit ?? kind}: ${detail}`),
   );
 
 test("a seed determines a site's requests", () => {
@@ -68,6 +96,61 @@ describe("a proxy that stores nothing", () => {
     expect(faulty.filter(isPlain).length).toBeGreaterThan(20);
     expect(faulty.filter(({ declaration, story }) => declaration === "private" || story === "failing")).toEqual([]);
   });
+
+  test.each(["members", "vary"])(
+    "costs too many requests for the guests of sites that declare %s",
+    async (declared) => {
+      const runs = (await runsWith(forwarding)).filter(({ site }) => site.declaration === declared);
+      expect(runs.filter((run) => hitFaultsOf(run).length > 0).length).toBeGreaterThan(3);
+    },
+  );
+
+  test("never costs more than the visits", async () => {
+    expect(overloadedIn(await runsWith(forwarding))).toEqual([]);
+  });
+});
+
+describe("a proxy that forwards everything and also fills", () => {
+  test("may fill each new URL once, but not again after an expiry or a needless purge", async () => {
+    const overloaded = overloadedIn(await runsWith(filling(1)));
+    const stories = overloaded.map(({ story, isEdited }) => (story === "purged" && !isEdited ? "needless" : story));
+    expect(new Set(stories)).toEqual(new Set(["expired", "needless"]));
+  });
+
+  test.each(["vary", "members", "silent"])("may not fill twice at sites that declare %s", async (declared) => {
+    const overloaded = overloadedIn(await runsWith(filling(2))).filter(({ story }) => story === "steady");
+    expect(overloaded.map(({ declaration }) => declaration)).toContain(declared);
+  });
+
+  test("may repeat a failed fill once, but not twice", async () => {
+    const isSimple = ({ story, targets }: Site) => story === "stumbling" && targets.length === 1;
+    expect(overloadedIn(await runsWith(filling(2))).filter(isSimple)).toEqual([]);
+    expect(overloadedIn(await runsWith(filling(3))).filter(isSimple)).not.toEqual([]);
+  });
+});
+
+describe("a proxy that gives everybody the anonymous response", () => {
+  test("is excused for a needed header only where no strong tag shows the difference", async () => {
+    const scouting: Policy = (request, origin, store) => {
+      const isFirst = !origin.arrivals.some(({ target }) => target === request.target);
+      return isFirst ? origin.answer(request) : stripping(request, origin, store);
+    };
+    const runs = (await runsWith(scouting, 2000)).filter(({ site }) => needsField(site) && site.refusal === 200);
+    const validatorsWith = (difference: RegExp) =>
+      new Set(runs.filter((run) => differencesIn([run]).some((one) => difference.test(one))).map(validatorOf));
+    const validatorOf = ({ site }: Run) => site.validator;
+    expect(validatorsWith(/^wrong: first line .* for robots/)).toEqual(new Set(["strong"]));
+    expect([...validatorsWith(/^needed-field/)]).toEqual(expect.arrayContaining(["weak", "reused", "date", "none"]));
+  });
+
+  test("is excused for a member's page only after three invalid logins", async () => {
+    const runs = (await runsWith(stripping)).filter(({ site }) => site.declaration === "members");
+    const excused = runs.filter((run) => differencesIn([run]).some((one) => /^three-values/.test(one)));
+    const loginsIn = ({ exchanges }: Run) =>
+      new Set(exchanges.map(({ visitor }) => visitor).filter(({ trait }) => Object.keys(trait.fields).length > 0)).size;
+    expect(excused.length).toBeLessThan(runs.length / 10);
+    for (const run of excused) expect(loginsIn(run)).toBeGreaterThan(3);
+  });
 });
 
 describe("a cache that knows only URLs", () => {
@@ -80,10 +163,15 @@ describe("a cache that knows only URLs", () => {
     expect(differencesIn(await runsWith(naive))).toContainEqual(expect.stringContaining(`foreign: ${name}`));
   });
 
-  test("is excused only for the scripts, styles and images of sites with members", async () => {
-    const excused = (await runsWith(naive)).filter((run) => differencesIn([run]).some((one) => /^excepted/.test(one)));
+  test("is excused for scripts, styles and images only at sites without Vary", async () => {
+    const excused = (await runsWith(naive)).filter((run) => differencesIn([run]).some((one) => /^asset/.test(one)));
     const classes = excused.map(({ site }) => `${site.declaration} ${site.resource.isEmbedded}`);
-    expect(new Set(classes)).toEqual(new Set(["members true"]));
+    expect(new Set(classes)).toEqual(new Set(["members true", "silent true"]));
+  });
+
+  test("is wrong if one strong tag stands for several bodies", async () => {
+    const runs = (await runsWith(naive)).filter(({ site }) => site.validator === "reused");
+    expect(differencesIn(runs)).toContainEqual(expect.stringMatching(/^wrong: first line/));
   });
 
   test("is reported with the site, its requests and the command that repeats it", async () => {
@@ -108,7 +196,11 @@ test.each<[string, Policy, RegExp]>([
     (request, origin) => origin.answer({ ...request, target: request.target.replace("%7E", "~") }),
     /^wrong: /,
   ],
-  ["ignores purges", (request, origin) => new Origin(origin.site).answer(request), /"edition 0 .*", not "edition 1/],
+  [
+    "ignores purges and expiry",
+    (request, origin) => new Origin(origin.site).answer(request),
+    /"edition 0 .*", not "edition 1/,
+  ],
 ])("a proxy that %s is caught", async (_, policy, difference) => {
   expect(differencesIn(await runsWith(policy))).toContainEqual(expect.stringMatching(difference));
 });
@@ -126,7 +218,7 @@ describe("a proxy with right answers", () => {
 
   test("is caught if it repeats requests to a failing origin", async () => {
     const failing = (await runsWith(twice)).filter(({ site }) => site.story === "failing");
-    expect(new Set(failing.map((run) => loadFaultsOf(run).length))).toEqual(new Set([1]));
+    expect(new Set(failing.map((run) => loadFaultsOf(run).length > 0))).toEqual(new Set([true]));
   });
 
   test("is caught if it withholds a field from a private request", async () => {

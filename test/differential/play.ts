@@ -1,7 +1,7 @@
 // Plays the scripts of many sites through one cache, side by side, and records what happened. It judges nothing.
 
 import type { Request, Response } from "./messages.ts";
-import { Origin } from "./origin.ts";
+import { type Arrival, Origin } from "./origin.ts";
 import { scriptOf, type Visit } from "./sites/script.ts";
 import { type Site, siteOf } from "./sites/site.ts";
 
@@ -11,6 +11,8 @@ export interface Cache {
   send(site: Site, request: Request): Promise<Response>;
   /** Returns when the purge is complete. */
   purge(site: Site, scope: "host" | "urls"): Promise<void>;
+  /** Returns when the short lifetimes of a site's earlier responses have ended. */
+  expire(site: Site): Promise<void>;
   /** Returns when the cache has no more requests of its own under way. */
   settle?(): Promise<void>;
 }
@@ -19,9 +21,11 @@ export interface Exchange extends Visit {
   /** Exchanges with the same step began at once. */
   readonly step: number;
   readonly edition: number;
+  /** How many purges, expiries and publications came before it. */
+  readonly period: number;
   readonly answer: Response;
   /** What reached the site's origin while the visitor waited, from anybody. */
-  readonly arrivals: readonly Request[];
+  readonly arrivals: readonly Arrival[];
 }
 
 /** What happened at one site. */
@@ -29,7 +33,7 @@ export interface Run {
   readonly site: Site;
   readonly exchanges: readonly Exchange[];
   /** All that reached its origin. */
-  readonly arrivals: readonly Request[];
+  readonly arrivals: readonly Arrival[];
 }
 
 /** Enough to fill the waits for slow origins and purges, and too few to overload two cores. */
@@ -57,12 +61,19 @@ async function playSite(origin: Origin, cache: Cache): Promise<Run> {
   const exchange = async (visit: Visit, step: number): Promise<Exchange> => {
     const before = arrivals.length;
     const answer = await cache.send(site, visit.request);
-    return { ...visit, step, edition: origin.edition, answer, arrivals: arrivals.slice(before) };
+    return { ...visit, step, edition: origin.edition, period: origin.period, answer, arrivals: arrivals.slice(before) };
   };
   for (const [index, step] of scriptOf(site).entries()) {
-    if (step.kind === "change") origin.edition += 1;
-    else if (step.kind === "purge") await cache.purge(site, step.scope);
-    else exchanges.push(...(await Promise.all(step.visits.map((visit) => exchange(visit, index)))));
+    if (step.kind === "visits") {
+      exchanges.push(...(await Promise.all(step.visits.map((visit) => exchange(visit, index)))));
+      continue;
+    }
+    // Otherwise chance would decide to which period a request in the background belongs.
+    await cache.settle?.();
+    origin.period += 1;
+    if (site.isEdited || step.kind === "publish") origin.edition += 1;
+    if (step.kind === "purge") await cache.purge(site, step.scope);
+    if (step.kind === "expire") await cache.expire(site);
   }
   return { site, exchanges, arrivals };
 }

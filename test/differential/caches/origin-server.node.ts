@@ -4,9 +4,17 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { brotliCompressSync, constants, gzipSync, zstdCompressSync } from "node:zlib";
 import type { Origin } from "../origin.ts";
 import { seedIn } from "../sites/site.ts";
 import { fieldsOf } from "./client.node.ts";
+
+const ENCODERS: Readonly<Record<string, (plain: string) => Buffer>> = {
+  // The default quality is meant for files that are compressed once.
+  br: (plain) => brotliCompressSync(plain, { params: { [constants.BROTLI_PARAM_QUALITY]: 4 } }),
+  gzip: gzipSync,
+  zstd: zstdCompressSync,
+};
 
 export interface OriginServer {
   readonly port: number;
@@ -35,8 +43,14 @@ async function answer(origin: Origin, incoming: IncomingMessage, outgoing: Serve
     country: asked["meridian-country"],
   });
   await sleep(origin.site.delayMillis);
-  const { "content-length": _, ...withoutLength } = fields;
-  outgoing.writeHead(status, origin.site.framing === "length" ? fields : withoutLength);
-  outgoing.write(body.slice(0, body.length / 2));
-  outgoing.end(body.slice(body.length / 2));
+  const encode = ENCODERS[fields["content-encoding"] ?? ""];
+  const bytes = encode?.(body) ?? Buffer.from(body);
+  const { "content-length": plainLength, ...others } = fields;
+  // A server does not compress a body only to tell its length in answer to a HEAD.
+  const encodedLength = incoming.method === "HEAD" ? undefined : `${bytes.length}`;
+  const length = encode === undefined ? plainLength : encodedLength;
+  const hasLength = origin.site.framing === "length" && length !== undefined;
+  outgoing.writeHead(status, hasLength ? { ...others, "content-length": length } : others);
+  outgoing.write(bytes.subarray(0, bytes.length >> 1));
+  outgoing.end(bytes.subarray(bytes.length >> 1));
 }

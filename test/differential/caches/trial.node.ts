@@ -1,13 +1,20 @@
 // Tries one real cache: starts new origins and the cache in front of them, plays the sites, and stops both.
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Cache, originsOf, play, type Run } from "../play.ts";
 import { serveOrigins } from "./origin-server.node.ts";
 
 /** Starts a cache in front of the origins' server. */
-export type StartCache = (originPort: number) => Promise<Cache & { stop(): Promise<void> }>;
+export type StartCache = (originPort: number) => Promise<Omit<Cache, "expire"> & { stop(): Promise<void> }>;
 
 /** The first port to try for a cache. The variable `PORT` moves it. */
 export const PREFERRED_PORT = Number(process.env.PORT ?? 24_200);
+
+/**
+ * The short lifetime of a second has certainly ended after this time, also in nginx, which counts whole seconds from a
+ * response's arrival. A longer wait changes no result, and the other sites go on meanwhile.
+ */
+const EXPIRY_MILLIS = 2200;
 
 /** The runs of so many sites, whose seeds count up from `firstSeed`. */
 export async function tryCache(start: StartCache, firstSeed: number, sites: number): Promise<Run[]> {
@@ -15,7 +22,7 @@ export async function tryCache(start: StartCache, firstSeed: number, sites: numb
   const server = await serveOrigins(origins);
   try {
     const cache = await start(server.port);
-    return await play(origins, cache).finally(() => cache.stop());
+    return await play(origins, { ...cache, expire: () => sleep(EXPIRY_MILLIS) }).finally(() => cache.stop());
   } finally {
     server.stop();
   }

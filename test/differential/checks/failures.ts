@@ -1,5 +1,6 @@
 // Describes the sites at which a cache has failed, with all that is needed to understand and repeat each failure.
 
+import type { Arrival } from "../origin.ts";
 import type { Exchange, Run } from "../play.ts";
 import type { Site } from "../sites/site.ts";
 import { differenceIn } from "./answers.ts";
@@ -11,34 +12,37 @@ export const failuresIn = (runs: readonly Run[], cacheName: string): string[] =>
 
 const hasFailed = (run: Run): boolean =>
   loadFaultsOf(run).length > 0 ||
-  run.exchanges.some((exchange) => (differenceIn(run.site, exchange)?.kind ?? "excepted") !== "excepted");
+  run.exchanges.some((exchange) => (differenceIn(run, exchange)?.kind ?? "excepted") !== "excepted");
 
 function describe(run: Run, cacheName: string): string {
   const { site, exchanges, arrivals } = run;
   return [
     `seed ${site.seed}: ${summaryOf(site)}`,
-    ...exchanges.flatMap((exchange) => linesOf(site, exchange)),
-    `  the origin got: ${arrivals.map(({ method, address }) => `${method} ${address ?? "anonymous"}`).join(", ")}`,
+    ...exchanges.flatMap((exchange) => linesOf(run, exchange)),
+    `  the origin got: ${arrivals.map(nameOf).join(", ")}`,
     ...loadFaultsOf(run).map((fault) => `  LOAD: ${fault}`),
     `  again: npm run differential -- --seed ${site.seed} --sites 1 --only ${cacheName}`,
   ].join("\n");
 }
+
+const nameOf = ({ method, address, response }: Arrival): string =>
+  `${method} ${address ?? "anonymous"} (${response.status})`;
 
 function summaryOf({ seed: _seed, host: _host, input, resource, ...rest }: Site): string {
   const facts = Object.entries({ input: input.name, type: resource.type, ...rest });
   return facts.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(" ");
 }
 
-function linesOf(site: Site, exchange: Exchange): string[] {
-  const { step, edition, visitor, request, answer } = exchange;
+function linesOf(run: Run, exchange: Exchange): string[] {
+  const { step, period, edition, visitor, request, answer } = exchange;
   const special = Object.entries(request.fields)
     .filter(([name]) => name in visitor.trait.fields || /^(?:if-|range$|cookie$)/.test(name))
-    .map(([name, value]) => ` [${name}: ${value.replace(/^_ga=.*?_fbp=[^;]*/, "(analytics)").slice(0, 70)}]`);
+    .map(([name, value]) => ` [${name}: ${value.replace(/^_ga=.*?_fbp=[^;]*/, "(analytics)").slice(0, 110)}]`);
   const who = `visitor ${visitor.number} (${visitor.client}, ${visitor.address}, ${visitor.country})`;
   const result = `${answer.status} ${answer.status === 0 ? answer.body : (answer.fields["cache-status"] ?? "")}`;
-  const difference = differenceIn(site, exchange);
+  const difference = differenceIn(run, exchange);
   return [
-    `  step ${step}, edition ${edition}, ${who}: ${request.method} ${request.target}${special.join("")} -> ${result}`,
+    `  step ${step}, period ${period}, edition ${edition}, ${who}: ${request.method} ${request.target}${special.join("")} -> ${result}`,
     ...(difference === undefined ? [] : [`    ${difference.kind.toUpperCase()}: ${difference.detail}`]),
   ];
 }

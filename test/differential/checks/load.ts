@@ -1,40 +1,32 @@
-// Checks what a site's visitors have cost its origin:
+// Checks that a cache never costs an origin more than no cache would, at every site:
 // - A private response is made from its visitor's whole request, which the origin gets once.
-// - A private URL and a failing origin get no more requests than there were visits.
-// - Cacheable content costs two requests for each URL and variant, and then none until it changes.
+// - A URL gets at most one request for each visit. If it can be cached, one fill is added for each variant, and again
+//   after a purge of changed content. One more is added only if the origin's answer to a fill failed or differed.
+// hits.ts has the tighter bound for visitors who can share a response.
 
 import { isPrivate, type Request } from "../messages.ts";
+import type { Arrival } from "../origin.ts";
 import type { Exchange, Run } from "../play.ts";
-import { NO_INPUT } from "../sites/input.ts";
-import { withoutCampaign } from "../sites/routes.ts";
-import { ALWAYS_VALIDATE, type Site } from "../sites/site.ts";
-import { differenceIn, rightResponse } from "./answers.ts";
+import type { Site } from "../sites/site.ts";
+import { differenceIn } from "./answers.ts";
+import { rightResponse, urlOf, variantOf } from "./expected.ts";
+import { hitFaultsOf, repetitionsIn } from "./hits.ts";
 
-const REQUESTS_PER_VARIANT = 2;
-/** What it may cost in addition to find out that an unknown cookie changes nothing. */
-const REQUESTS_FOR_IDLE_COOKIES = 4;
-/** The fields whose variants are stored without a setting. */
-const NEGOTIATED = ["accept", "accept-language", "origin"];
 /** The fields that a cache may replace in a request that is still whole. */
 const REPLACEABLE = ["accept-encoding", "range", "if-none-match", "if-modified-since"];
 
 /** Each way in which the origin's load was not as promised. */
-export function loadFaultsOf(run: Run): string[] {
-  const { site, exchanges, arrivals } = run;
-  const faults = exchanges.filter((exchange) => needsOrigin(site, exchange)).flatMap(forwardingFaultsOf);
-  const allowed = allowanceOf(run);
-  if (arrivals.length <= allowed) return faults;
-  return [...faults, `${exchanges.length} visits cost ${arrivals.length} origin requests, but may cost ${allowed}`];
-}
-
-/** Whether a site's content is cacheable and the same for everybody. */
-export const isPlain = (site: Site): boolean => isCacheable(site) && site.input === NO_INPUT;
+export const loadFaultsOf = (run: Run): string[] => [
+  ...run.exchanges.filter((exchange) => needsOrigin(run, exchange)).flatMap(forwardingFaultsOf),
+  ...excessesOf(run),
+  ...hitFaultsOf(run),
+];
 
 /** A wrong answer is reported as such, and not a second time here. */
-const needsOrigin = (site: Site, exchange: Exchange): boolean =>
-  site.story !== "failing" &&
-  (site.route === "bypass" || isPrivate(rightResponse(site, exchange))) &&
-  differenceIn(site, exchange) === undefined;
+const needsOrigin = (run: Run, exchange: Exchange): boolean =>
+  run.site.story !== "failing" &&
+  (run.site.route === "bypass" || isPrivate(rightResponse(run.site, exchange))) &&
+  differenceIn(run, exchange) === undefined;
 
 function forwardingFaultsOf({ step, visitor, request, arrivals }: Exchange): string[] {
   const changes = arrivals.filter(({ address }) => address === request.address).map((own) => changesIn(own, request));
@@ -52,42 +44,22 @@ const changesIn = (arrival: Request, sent: Request): string[] => [
   ),
 ];
 
-const isCacheable = (site: Site): boolean =>
-  site.story !== "failing" &&
-  site.route !== "bypass" &&
-  site.declaration !== "private" &&
-  site.sharedControl !== ALWAYS_VALIDATE &&
-  site.extra !== "guest-cookie" &&
-  (site.input === NO_INPUT || (site.declaration === "vary" && NEGOTIATED.includes(site.input.field ?? "")));
-
-/** The most requests that the origin may get. */
-function allowanceOf({ site, exchanges }: Run): number {
-  if (site.story === "failing" || site.route === "bypass" || site.declaration === "private") return exchanges.length;
-  if (!isCacheable(site)) return Number.POSITIVE_INFINITY;
-  const variants = [...Map.groupBy(exchanges, (exchange) => variantOf(site, exchange)).values()];
-  const each = REQUESTS_PER_VARIANT + (site.hasIdleCookies ? REQUESTS_FOR_IDLE_COOKIES : 0);
-  const odd = exchanges.filter(({ visitor }) => visitor.trait.isOdd);
-  return variants.length * each + odd.length + variants.flatMap(coldPartsIn).length;
+/** Each URL is counted by itself, so that the hits of one do not hide the cost of another. */
+function excessesOf({ site, exchanges, arrivals }: Run): string[] {
+  return [...Map.groupBy(arrivals, urlOf)].flatMap(([url, received]) => {
+    const visits = exchanges.filter(({ request }) => urlOf(request) === url);
+    const allowed = visits.length + fillsFor(site, visits, received);
+    if (received.length <= allowed) return [];
+    return [`${visits.length} visits of ${url} cost ${received.length} origin requests, but may cost ${allowed}`];
+  });
 }
 
-/**
- * The requests for a head or a range that began before a whole GET of their variant had ended, and those that came with a
- * range and may have waited for it. They bring no body that a cache could store.
- */
-function coldPartsIn(variant: readonly Exchange[]): Exchange[] {
-  const isWhole = ({ request }: Exchange) => request.method === "GET" && request.fields.range === undefined;
-  const firstGet = variant.find(isWhole)?.step ?? Number.POSITIVE_INFINITY;
-  const parts = variant.filter((exchange) => !isWhole(exchange) && exchange.step <= firstGet);
-  const rangeSteps = parts.filter(({ request }) => request.method === "GET").map(({ step }) => step);
-  return [...new Set([...parts, ...variant.filter(({ step }) => rangeSteps.includes(step))])];
-}
-
-function variantOf({ route, input }: Site, { request, edition }: Exchange): string {
-  const selecting = input.field === undefined ? undefined : request.fields[input.field];
-  return JSON.stringify([
-    edition,
-    withoutCampaign(request.target),
-    selecting,
-    route === "countries" && request.country,
-  ]);
+/** The requests that a URL may cost beyond its visits. Neither an expiry nor a needless purge makes a URL new. */
+function fillsFor(site: Site, visits: readonly Exchange[], received: readonly Arrival[]): number {
+  if (site.story === "failing" || site.route === "bypass") return 0;
+  const cacheable = visits.filter((visit) => !isPrivate(rightResponse(site, visit)));
+  const editionOf = ({ edition }: Exchange): number => (site.story === "purged" ? edition : 0);
+  const fresh = Map.groupBy(cacheable, (visit) => `${editionOf(visit)} ${variantOf(site, visit.request)}`);
+  const costs = [...fresh.values()].map((group) => 1 + repetitionsIn(site, group, received));
+  return costs.reduce((sum, cost) => sum + cost, 0);
 }

@@ -5,7 +5,8 @@ import type { Run } from "../play.ts";
 import { NO_INPUT } from "../sites/input.ts";
 import type { Site } from "../sites/site.ts";
 import { type Difference, differenceIn } from "./answers.ts";
-import { isPlain } from "./load.ts";
+import { isPlain } from "./hits.ts";
+import { isAssetByVisitor, type Limit, needsField } from "./limits.ts";
 
 interface Row {
   readonly title: string;
@@ -14,9 +15,11 @@ interface Row {
 }
 
 const sitesWith =
-  (kind: Difference["kind"]): Row["cellOf"] =>
-  (runs) =>
-    `${runs.filter(({ site, exchanges }) => exchanges.some((one) => differenceIn(site, one)?.kind === kind)).length}`;
+  (kind: Difference["kind"], limit?: Limit): Row["cellOf"] =>
+  (runs) => {
+    const isCounted = (difference?: Difference) => difference?.kind === kind && difference.limit === limit;
+    return `${runs.filter((run) => run.exchanges.some((one) => isCounted(differenceIn(run, one)))).length}`;
+  };
 
 function spared(runs: readonly Run[]): string {
   const visits = runs.flatMap(({ exchanges }) => exchanges).length;
@@ -28,7 +31,7 @@ const isUndeclared = ({ declaration, input }: Site): boolean => declaration === 
 const hasMembers = ({ declaration }: Site): boolean => declaration === "members";
 /** The other caches have no routes, so only sites with default settings are comparable. */
 const isOnePlainUrl = (site: Site): boolean =>
-  isPlain(site) && site.route === "default" && site.story === "steady" && site.targets.length === 1;
+  isPlain(site) && site.route === "default" && site.story === "steady" && !site.hasNonce && site.targets.length === 1;
 
 const ROWS: readonly Row[] = [
   {
@@ -42,29 +45,34 @@ const ROWS: readonly Row[] = [
     cellOf: sitesWith("wrong"),
   },
   {
-    title: "members get the guests' script, style or image at such a site",
-    includes: (site) => hasMembers(site) && site.resource.isEmbedded,
-    cellOf: sitesWith("excepted"),
-  },
-  {
-    title: "wrong if a field or a CSRF cookie is needed, without `Vary`",
+    title: "wrong if a cookie or a header matters, without `private` or `Vary`",
     includes: isUndeclared,
     cellOf: sitesWith("wrong"),
   },
   {
-    title: "visitors get the body for a request without that field, with the right status and type",
-    includes: isUndeclared,
-    cellOf: sitesWith("excepted"),
+    title: "limit: a visitor gets the guests' script, style or image",
+    includes: isAssetByVisitor,
+    cellOf: sitesWith("excepted", "asset"),
+  },
+  {
+    title: "limit: a member gets the guests' response after three invalid logins",
+    includes: (site) => hasMembers(site) || (isUndeclared(site) && site.input.name.startsWith("login")),
+    cellOf: sitesWith("excepted", "three-values"),
+  },
+  {
+    title: "limit: visitors get the body for a request without a needed header",
+    includes: needsField,
+    cellOf: sitesWith("excepted", "needed-field"),
   },
   { title: "another visitor's cookie or echoed value", includes: () => true, cellOf: sitesWith("foreign") },
   {
     title: "requests for plain content that spared the origin",
-    includes: (site) => isOnePlainUrl(site) && !site.hasIdleCookies,
+    includes: (site) => isOnePlainUrl(site) && site.idleCookies.length === 0,
     cellOf: spared,
   },
   {
-    title: "the same if visitors have an unknown cookie",
-    includes: (site) => isOnePlainUrl(site) && site.hasIdleCookies,
+    title: "the same if visitors have unknown cookies",
+    includes: (site) => isOnePlainUrl(site) && site.idleCookies.length > 0,
     cellOf: spared,
   },
 ];

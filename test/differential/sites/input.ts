@@ -34,7 +34,7 @@ export interface Input {
   readonly field?: string;
   /** A site picks one of these. */
   readonly declarations: readonly Declaration[];
-  /** Each visitor picks one of these, and passes its number. */
+  /** Each visitor picks one of these, and passes its number. The first is that of an ordinary guest. */
   readonly traits: readonly ((visitor: number) => Trait)[];
   read(request: Request): Reading;
 }

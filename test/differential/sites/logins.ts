@@ -29,7 +29,7 @@ const traitsOf = (carrying: (secret: string) => Fields, entering?: (secret: stri
   };
   const wrong = (visitor: number): Trait => ({ fields: carrying(`wrong-${visitor}`) });
   const expired = (visitor: number): Trait => ({ fields: carrying(`ended-${visitor}`) });
-  return [nothing, nothing, member, member, member, wrong, expired];
+  return [nothing, member, member, member, wrong, expired];
 };
 
 const readingOf = (secret: string | undefined): Reading =>
@@ -68,7 +68,7 @@ function loginCookie(chance: Chance): Input {
   return {
     name: `login cookie ${name}, ${source}`,
     field: "cookie",
-    declarations,
+    declarations: [...declarations, "silent"],
     traits: traitsOf(
       (secret) => ({ cookie: `${name}=${secret}` }),
       (secret) => (method === undefined ? undefined : { method, target: `${ENTRANCE}${name}=${secret}` }),

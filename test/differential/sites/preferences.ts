@@ -92,15 +92,22 @@ const printed = (
   read: (request) => ({ role: "guest", text: valueIn(request) ?? "no value" }),
 });
 
+/** Fields that select a version at some sites, and that are no credentials. */
+export const CUSTOM_FIELDS = ["x-tenant", "api-version", "hx-request", "save-data"];
+
 function customField(chance: Chance): Input {
-  const field = chance.pick(["x-tenant", "api-version", "hx-request", "save-data"]);
+  const field = chance.pick(CUSTOM_FIELDS);
   return printed(field, [nothing, ...sending(field, ["one", "One", "one, two", "two, one"], ["x".repeat(1100)])]);
 }
 
 function preferenceCookie(chance: Chance): Input {
   const name = chance.pick(["currency", "user-prefs", "NEXT_LOCALE", "django_language"]);
-  const traits = [nothing, ...sending("cookie", [`${name}=de`, `${name}=fr`])];
-  return { ...printed("cookie", traits, (request) => cookieOf(request, name)), name: `preference cookie ${name}` };
+  const traits = [nothing, ...sending("cookie", [`${name}=de`, `${name}=fr`, `${name}=pt`])];
+  return {
+    ...printed("cookie", traits, (request) => cookieOf(request, name)),
+    name: `preference cookie ${name}`,
+    declarations: ["vary", "private", "silent", "silent"],
+  };
 }
 
 /** Generators of such inputs. */
@@ -109,6 +116,7 @@ export const PREFERENCES: readonly ((chance: Chance) => Input)[] = [
   () => LANGUAGE,
   () => ORIGIN,
   customField,
+  preferenceCookie,
   preferenceCookie,
   () => printed("meridian-country", [nothing], ({ country }) => country),
   () => printed("x-forwarded-for", [nothing], ({ address }) => address),

@@ -5,10 +5,13 @@ import { cookieOf, type Fields, type Request, type Response } from "../messages.
 import type { Reading } from "./input.ts";
 import { admit, ENTRANCE } from "./logins.ts";
 import { withoutCampaign } from "./routes.ts";
-import type { Site } from "./site.ts";
+import { hasGuestCookie, SHORT_LIFETIME, type Site } from "./site.ts";
 
 /** The field in which some sites echo the address of the request that they answer. */
 export const ECHO = "x-served-for";
+
+/** The cookie in which some sites give each visitor an id. */
+export const GUEST_COOKIE = "visit";
 
 /** All that a site remembers. */
 export interface Memory {
@@ -16,7 +19,24 @@ export interface Memory {
   readonly edition: number;
   /** Whether this target has been requested before. */
   readonly isRepeated: boolean;
+  /** How many purges, expiries and publications have passed. */
+  readonly period: number;
+  /** The number of this request at the origin, from 1. It is the nonce of pages that have one. */
+  readonly serial: number;
 }
+
+/** The memory for a response that the origin has not sent, but would. Its nonce is 0. */
+export const memoryAt = (edition: number, period: number): Memory => ({
+  edition,
+  period,
+  isRepeated: false,
+  serial: 0,
+});
+
+const nonceLine = (serial: number): string => `nonce ${`${serial}`.padStart(6, "0")}\n`;
+
+/** A body whose nonce, if it has one, is 0. */
+export const withoutNonce = (body: string): string => body.replace(/^nonce \d{6}\n/m, nonceLine(0));
 
 /** The response before conditions, ranges and HEAD are applied. */
 export function respond(site: Site, request: Request, memory: Memory): Response {
@@ -28,21 +48,24 @@ export function respond(site: Site, request: Request, memory: Memory): Response 
   const isPersonal = site.declaration === "private" || (site.declaration === "members" && reading.role === "member");
   const target = withoutCampaign(request.target);
   const text = `edition ${memory.edition} of ${target} for ${reading.text}${isPersonal ? signatureOf(request) : ""}`;
+  const content = `${text}\n${site.hasNonce ? nonceLine(memory.serial) : ""}`;
+  const sharedControl = site.story === "expired" && memory.period === 0 ? SHORT_LIFETIME : site.sharedControl;
   const { status, location } = outcomeOf(site, request, reading);
   const fields = {
     "content-type": site.resource.type,
-    "cache-control": (isPersonal ? site.privateControl : site.sharedControl) ?? "",
+    "cache-control": (isPersonal ? site.privateControl : sharedControl) ?? "",
     ...(site.declaration === "vary" && { vary: site.input.field }),
     ...(location !== undefined && { location }),
     ...(status === 401 && { "www-authenticate": 'Basic realm="members"' }),
-    ...(status === 200 && validatorOf(site, text, memory)),
+    ...(status === 200 && validatorOf(site, content, memory)),
     ...extraOf(site, request),
     ...reading.fields,
   };
-  return { status, fields, body: `${text}\n`.padEnd(site.bodyBytes, "0123456789") };
+  return { status, fields, body: content.padEnd(site.bodyBytes, "0123456789") };
 }
 
-const notice = (status: number, control: string | undefined): Response => ({
+/** A page that a server sends instead of its content. */
+export const notice = (status: number, control: string | undefined): Response => ({
   status,
   fields: { "content-type": "text/html", ...(control !== undefined && { "cache-control": control }) },
   body: `The origin's own page for ${status}\n`,
@@ -66,13 +89,15 @@ function outcomeOf(site: Site, request: Request, reading: Reading): { status: nu
   return status === 301 || status === 302 ? redirect(status, `/for/${digest(reading.text)}`) : { status };
 }
 
-/** A tag follows the body. A date is the same for all versions of one edition, as a file's or a record's is. */
+/** A tag follows the body. A date or a reused tag is the same for all versions of one edition, as a file's is. */
 function validatorOf({ validator }: Site, text: string, { edition }: Memory): Fields {
   switch (validator) {
     case "strong":
       return { etag: `"${digest(text)}"` };
     case "weak":
       return { etag: `W/"${digest(text)}"` };
+    case "reused":
+      return { etag: `"edition-${edition}"` };
     case "date":
       return { "last-modified": new Date(Date.UTC(2024, 0, 1 + edition)).toUTCString() };
     case "none":
@@ -80,11 +105,13 @@ function validatorOf({ validator }: Site, text: string, { edition }: Memory): Fi
   }
 }
 
-function extraOf({ extra }: Site, request: Request): Fields {
+function extraOf(site: Site, request: Request): Fields {
+  const { extra } = site;
   const { address } = request;
   if (extra === "echo" && address !== undefined) return { [ECHO]: address };
-  if (extra !== "guest-cookie" || cookieOf(request, "visit") !== undefined) return {};
-  return { "set-cookie": `visit=${address ?? "nobody"}; Path=/` };
+  if (!hasGuestCookie(site) || cookieOf(request, GUEST_COOKIE) !== undefined) return {};
+  const attributes = extra === "http-only-guest-cookie" ? "Path=/; HttpOnly" : "Path=/";
+  return { "set-cookie": `${GUEST_COOKIE}=${address ?? "nobody"}; ${attributes}` };
 }
 
 const digest = (text: string): string =>

@@ -3,7 +3,7 @@
 
 import { type Chance, Chances } from "../../sim/chance.ts";
 import type { Fields, Request } from "../messages.ts";
-import { respond } from "./respond.ts";
+import { memoryAt, respond } from "./respond.ts";
 import type { Site } from "./site.ts";
 import { type Visitor, visitorsOf } from "./visitors.ts";
 
@@ -15,7 +15,8 @@ export interface Visit {
 /** The visits of a step begin at once. A step begins when the one before has ended. */
 export type Step =
   | { readonly kind: "visits"; readonly visits: readonly Visit[] }
-  | { readonly kind: "change" }
+  | { readonly kind: "publish" }
+  | { readonly kind: "expire" }
   | { readonly kind: "purge"; readonly scope: "host" | "urls" };
 
 const ROUNDS = 3;
@@ -34,13 +35,15 @@ export function scriptOf(site: Site): Step[] {
   };
   if (site.story === "published") {
     add([chance.pick(visitors)]);
-    steps.push({ kind: "change" });
+    steps.push({ kind: "publish" });
   }
-  const changesAfter = site.story === "purged" ? chance.between(1, ROUNDS - 1) : undefined;
+  const interruptedAfter = chance.between(1, ROUNDS - 1);
   for (let round = 1; round <= ROUNDS; round++) {
     const order = shuffled(visitors, chance);
     for (const group of chance.is(0.5) ? [order] : order.map((visitor) => [visitor])) add(group);
-    if (round === changesAfter) steps.push({ kind: "change" }, { kind: "purge", scope: chance.pick(["host", "urls"]) });
+    if (round !== interruptedAfter) continue;
+    if (site.story === "purged") steps.push({ kind: "purge", scope: chance.pick(["host", "urls"]) });
+    if (site.story === "expired") steps.push({ kind: "expire" });
   }
   return steps;
 }
@@ -74,7 +77,7 @@ function visitOf(site: Site, visitor: Visitor, step: number, chance: Chance): Vi
 function variationsOf(site: Site, plain: Request): Request[] {
   const adding = (fields: Fields): Request => ({ ...plain, fields: { ...plain.fields, ...fields } });
   const revalidating = (earlier: Request): Request => {
-    const { etag, "last-modified": date } = respond(site, earlier, { edition: 0, isRepeated: false }).fields;
+    const { etag, "last-modified": date } = respond(site, earlier, memoryAt(0, 0)).fields;
     return adding({ ...(etag && { "if-none-match": etag }), ...(date && { "if-modified-since": date }) });
   };
   return [

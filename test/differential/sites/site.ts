@@ -10,16 +10,22 @@ import { RESOURCES, type Resource, SPELLINGS } from "./resources.ts";
 import { ROUTES, type RouteKind } from "./routes.ts";
 
 /**
- * What happens to a site. `purged`: it changes between two rounds, and is purged. `published`: it answers an early
- * visitor with 404. `failing`: it answers everybody with an error. `one-time`: each of its links works once.
+ * What happens to a site. `purged`: it is purged between two rounds. `expired`: its responses have a short lifetime at
+ * first, which ends between two rounds. `published`: it answers an early visitor with 404. `failing`: it answers
+ * everybody with an error. `stumbling`: it answers the first request that no visitor has made with 503. `one-time`: each
+ * of its links works once.
  */
-export type Story = "steady" | "purged" | "published" | "failing" | "one-time";
+export type Story = "steady" | "purged" | "expired" | "published" | "failing" | "stumbling" | "one-time";
+
+export type Coding = "zstd" | "br" | "gzip";
 
 export interface Site {
   readonly seed: number;
   readonly host: string;
   readonly route: RouteKind;
   readonly story: Story;
+  /** Whether its content changes before the purge or the expiry. */
+  readonly isEdited: boolean;
   readonly resource: Resource;
   /** The spellings that its visitors use. The response differs for each. */
   readonly targets: readonly string[];
@@ -34,20 +40,32 @@ export interface Site {
   readonly sharedControl: string | undefined;
   /** `Cache-Control` of the others. */
   readonly privateControl: string;
-  readonly validator: "strong" | "weak" | "date" | "none";
+  /** `reused` is one strong tag for all bodies of an edition, as if the server took it from a template's file. */
+  readonly validator: "strong" | "weak" | "reused" | "date" | "none";
+  /** Whether each response has a number of its own in its body. Only pages do. */
+  readonly hasNonce: boolean;
+  /** The server uses the first of these codings that a request lists. */
+  readonly codings: readonly Coding[];
+  /** Whether the tag of a compressed response becomes weak, as in nginx. Express leaves it as it is. */
+  readonly weakensTags: boolean;
   readonly framing: "length" | "chunks";
   readonly bodyBytes: number;
   readonly delayMillis: number;
-  /** What the server adds for each visitor: a field that echoes the address, or a cookie for those who lack it. */
-  readonly extra: "none" | "echo" | "guest-cookie";
-  /** Whether some visitors have a cookie that no list knows, and that changes nothing. */
-  readonly hasIdleCookies: boolean;
+  /** What the server adds for each visitor: a field that echoes the address, or an id for those who lack that cookie. */
+  readonly extra: "none" | "echo" | "guest-cookie" | "http-only-guest-cookie";
+  /** The names of cookies that no list knows, and that change nothing. Each visitor has some of them. */
+  readonly idleCookies: readonly string[];
 }
 
 /** Permits storing, but demands a validation for each use. */
 export const ALWAYS_VALIDATE = "public, max-age=0, must-revalidate";
+/** The lifetime before a site's expiry. Without the second directive, Varnish serves expired responses for a while. */
+export const SHORT_LIFETIME = "public, max-age=1, stale-while-revalidate=0";
 /** Each outlasts a run. */
 const LIFETIMES = ["max-age=3600", "public, max-age=3600", "s-maxage=3600", "public, max-age=0, s-maxage=3600"];
+
+const CODINGS: readonly (readonly Coding[])[] = [["gzip"], ["br", "gzip"], ["zstd", "br", "gzip"]];
+const IDLE_COOKIES = ["seen_banner", "bucket", "last_seen"];
 
 const NONE = [(): Input => NO_INPUT];
 /** Each family is listed as often as it should occur. */
@@ -58,7 +76,7 @@ export function siteOf(seed: number): Site {
   const chance = new Chances(seed).of("site");
   const route = chance.is(0.6) ? "default" : chance.pick(Object.keys(ROUTES) as RouteKind[]);
   const resource = chance.pick(RESOURCES);
-  const extra = chance.pick(["none", "none", "none", "none", "echo", "guest-cookie"] as const);
+  const extra = chance.is(0.65) ? "none" : chance.pick(["echo", "guest-cookie", "http-only-guest-cookie"] as const);
   return {
     seed,
     host: `site-${seed}.${route}.test`,
@@ -68,13 +86,17 @@ export function siteOf(seed: number): Site {
     hasCanonicalTarget: chance.is(0.3),
     refusal: chance.pick([200, 200, 200, 302, 401, 403, 404]),
     privateControl: chance.pick(["private", "no-store", "private, no-store", "private, max-age=3600"]),
-    validator: chance.pick(["strong", "weak", "date", "none"]),
+    validator: chance.pick(["strong", "strong", "weak", "reused", "date", "none"]),
+    hasNonce: resource.type === "text/html" && chance.is(0.35),
+    codings: chance.is(0.35) ? chance.pick(CODINGS) : [],
+    weakensTags: chance.is(0.5),
     framing: chance.pick(["length", "chunks"]),
     bodyBytes: chance.pick([0, 400, 3000, 70_000]),
     delayMillis: chance.pick([0, 0, 20, 120]),
     // With `forward: "all"`, an origin must declare all that it takes from a request.
     extra: extra === "echo" && route === "forward-all" ? "none" : extra,
-    hasIdleCookies: chance.is(0.15),
+    idleCookies: chance.is(0.35) ? IDLE_COOKIES.slice(0, chance.between(1, IDLE_COOKIES.length)) : [],
+    isEdited: chance.is(0.65),
     ...behaviour(chance),
   };
 }
@@ -95,16 +117,20 @@ function behaviour(chance: Chance): Behaviour {
   }
   if (chance.is(0.04)) return { ...simple, story: "one-time", declaration: "private", status: chance.pick([200, 302]) };
   if (chance.is(0.04)) return { ...simple, story: "published" };
+  if (chance.is(0.05)) return { ...simple, story: "stumbling" };
   const generators = chance.pick(INPUTS);
   const input = chance.pick(generators)(chance);
   return {
-    story: chance.is(0.2) ? "purged" : "steady",
+    story: chance.is(0.65) ? "steady" : chance.pick(["purged", "expired"]),
     input,
     declaration: chance.pick(input.declarations),
     status: chance.is(0.85) ? 200 : chance.pick([301, 302, 404, 410]),
     sharedControl,
   };
 }
+
+/** Whether a site gives an id to each visitor who lacks that cookie. */
+export const hasGuestCookie = ({ extra }: Site): boolean => extra.endsWith("guest-cookie");
 
 /** The seed in a site's host name. */
 export const seedIn = (host: string): number => Number(/\bsite-(\d+)\./.exec(host)?.[1]);

@@ -4,7 +4,8 @@
 import type { Chance } from "../../sim/chance.ts";
 import { type Fields, joined } from "../messages.ts";
 import type { Trait } from "./input.ts";
-import type { Site } from "./site.ts";
+import { GUEST_COOKIE } from "./respond.ts";
+import { hasGuestCookie, type Site } from "./site.ts";
 
 export interface Visitor {
   readonly number: number;
@@ -12,6 +13,8 @@ export interface Visitor {
   readonly country: string;
   readonly client: Client;
   readonly trait: Trait;
+  /** Its cookies that change nothing and that no list knows, as `name=value`. No other visitor has these values. */
+  readonly idleCookies: readonly string[];
   /** The spelling that it uses. */
   readonly target: string;
   /** All that it sends with every request. */
@@ -24,23 +27,39 @@ type Client = (typeof CLIENTS)[number];
 /** The first two are in the shield's region. */
 const COUNTRIES = ["DE", "FR", "JP", "JP"];
 
-/** Four to seven visitors. */
+/** Chromium's list, Safari's, that of a browser without TLS, and one that prefers the newest coding. */
+const ACCEPTED_CODINGS = ["gzip, deflate, br, zstd", "gzip, deflate, br", "gzip, deflate", "zstd, br, gzip"];
+
+/** So many visitors of each site are returning browsers that use the first spelling and the first trait. */
+const REGULAR_GUESTS = 2;
+
+/** Five to eight visitors. The regular guests are among them, so that a site with members must produce hits too. */
 export function visitorsOf(site: Site, chance: Chance): Visitor[] {
-  return Array.from({ length: chance.between(4, 7) }, (_, index) => {
+  return Array.from({ length: chance.between(5, 8) }, (_, index) => {
     const number = index + 1;
-    const client = chance.pick(CLIENTS);
-    const trait = chance.pick(site.input.traits)(number);
-    const idle: Fields = site.hasIdleCookies && chance.is(0.6) ? { cookie: `seen_banner=${number}` } : {};
-    const guest: Fields =
-      site.extra === "guest-cookie" && client === "returning browser" ? { cookie: `visit=${number}` } : {};
+    const choose = <T>(list: readonly T[]): T => chance.pick(number <= REGULAR_GUESTS ? list.slice(0, 1) : list);
+    const client = choose(CLIENTS);
+    const trait = choose(site.input.traits)(number);
+    const names = [
+      ...(chance.is(0.7) ? site.idleCookies.filter(() => chance.is(0.8)) : []),
+      ...(hasGuestCookie(site) && client === "returning browser" ? [GUEST_COOKIE] : []),
+    ];
+    const idleCookies = names.map((name) => `${name}=${number}`);
+    const codings: Fields = client.endsWith("browser") ? { "accept-encoding": chance.pick(ACCEPTED_CODINGS) } : {};
     return {
       number,
       address: `127.0.0.${10 + number}`,
       country: chance.pick(COUNTRIES),
       client,
       trait,
-      target: chance.pick(site.targets),
-      fields: joined(fieldsOf(client, site, number), idle, guest, trait.fields),
+      idleCookies,
+      target: choose(site.targets),
+      fields: joined(
+        fieldsOf(client, site, number),
+        codings,
+        ...idleCookies.map((cookie) => ({ cookie })),
+        trait.fields,
+      ),
     };
   });
 }

@@ -1,0 +1,54 @@
+// What the checks know about a visit without asking a cache: its right response, the response to an anonymous request,
+// and the URL and variant to which it belongs. All of it follows from the site, so it is the same for every cache.
+
+import type { Request, Response } from "../messages.ts";
+import type { Exchange } from "../play.ts";
+import { CUSTOM_FIELDS } from "../sites/preferences.ts";
+import { memoryAt, respond } from "../sites/respond.ts";
+import { withoutCampaign } from "../sites/routes.ts";
+import type { Site } from "../sites/site.ts";
+
+/** The fields whose variants are stored without a setting. */
+const NEGOTIATED = ["accept", "accept-language", "origin"];
+
+/** The whole response that the origin makes for an exchange's request. */
+export const rightResponse = (site: Site, { request, edition, period }: Exchange): Response =>
+  respond(site, request, memoryAt(edition, period));
+
+/** The whole response if that request had no fields. */
+export const anonymousResponse = (site: Site, exchange: Exchange): Response =>
+  rightResponse(site, { ...exchange, request: { ...exchange.request, fields: {} } });
+
+/** The URL under which a cache stores the response. */
+export const urlOf = ({ target }: Request): string => withoutCampaign(target);
+
+/** Whether the site declares a field by which its route stores variants. */
+export function hasVariants({ declaration, input: { field = "" }, route }: Site): boolean {
+  const isDetected = route === "detect-vary" || route === "forward-all";
+  return declaration === "vary" && (NEGOTIATED.includes(field) || (isDetected && CUSTOM_FIELDS.includes(field)));
+}
+
+/** Requests with the same result may share a stored response. */
+export const variantOf = (site: Site, request: Request): string =>
+  JSON.stringify([
+    urlOf(request),
+    hasVariants(site) && request.fields[site.input.field ?? ""],
+    site.route === "countries" && request.country,
+  ]);
+
+/** Whether a request asks for the whole body. A condition does not count, because a cache may drop it. */
+export const isWhole = ({ method, fields }: Request): boolean => method === "GET" && fields.range === undefined;
+
+/** Whether the origin answers a request with the whole body in any case. */
+export const bringsBody = (request: Request): boolean =>
+  isWhole(request) && !Object.keys(request.fields).some((name) => name.startsWith("if-"));
+
+/** Whether two responses have the same status, media type and redirect target. */
+export const isSameKind = (one: Response, other: Response): boolean =>
+  one.status === other.status && ["content-type", "location"].every((name) => one.fields[name] === other.fields[name]);
+
+/** Whether the origin says that two responses have different content. A strong tag does (RFC 9110 section 8.8.3). */
+export function differByStrongTags(one: Response, other: Response): boolean {
+  const tags = [one.fields.etag, other.fields.etag];
+  return tags.every((tag) => tag?.startsWith('"')) && tags[0] !== tags[1];
+}

@@ -1,0 +1,133 @@
+// Checks that visitors who can share a response get hits. These are everybody at a site with plain content or with
+// variants, and the guests at a site with members or with another `Vary`. Together they cost two origin requests for
+// each URL and variant, a scout and a fill, and one after an expiry. An origin that compresses gets a fill for each
+// coding. Each further request needs a reason that the manual gives.
+
+import { isPrivate, type Response } from "../messages.ts";
+import type { Arrival } from "../origin.ts";
+import type { Exchange, Run } from "../play.ts";
+import { NO_INPUT } from "../sites/input.ts";
+import { ALWAYS_VALIDATE, hasGuestCookie, type Site } from "../sites/site.ts";
+import {
+  bringsBody,
+  differByStrongTags,
+  hasVariants,
+  isSameKind,
+  isWhole,
+  rightResponse,
+  urlOf,
+  variantOf,
+} from "./expected.ts";
+import { CLEARING_VALUES, needsField } from "./limits.ts";
+
+/** A fill that is repeated may need a new scout too. */
+const REQUESTS_PER_REPETITION = 2;
+
+/** Whether a site's content is cacheable and the same for everybody. */
+export const isPlain = (site: Site): boolean => isCacheable(site) && site.input === NO_INPUT && !hasGuestCookie(site);
+
+/** Whether an anonymous request gets a response with a lifetime that suits some visitors. */
+function isCacheable(site: Site): boolean {
+  const { story, route, declaration, sharedControl, input } = site;
+  const isByClient = input.field === "x-forwarded-for" || (input.field === "meridian-country" && route !== "countries");
+  const suitsNobody = isByClient || needsField(site) || input.name.startsWith("CSRF");
+  const isStorable = story !== "failing" && declaration !== "private" && sharedControl !== ALWAYS_VALIDATE;
+  return isStorable && route !== "bypass" && !suitsNobody;
+}
+
+/** Each URL whose guests have cost too many requests between two purges or expiries. */
+export function hitFaultsOf(run: Run): string[] {
+  const { site, exchanges, arrivals } = run;
+  if (!isCacheable(site)) return [];
+  // How often a short lifetime ends depends on the machine's speed.
+  const lasting = exchanges.filter(({ period }) => site.story !== "expired" || period > 0);
+  const groups = Map.groupBy(lasting, ({ request, period }) => `${urlOf(request)} in period ${period}`);
+  return [...groups].flatMap(([name, visits]) => {
+    const guests = visits.filter((visit) => canShare(site, visit));
+    if (guests.length === 0) return [];
+    const others = visits.filter((visit) => !guests.includes(visit)).map(({ request }) => request.address);
+    const received = arrivals.filter((one) => `${urlOf(one)} in period ${one.period}` === name);
+    const cost = received.filter(({ address }) => !others.includes(address)).length;
+    const variants = [...Map.groupBy(visits, ({ request }) => variantOf(site, request)).values()];
+    const allowed = variants.reduce((sum, variant) => sum + allowanceOf(run, variant, received), 0);
+    if (cost <= allowed) return [];
+    return [`${guests.length} guests' visits of ${name} cost ${cost} origin requests, but may cost ${allowed}`];
+  });
+}
+
+/** Whether a visitor sends nothing that the response depends on, except for a field that selects a variant. */
+function canShare(site: Site, exchange: Exchange): boolean {
+  const { trait, idleCookies } = exchange.visitor;
+  const right = rightResponse(site, exchange);
+  if (isPrivate(right) || "set-cookie" in right.fields || trait.isOdd) return false;
+  // Such a fill has one client's fields, which may be the reason for its refusal.
+  if (site.route === "forward-all" && isRefusal(right)) return false;
+  // `Vary: Cookie` sends every unknown cookie to the origin, and a nonce lets no comparison succeed.
+  if (idleCookies.length > 0 && (right.fields.vary === "cookie" || site.hasNonce)) return false;
+  return hasVariants(site) || Object.keys(trait.fields).length === 0;
+}
+
+const isRefusal = ({ status }: Response): boolean => status === 401 || status === 403;
+
+/** The most requests that fills and guests may cost for one variant. `visits` are everybody's. */
+function allowanceOf(run: Run, visits: readonly Exchange[], received: readonly Arrival[]): number {
+  const { site } = run;
+  const guests = visits.filter((visit) => canShare(site, visit));
+  const compared = guests.filter((visit) => needsComparison(site, visit, visits));
+  const own = new Set([...coldPartsIn(guests), ...compared]);
+  const scouts = guests.length === 0 || guests.some((visit) => isRefresh(run, visit)) ? 0 : 1;
+  const fills = Math.max(1, new Set(guests.map((visit) => codingOf(site, visit))).size);
+  return scouts + fills + REQUESTS_PER_REPETITION * repetitionsIn(site, visits, received) + own.size;
+}
+
+/** Whether a guest without cookies got this variant before its expiry. */
+const isRefresh = ({ site, exchanges }: Run, { request }: Exchange): boolean =>
+  site.story === "expired" &&
+  exchanges
+    .filter((one) => one.period === 0 && variantOf(site, one.request) === variantOf(site, request))
+    .some((one) => canShare(site, one) && bringsBody(one.request) && one.visitor.idleCookies.length === 0);
+
+/** The variant that an origin declares with `Vary: Accept-Encoding`. All browsers with br can share one. */
+const codingOf = ({ codings }: Site, { request }: Exchange): string | undefined =>
+  codings.length === 0 ? undefined : ["br", "gzip"].find((one) => request.fields["accept-encoding"]?.includes(one));
+
+/**
+ * Whether a visit has a cookie that earlier visits have not shown to be harmless: by this value, or by three others.
+ * Three are not enough for a name that also came with a cookie that matters. Any field may be the reason for a refusal,
+ * so the origin must have refused this very visitor before.
+ */
+function needsComparison(site: Site, visit: Exchange, visits: readonly Exchange[]): boolean {
+  const { visitor, step } = visit;
+  const earlier = visits.filter((one) => one.step < step && bringsBody(one.request) && canShare(site, one));
+  if (isRefusal(rightResponse(site, visit)) && !earlier.some((one) => one.visitor === visitor)) return true;
+  const shown = [...new Set(earlier.flatMap((one) => one.visitor.idleCookies))];
+  const suspects = visits.filter((one) => !canShare(site, one)).flatMap((one) => one.visitor.idleCookies);
+  return visitor.idleCookies.some((cookie) => {
+    const isNamesake = (other: string) => other.split("=")[0] === cookie.split("=")[0];
+    return !shown.includes(cookie) && (suspects.some(isNamesake) || shown.filter(isNamesake).length < CLEARING_VALUES);
+  });
+}
+
+/**
+ * The requests for a head or a range that began before a whole GET of their variant had ended, and those that came with a
+ * range and may have waited for it. They bring no body that a cache could store.
+ */
+function coldPartsIn(variant: readonly Exchange[]): Exchange[] {
+  const firstGet = variant.find(({ request }) => isWhole(request))?.step ?? Number.POSITIVE_INFINITY;
+  const parts = variant.filter(({ request, step }) => !isWhole(request) && step <= firstGet);
+  const rangeSteps = parts.filter(({ request }) => request.method === "GET").map(({ step }) => step);
+  return [...parts, ...variant.filter(({ step }) => rangeSteps.includes(step))];
+}
+
+/** 1 if the origin answered a fill for these visits with an error, or unlike a visitor's cacheable response; else 0. */
+export function repetitionsIn(site: Site, visits: readonly Exchange[], received: readonly Arrival[]): number {
+  const isOfVisits = (one: Arrival) => visits.some(({ period }) => period === one.period);
+  const cacheable = received.filter((one) => isOfVisits(one) && !isPrivate(one.response));
+  // With `forward: "all"`, a fill has an address like any other request.
+  const fills = cacheable.filter(({ address }) => address === undefined || site.route === "forward-all");
+  const isUnlike = (fill: Arrival, own: Arrival): boolean =>
+    own.period === fill.period &&
+    variantOf(site, own) === variantOf(site, { ...fill, country: fill.country ?? own.country }) &&
+    (!isSameKind(own.response, fill.response) || differByStrongTags(own.response, fill.response));
+  return Number(fills.some((fill) => fill.response.status >= 500 || cacheable.some((own) => isUnlike(fill, own))));
+}

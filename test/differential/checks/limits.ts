@@ -1,0 +1,63 @@
+// The cases in which the manual lets a visitor get the response to an anonymous request instead of their own
+// (docs/caching.md). All are at sites without `Vary`. Nothing excuses a response that was made for another visitor.
+
+import type { Exchange, Run } from "../play.ts";
+import type { Site } from "../sites/site.ts";
+import { anonymousResponse, bringsBody, differByStrongTags, isSameKind, rightResponse, variantOf } from "./expected.ts";
+
+/**
+ * `asset`: scripts, styles and images are shared by everybody. `three-values`: the first three values of a cookie or
+ * credential got the guests' response. `needed-field`: a field changes only the body, and no strong tag shows that.
+ */
+export type Limit = "asset" | "three-values" | "needed-field";
+
+/** So many values of a cookie must get the guests' response before the others count as harmless. */
+export const CLEARING_VALUES = 3;
+
+/** The limit that covers an exchange, if one does. */
+export function limitFor(run: Run, exchange: Exchange): Limit | undefined {
+  const { site } = run;
+  if (isAssetByVisitor(site)) return "asset";
+  if (dependsOnVisitor(site) && followsHarmlessValues(run, exchange)) return "three-values";
+  return needsField(site) && !showsNeededField(run, exchange) ? "needed-field" : undefined;
+}
+
+/** Whether a login or a preference changes the response, without `Vary`. */
+const dependsOnVisitor = ({ declaration, input }: Site): boolean =>
+  declaration === "members" || (declaration === "silent" && /^(?:login|preference) cookie/.test(input.name));
+
+/** Whether such a response is a script, a style sheet or an image. */
+export const isAssetByVisitor = (site: Site): boolean => dependsOnVisitor(site) && site.resource.isEmbedded;
+
+/** Whether the origin has another response for requests without a field that all its visitors send. */
+export const needsField = ({ input }: Site): boolean => input.name.startsWith("required");
+
+/** Whether enough harmless values came before the first one that matters. A crowd's order is unknown. */
+function followsHarmlessValues({ site, exchanges }: Run, exchange: Exchange): boolean {
+  const variant = variantOf(site, exchange.request);
+  const bearers = exchanges.filter(
+    ({ visitor, request }) => Object.keys(visitor.trait.fields).length > 0 && variantOf(site, request) === variant,
+  );
+  const isHarmless = (one: Exchange) => rightResponse(site, one).body === anonymousResponse(site, one).body;
+  const warning = bearers.find((one) => one.period === exchange.period && bringsBody(one.request) && !isHarmless(one));
+  const lastStep = Math.min(exchange.step, warning?.step ?? exchange.step);
+  const harmless = bearers.filter((one) => one.step <= lastStep && isHarmless(one));
+  return new Set(harmless.map(({ visitor }) => JSON.stringify(visitor.trait.fields))).size >= CLEARING_VALUES;
+}
+
+/**
+ * Whether the origin shows that an anonymous request gets something else than its visitors. Another status, type or
+ * redirect does. So does another strong tag, if no nonce and no cookie of the first visitor could be the reason.
+ */
+function showsNeededField({ site, exchanges, arrivals }: Run, exchange: Exchange): boolean {
+  if (!isSameKind(rightResponse(site, exchange), anonymousResponse(site, exchange))) return true;
+  const variant = variantOf(site, exchange.request);
+  const seen = arrivals.filter((one) => variantOf(site, one) === variant);
+  const [first] = seen;
+  const anonymous = seen.find(({ address }) => address === undefined);
+  if (first === undefined || anonymous === undefined || site.hasNonce || !bringsBody(first)) return false;
+  const isGuest = exchanges.some(
+    ({ visitor }) => visitor.address === first.address && visitor.idleCookies.length === 0,
+  );
+  return isGuest && differByStrongTags(first.response, anonymous.response);
+}
