@@ -19,14 +19,19 @@ function describe(run: Run, cacheName: string): string {
   return [
     `seed ${site.seed}: ${summaryOf(site)}`,
     ...exchanges.flatMap((exchange) => linesOf(run, exchange)),
-    `  the origin got: ${arrivals.map(nameOf).join(", ")}`,
+    `  the origin got: ${arrivals.map((arrival) => nameOf(run, arrival)).join(", ")}`,
     ...loadFaultsOf(run).map((fault) => `  LOAD: ${fault}`),
     `  again: npm run differential -- --seed ${site.seed} --sites 1 --only ${cacheName}`,
   ].join("\n");
 }
 
-const nameOf = ({ method, address, response }: Arrival): string =>
-  `${method} ${address ?? "anonymous"} (${response.status})`;
+function nameOf({ exchanges }: Run, arrival: Arrival): string {
+  const { method, address, response, fields } = arrival;
+  const step = exchanges.find(({ arrivals }) => arrivals.includes(arrival))?.step;
+  const when = step === undefined ? "between steps" : `step ${step}`;
+  const codings = address === undefined ? `, accepts ${fields["accept-encoding"] ?? "no coding"}` : "";
+  return `${method} ${address ?? "anonymous"} (${response.status}, ${when}${codings})`;
+}
 
 function summaryOf({ seed: _seed, host: _host, input, resource, ...rest }: Site): string {
   const facts = Object.entries({ input: input.name, type: resource.type, ...rest });

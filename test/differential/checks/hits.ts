@@ -76,9 +76,14 @@ function allowanceOf(run: Run, visits: readonly Exchange[], received: readonly A
   const compared = guests.filter((visit) => needsComparison(site, visit, visits));
   const own = new Set([...coldPartsIn(guests), ...compared]);
   const scouts = guests.length === 0 || guests.some((visit) => isRefresh(run, visit)) ? 0 : 1;
-  const fills = Math.max(1, new Set(guests.map((visit) => codingOf(site, visit))).size);
+  const users = visits.filter((visit) => guests.includes(visit) || isSpared(site, visit));
+  const fills = Math.max(1, new Set(users.map((visit) => codingOf(site, visit))).size);
   return scouts + fills + REQUESTS_PER_REPETITION * repetitionsIn(site, visits, received) + own.size;
 }
+
+/** Whether a visitor's response is cacheable and their own request was not sent. A fill may have taken its place. */
+const isSpared = (site: Site, visit: Exchange): boolean =>
+  !isPrivate(rightResponse(site, visit)) && visit.arrivals.every(({ address }) => address !== visit.request.address);
 
 /** Whether a guest without cookies got this variant before its expiry. */
 const isRefresh = ({ site, exchanges }: Run, { request }: Exchange): boolean =>
@@ -119,6 +124,12 @@ function coldPartsIn(variant: readonly Exchange[]): Exchange[] {
   return [...parts, ...variant.filter(({ step }) => rangeSteps.includes(step))];
 }
 
+/** Other content counts if strong tags confirm it, or if it may belong to a cookie that only the fill was given. */
+const hasDiffered = (fill: Response, own: Response): boolean =>
+  !isSameKind(own, fill) ||
+  differByStrongTags(own, fill) ||
+  ("set-cookie" in fill.fields && !("set-cookie" in own.fields) && own.body !== fill.body);
+
 /** 1 if the origin answered a fill for these visits with an error, or unlike a visitor's cacheable response; else 0. */
 export function repetitionsIn(site: Site, visits: readonly Exchange[], received: readonly Arrival[]): number {
   const isOfVisits = (one: Arrival) => visits.some(({ period }) => period === one.period);
@@ -128,6 +139,6 @@ export function repetitionsIn(site: Site, visits: readonly Exchange[], received:
   const isUnlike = (fill: Arrival, own: Arrival): boolean =>
     own.period === fill.period &&
     variantOf(site, own) === variantOf(site, { ...fill, country: fill.country ?? own.country }) &&
-    (!isSameKind(own.response, fill.response) || differByStrongTags(own.response, fill.response));
+    hasDiffered(fill.response, own.response);
   return Number(fills.some((fill) => fill.response.status >= 500 || cacheable.some((own) => isUnlike(fill, own))));
 }
