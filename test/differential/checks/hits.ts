@@ -62,8 +62,10 @@ function canShare(site: Site, exchange: Exchange): boolean {
   if (isPrivate(right) || "set-cookie" in right.fields || trait.isOdd) return false;
   // Such a fill has one client's fields, which may be the reason for its refusal.
   if (site.route === "forward-all" && isRefusal(right)) return false;
-  // `Vary: Cookie` sends every unknown cookie to the origin, and a nonce lets no comparison succeed.
-  if (idleCookies.length > 0 && (right.fields.vary === "cookie" || site.hasNonce)) return false;
+  // A nonce lets no comparison succeed, and every refusal needs one.
+  if (site.hasNonce && (idleCookies.length > 0 || isRefusal(right))) return false;
+  // `Vary: Cookie` sends every unknown cookie to the origin.
+  if (idleCookies.length > 0 && right.fields.vary === "cookie") return false;
   return hasVariants(site) || Object.keys(trait.fields).length === 0;
 }
 
@@ -74,7 +76,7 @@ function allowanceOf(run: Run, visits: readonly Exchange[], received: readonly A
   const { site } = run;
   const guests = visits.filter((visit) => canShare(site, visit));
   const compared = guests.filter((visit) => needsComparison(site, visit, visits));
-  const own = new Set([...coldPartsIn(guests), ...compared]);
+  const own = new Set([...coldPartsIn(site, guests), ...compared]);
   const scouts = guests.length === 0 || guests.some((visit) => isRefresh(run, visit)) ? 0 : 1;
   const users = visits.filter((visit) => guests.includes(visit) || isSpared(site, visit));
   const fills = Math.max(1, new Set(users.map((visit) => codingOf(site, visit))).size);
@@ -114,14 +116,18 @@ function needsComparison(site: Site, visit: Exchange, visits: readonly Exchange[
 }
 
 /**
- * The requests for a head or a range that began before a whole GET of their variant had ended, and those that came with a
- * range and may have waited for it. They bring no body that a cache could store.
+ * The requests for a head or a range that may have found nothing stored, and those that came with a range before any whole
+ * GET and may have waited for it. They bring no body that a cache could store. A fill in the background takes any time, so
+ * only a whole GET that was spared shows that its coding is stored.
  */
-function coldPartsIn(variant: readonly Exchange[]): Exchange[] {
-  const firstGet = variant.find(({ request }) => isWhole(request))?.step ?? Number.POSITIVE_INFINITY;
-  const parts = variant.filter(({ request, step }) => !isWhole(request) && step <= firstGet);
-  const rangeSteps = parts.filter(({ request }) => request.method === "GET").map(({ step }) => step);
-  return [...parts, ...variant.filter(({ step }) => rangeSteps.includes(step))];
+function coldPartsIn(site: Site, variant: readonly Exchange[]): Exchange[] {
+  const gets = variant.filter(({ request }) => isWhole(request));
+  const isWarm = (part: Exchange): boolean =>
+    gets.some((get) => get.step < part.step && isSpared(site, get) && codingOf(site, get) === codingOf(site, part));
+  const parts = variant.filter((visit) => !isWhole(visit.request) && !isWarm(visit));
+  const firstGet = gets[0]?.step ?? Number.POSITIVE_INFINITY;
+  const ranges = parts.filter(({ request, step }) => request.method === "GET" && step <= firstGet);
+  return [...parts, ...variant.filter(({ step }) => ranges.some((range) => range.step === step))];
 }
 
 /** Other content counts if strong tags confirm it, or if it may belong to a cookie that only the fill was given. */
