@@ -1,7 +1,7 @@
 // One request on a cached route, as a state machine. Each state is a function that returns the next state:
 //
 //     look ──> done            a stored response may answer
-//       ├────> wait ──> look   others' comparisons may clear its cookies
+//       ├────> wait ──> look   others' comparisons, or the first fill, show what it may share
 //       └────> fill ──> done   the fetched response may be released, or the edge is referred to the origin
 //                └────> look | fill     a new lookup is needed, or a response of the client's own
 //
@@ -64,9 +64,15 @@ type RequestState =
   /** `needs`: the kind of flight that an earlier result calls for, unless the lookup finds a better way. */
   | { readonly at: "look"; readonly needs?: FlightKind | undefined }
   | { readonly at: "lease" }
-  | { readonly at: "wait"; readonly comparisons: Promise<readonly Ending[]> }
+  | WaitState
   | FillState
   | { readonly at: "done"; readonly answer: TierResponse };
+
+interface WaitState {
+  readonly at: "wait";
+  readonly for: Wait;
+  readonly ended: Promise<readonly Ending[]>;
+}
 
 interface FillState {
   readonly at: "fill";
@@ -146,7 +152,7 @@ export class CachedRequest {
             : this.#look(state.needs);
           break;
         case "wait":
-          state = await this.#wait(state.comparisons);
+          state = await this.#wait(state);
           break;
         case "lease":
           this.#request = await this.#parts.judge.withLease(this.#request);
@@ -243,11 +249,14 @@ export class CachedRequest {
     const as = (flightKind: FlightKind): FillState => ({ at: "fill", found, flightKind, sharing, needs });
     if (sharing.kind === "private" || needs === "own-request" || judge.hasUnlistedField(shardRequest, this.#learned))
       return as("own-request");
+    const mayWait = !this.#mustNotFetch() && !hasLooped(shardRequest);
     if (sharing.kind === "compare") {
-      const mayWait = sharing.mayWait && !this.#mustNotFetch() && !hasLooped(shardRequest);
-      const comparisons = mayWait ? flights.observer.clearing(shardRequest, sharing.traits) : undefined;
-      return comparisons === undefined ? as("own-request") : { at: "wait", comparisons };
+      const ended = mayWait && sharing.mayWait ? flights.observer.clearing(shardRequest, sharing.traits) : undefined;
+      return ended === undefined ? as("own-request") : { at: "wait", for: "comparison", ended };
     }
+    const fills =
+      mayWait && sharing.kind === "scout" && sharing.awaitsFill && flights.observer.fillsOf(shardRequest.key);
+    if (fills) return { at: "wait", for: "fill", ended: fills };
     if (sharing.kind === "scout" && needs === undefined) {
       // The response to a HEAD shows nothing that others could wait for.
       return as(sharing.audience === undefined || shardRequest.request.method === "HEAD" ? "own-request" : "scout");
@@ -261,18 +270,18 @@ export class CachedRequest {
     return request.context.askedAs === "earlier-owner" || onlyIfCached(request.fields, policy);
   }
 
-  /** Waits for others' comparisons. If the origin fails them, the stored response may answer. */
-  async #wait(comparisons: Promise<readonly Ending[]>): Promise<RequestState> {
+  /** Waits for others' flights. If the origin fails them, the stored response may answer. */
+  async #wait(state: WaitState): Promise<RequestState> {
     const { ports, judge } = this.#parts;
     if (flightMemory.isFull) return this.#fail(FAILURES.overloaded);
     const left = timeLeft(this.#request, ports.now());
     const patience = this.#hasFallback() ? millis(Math.min(left, STALE_AFTER_MILLIS)) : left;
-    const endings = await waitFor(comparisons, patience, ports.after, this.#signal);
+    const endings = await waitFor(state.ended, patience, ports.after, this.#signal);
     if (this.#signal?.aborted) return this.#fail(FAILURES.clientGone);
     this.#request = await judge.withLease(this.#request);
     if (judge.trust(this.#request) === "refuse") return this.#fail(FAILURES.cutOff);
     const fallback = endings?.some((ending) => ending !== "failed") ? undefined : this.#fallback;
-    if (fallback === undefined || !this.#mayServeStale(fallback)) return this.#lookAfter("comparison");
+    if (fallback === undefined || !this.#mayServeStale(fallback)) return this.#lookAfter(state.for);
     return this.#stale(fallback.entry, endings === undefined ? "late" : "origin-error");
   }
 

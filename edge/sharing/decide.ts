@@ -48,8 +48,11 @@ export type SharingDecision =
   | { readonly kind: "stored" }
   /** It joins a shared fill, or begins one. */
   | { readonly kind: "fill" }
-  /** It goes whole while others of its `audience` wait, or waits for the one that does. Without one it goes alone. */
-  | { readonly kind: "scout"; readonly audience: string | undefined }
+  /**
+   * It goes whole while others of its `audience` wait, or waits for the one that does. Without one it goes alone.
+   * `awaitsFill`: if a fill is under way, that shows the same.
+   */
+  | { readonly kind: "scout"; readonly audience: string | undefined; readonly awaitsFill?: true }
   /** It goes whole to clear its traits. If `mayWait`, it waits for comparisons under way that can do that. */
   | {
       readonly kind: "compare";
@@ -89,7 +92,7 @@ export function decide(known: Known, visit: Visit, stored: Stored | undefined, n
   if (head !== undefined && unfit === undefined) {
     // mutant: fills-for-the-uncleared, with undefined
     const comparison = comparisonFor(known, visit, head, now);
-    return comparison ?? (mayWait(waits, "fill") ? FILL : { kind: "scout", audience: undefined });
+    return comparison ?? fillFor(known, visit);
   }
   // An event stream never ends, so no request may wait for it.
   if (visitor.wants === "events") return own("event-stream");
@@ -122,8 +125,18 @@ function isFillExpected({ fills, marks }: Known, { visitor, waits }: Visit): boo
   return fills.kind === "scouted" || fills.kind === "shared" || (fills.kind === "failing" && waits.includes("scout"));
 }
 
+/** The way of a visitor whom the expected response suits. Until a fill has answered, it may set the scouts' cookies. */
+function fillFor(known: Known, visit: Visit): SharingDecision {
+  const { fills, page } = known;
+  const { visitor, waits } = visit;
+  if (!mayWait(waits, "fill")) return { kind: "scout", audience: undefined };
+  const had = fills.kind === "scouted" && page === undefined && !standsForWhole(visitor) ? (fills.cookies ?? []) : [];
+  if (had.every((cookie) => visitor.traits.some(({ name }) => name === cookie))) return FILL;
+  return { ...scoutFor(known, visit), awaitsFill: true };
+}
+
 /** The first scout of a URL serves all. Later ones serve visitors like their own. */
-function scoutFor({ fills, marks }: Known, { visitor, waits }: Visit): SharingDecision {
+function scoutFor({ fills, marks }: Known, { visitor, waits }: Visit): SharingDecision & { readonly kind: "scout" } {
   // A scout that has left the doubt was one with traits, and so will the next of its audience be.
   const isInVain = fills.kind === "doubted" && waits.at(-1) === "scout" && visitor.traits.length > 0;
   if (isInVain || !mayWait(waits, "scout")) return { kind: "scout", audience: undefined };

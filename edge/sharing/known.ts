@@ -27,6 +27,8 @@ export type Fills =
   | {
       readonly kind: "scouted";
       readonly scout: ResponseOutline;
+      /** The unknown cookies that all scouts had. The origin may set one of them for every visitor who lacks it. */
+      readonly cookies?: readonly string[] | undefined;
       readonly hasFailed?: boolean;
       readonly hasDiffered?: boolean;
     }

@@ -10,7 +10,7 @@ import { agrees, compareContent, hasContent, haveOtherTags, withoutContent } fro
 import { lapsed, marked, type PrivateResponse, unmarked, unmarkedForGuests, used } from "./private-marks.ts";
 import type { Disagreement } from "./reasons.ts";
 import { doubtedTraits, headOf } from "./suitability.ts";
-import { isCleared } from "./traits.ts";
+import { isCleared, isCookie } from "./traits.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** Samples that wait for a fill: as many as it takes to clear a name after a difference. */
@@ -98,7 +98,8 @@ function afterCacheable(known: Known, { visitor, outline }: Observed<"cacheable"
   const { fills, page, retryAfter } = known;
   const isLikeGuest = mayUseFill(known, visitor, outline, now);
   const counted = { ...known, marks: unmarked(known.marks, visitor, isLikeGuest), passed: known.passed + 1 };
-  const scouted = { kind: "scouted", scout: outline } as const;
+  const cookies = visitor.traits.filter(isCookie).map(({ name }) => name);
+  const scouted = { kind: "scouted", scout: outline, cookies } as const;
   // Only another guest can show whether fills still differ from guests.
   const mayRetry = fills.kind !== "refused" || outline.isGuests === true || fills.scout.isGuests !== true;
   if (mayRetry && counted.passed >= retryAfter && now - known.triedAt >= RETRY_MILLIS) {
@@ -114,9 +115,12 @@ function afterCacheable(known: Known, { visitor, outline }: Observed<"cacheable"
     case "shared":
       return outline.isGuests && !(page && agrees(outline, page)) ? withFills(counted, scouted) : counted;
     case "scouted":
-      return { ...counted, fills: withScout(fills, outline) };
+      return {
+        ...counted,
+        fills: withScout({ ...fills, cookies: fills.cookies?.filter((name) => cookies.includes(name)) }, outline),
+      };
     case "doubted":
-      return withFills(counted, afterSecondScout(fills, outline, isLikeGuest));
+      return withFills(counted, afterSecondScout(fills, scouted, isLikeGuest));
     case "refused":
       return counted;
   }
@@ -131,11 +135,12 @@ function withScout(fills: Fills & { readonly kind: "scouted" }, scout: ResponseO
 /** A fill was unlike the first scout. If the second is like the first, fills differ. Otherwise the page has changed. */
 function afterSecondScout(
   doubt: Fills & { readonly kind: "doubted" },
-  second: ResponseOutline,
+  scouted: Fills & { readonly kind: "scouted" },
   mayUseFill: boolean,
 ): Fills {
   const { scout: first, fill } = doubt;
-  const again: Fills = { kind: "scouted", scout: { ...second, isGuests: undefined }, hasDiffered: true };
+  const second = scouted.scout;
+  const again: Fills = { ...scouted, scout: { ...second, isGuests: undefined }, hasDiffered: true };
   if (fill === undefined || !agrees(second, fill)) {
     if (!mayUseFill) return doubt;
     return agrees(second, first) ? refused(first, "fill-differs") : { ...doubt, scout: second };

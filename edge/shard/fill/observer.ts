@@ -130,9 +130,10 @@ export class Observer {
     return Promise.all(this.#samples.of(key).values());
   }
 
-  /** Whether a fill for a key has not shown its content yet. */
-  isFilling(key: string): boolean {
-    return this.#fills.of(key).size > 0;
+  /** Resolves when the fills for a key have their headers; undefined if none is under way. */
+  fillsOf(key: string): Promise<Ending[]> | undefined {
+    const heads = [...this.#fills.of(key).keys()];
+    return heads.length === 0 ? undefined : Promise.all(heads).then(() => ["unknown"]);
   }
 
   #known(request: ShardRequest): Known {

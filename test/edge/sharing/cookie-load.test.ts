@@ -98,6 +98,30 @@ test("a crowd's comparisons run side by side, and no response waits for its end"
   expect([world.asked.length, await textOf(await all[8])]).toEqual([0, "page"]);
 });
 
+test("a guest causes no fill while the origin may be setting the scout's cookie for all who lack it", async () => {
+  const world = new ShardWorld();
+  void world.send("/a", visitor("visit=1"));
+  (await world.only()).answer(200, PUBLIC, "page");
+  const fill = await world.only();
+  void world.send("/a", { ...visitor(), "accept-encoding": "identity" });
+  await world.settle();
+  expect(world.asked).toEqual([]);
+  fill.answer(200, { ...PUBLIC, "set-cookie": "visit=2" }, "page");
+  expect((await world.only()).request.isOwn).toBe(true);
+});
+
+test("a client in another coding reads along with the fill that follows a scout", async () => {
+  const world = new ShardWorld();
+  const file = { ...PUBLIC, "content-type": "application/pdf", etag: '"1"' };
+  void world.send("/a.pdf", visitor());
+  (await world.only()).answer(200, file, "file");
+  (await world.only()).stream(200, file);
+  await world.settle();
+  void world.send("/a.pdf", { "user-agent": "curl/8" });
+  await world.settle();
+  expect(world.asked).toHaveLength(0);
+});
+
 describe("an edge", () => {
   const shop = (route = {}) => {
     const carts = new Set();
