@@ -28,12 +28,13 @@ export function hasVariants({ declaration, input: { field = "" }, route }: Site)
   return declaration === "vary" && (NEGOTIATED.includes(field) || (isDetected && CUSTOM_FIELDS.includes(field)));
 }
 
-/** Requests with the same result may share a stored response. */
+/** Requests with the same result may share a stored response. Each language cookie has a page of its own. */
 export const variantOf = (site: Site, request: Request): string =>
   JSON.stringify([
     urlOf(request),
     hasVariants(site) && request.fields[site.input.field ?? ""],
     site.route === "countries" && request.country,
+    site.input.name.includes("NEXT_LOCALE") && /\bNEXT_LOCALE=([\w-]+)/.exec(request.fields.cookie ?? "")?.[1],
   ]);
 
 /** Whether a request asks for the whole body. A condition does not count, because a cache may drop it. */

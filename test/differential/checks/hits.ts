@@ -143,7 +143,8 @@ export function repetitionsIn(site: Site, visits: readonly Exchange[], received:
   // With `forward: "all"`, a fill has an address like any other request.
   const fills = cacheable.filter(({ address }) => address === undefined || site.route === "forward-all");
   const isUnlike = (fill: Arrival, own: Arrival): boolean =>
-    own.period === fill.period &&
+    // The body of a fill that sets a cookie must be one that a visitor has got, so an edit counts as a difference.
+    (own.period === fill.period || "set-cookie" in fill.response.fields) &&
     variantOf(site, own) === variantOf(site, { ...fill, country: fill.country ?? own.country }) &&
     hasDiffered(fill.response, own.response);
   return Number(fills.some((fill) => fill.response.status >= 500 || cacheable.some((own) => isUnlike(fill, own))));
