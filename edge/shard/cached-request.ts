@@ -207,6 +207,7 @@ export class CachedRequest {
     const { ports, releaser } = this.#parts;
     const shardRequest = this.#request;
     const { askedAs, has } = shardRequest.request.context;
+    this.#parts.flights.observer.ofHit(shardRequest);
     const copy = grantCopy(ports, shardRequest, entry, this.#clearance());
     // mutant: any-copy-is-confirmed, with copy !== undefined && has !== undefined
     const isConfirmed = copy !== undefined && copy.id === has;

@@ -51,6 +51,8 @@ export interface Known {
   readonly spareFills: number;
   /** One of them should follow the next cacheable response. */
   readonly isFillDue: boolean;
+  /** A hit has spared the origin a request since the last one. That pays for one more after a purge. */
+  readonly hasHit: boolean;
   /** Cacheable responses in a row that a fill might have spared the origin, and after how many one is tried. */
   readonly passed: number;
   readonly retryAfter: number;
@@ -74,6 +76,7 @@ export const NOTHING_KNOWN: Known = {
   marks: [],
   spareFills: SPARE_FILLS,
   isFillDue: false,
+  hasHit: false,
   passed: 0,
   retryAfter: RETRY_VISITORS,
   triedAt: epochMillis(0),

@@ -37,6 +37,8 @@ export type Observation =
   | { readonly kind: "cleared"; readonly traits: readonly Tried[] }
   /** A comparison leaves that tries a new credential. */
   | { readonly kind: "sampling" }
+  /** A stored response has answered. */
+  | { readonly kind: "hit" }
   /** A fill leaves that no visitor waits for. */
   | { readonly kind: "spare-fill" }
   /**
@@ -70,8 +72,10 @@ export function learn(known: Known, observation: Observation, now: EpochMillis):
       return { ...known, comparisons: agreed(comparisons, observation.traits, now) };
     case "sampling":
       return { ...known, comparisons: { ...comparisons, sampledAt: now } };
+    case "hit":
+      return { ...known, hasHit: true };
     case "spare-fill":
-      return { ...known, spareFills: Math.max(0, known.spareFills - 1), isFillDue: false, triedAt: now };
+      return { ...known, spareFills: Math.max(0, known.spareFills - 1), isFillDue: false, hasHit: false, triedAt: now };
     case "shared":
       return afterShared(known, observation, now);
     case "fill-differs":
@@ -161,15 +165,18 @@ function afterContent(before: Known, sample: Sample, now: EpochMillis): Known {
   const known = fills.kind === "scouted" ? { ...before, fills: withScout(fills, sample.outline) } : before;
   if (sample.traits.length === 0) return known;
   const verdict = verdictOf(sample, page);
+  const isFirstAfterPurge = page?.isPurged === true && known.spareFills === SPARE_FILLS;
+  const isFillDue = known.isFillDue || (isFirstAfterPurge && known.hasHit);
   // mutant: unknown-content-agrees, with verdict !== "different"
   // mutant: any-content-agrees, with true
-  if (verdict === "same") return { ...known, comparisons: agreed(comparisons, sample.traits, now), passed: 0 };
+  if (verdict === "same")
+    return { ...known, comparisons: agreed(comparisons, sample.traits, now), isFillDue, passed: 0 };
   if (verdict === "different" && page?.isPurged === undefined) {
     return { ...known, comparisons: differed(comparisons, sample.traits, sample.sentAt, now) };
   }
   // After a purge, other content is a new page, which gets a new URL's fill.
   const isNew = page?.isPurged === true && (verdict === "different" || !hasContent(page));
-  const due = { ...known, isFillDue: known.isFillDue || (isNew && known.spareFills === SPARE_FILLS) };
+  const due = { ...known, isFillDue: isFillDue || (isFirstAfterPurge && isNew) };
   return hasContent(sample.outline) || isNew ? withSample(due, sample, now) : due;
 }
 

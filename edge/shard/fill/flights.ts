@@ -180,7 +180,7 @@ export class Flights {
       return;
     // A fill in another coding will show the same.
     if (this.observer.fillsOf(shared.key) !== undefined && learnable(shared.route, vary).length === 0) return;
-    if (shared.personal) this.observer.observe(shared, { kind: "spare-fill" });
+    if (!isSpare(shared)) this.observer.observe(shared, { kind: "spare-fill" });
     this.refresh(shared, { confirm: this.#judge.entryToConfirm(shared, found), learned: vary });
   }
 

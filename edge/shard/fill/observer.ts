@@ -108,6 +108,12 @@ export class Observer {
     if (known.isFillDue) this.#fillForOthers(request, lengthOf(outline));
   }
 
+  /** Only a client's own request counts, and only the first. */
+  ofHit(request: ShardRequest): void {
+    const { page, hasHit } = this.#known(request);
+    if (page !== undefined && !hasHit && !request.visitor.isFill) this.observe(request, { kind: "hit" });
+  }
+
   observe(request: ShardRequest, observation: Observation, evidence?: Evidence): Known {
     return this.#ports.predictor.observe(request, observation, presentOf(this.#ports), evidence);
   }

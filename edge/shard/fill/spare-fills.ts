@@ -65,7 +65,7 @@ export class SpareFills {
     if (mayBeLarge && this.#judge.decide(own, undefined).kind === "fill") return;
     const isBurst = this.#scouts >= BURST_SCOUTS || this.#postponed.length > 0;
     // The origin may refuse a fill without credentials, and the route trusts this visitor's.
-    this.#postponed.push(own.personal ? { ...own, request: plainGet(own.request) } : asSpare(impersonal(own)));
+    this.#postponed.push(own.personal ? { ...own, request: plainGet(own.request) } : impersonal(own));
     // A long poll among the scouts delays the fills only for a bounded time.
     if (!isBurst || this.#postponed.length >= POSTPONED_FILLS) this.#endBurst();
     else this.#cancelTimer ??= this.#after(millis(POSTPONED_MILLIS), () => this.#endBurst());
@@ -76,7 +76,9 @@ export class SpareFills {
     this.#cancelTimer = undefined;
     for (const shared of this.#postponed.splice(0)) {
       const { known, vary } = this.#judge.recall(shared);
-      if (known.isFillDue && !this.#judge.hasUnlistedField(shared, vary)) this.#begin(shared, vary);
+      if (!known.isFillDue || this.#judge.hasUnlistedField(shared, vary)) continue;
+      // A shield knows nothing of this shard's hits, so it must not decline a fill that they have paid for.
+      this.#begin(shared.personal || known.hasHit ? shared : asSpare(shared), vary);
     }
   }
 }

@@ -38,6 +38,14 @@ describe("a page that has expired", () => {
   });
 });
 
+test("a purged page that had hits is cached again for the visitor who returns", async () => {
+  const world = new TwoTiers({}, () => ({ fields: PUBLIC, body: "page" }));
+  for (const _ of numbers(2)) await world.get("/a", visitor());
+  world.purge({ kind: "everything" });
+  await world.get("/a", visitor("id=1"));
+  expect((await world.get("/a", visitor("id=1"))).cache).toMatch(/shard;hit/);
+});
+
 test("members between guests whose page is private cost no fills but the new URL's", async () => {
   const world = new TwoTiers({}, (seen) => (cookieOf(seen, "h3") ? { fields: PUBLIC } : { status: 404 }));
   for (const number of numbers(20)) await world.get("/a", visitor(number % 2 ? undefined : `h3=${number}`));
