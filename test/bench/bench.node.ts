@@ -21,6 +21,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
   healthy-origin  cold pages, cold images and a private page, as multiples of the time without Meridian
   slow-origin how many requests an origin gets at a time while it is slow, in virtual time
   locality    the share of requests that are answered in their data centre, in virtual time
+  cookies     origin requests for visitors with cookies that no list knows, in virtual time
   traces      hit ratios of the store on request traces, beside LRU and the best possible
   tiers       where the requests of a trace are answered: memory, disk, shield, origin
   disk        hits from a shard's disk, beside those from its memory
@@ -37,6 +38,7 @@ const PARTS: Readonly<Record<string, readonly [script: string, ...options: strin
   alarms: ["./equal-runs.node.ts"],
   "at-rest": ["./at-rest.node.ts"],
   connections: ["./connections.node.ts"],
+  cookies: ["./cookies.node.ts"],
   crowd: ["./crowd.node.ts"],
   deploy: ["./deploy.node.ts"],
   door: ["./door.node.ts"],

@@ -16,7 +16,7 @@ export interface Loaded {
     request: Request,
     env: object,
     waitUntil: (work: Promise<unknown>) => void,
-    parts: { readonly countryOf: () => undefined },
+    countryOf: (address: string) => undefined,
   ): Promise<Response>;
   readonly Shard: ObjectClass;
   readonly Hub: ObjectClass;

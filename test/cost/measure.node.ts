@@ -4,7 +4,7 @@
 // config/runtime/world/distance.ts says. Requests come in visits, and a hit is in its data centre as often as an object
 // of that model at the same rate (visits.ts). The other hits are, as far as there are such, for objects that the region
 // fetched a moment before, which it then writes to disk. Half of the misses are for new pages, which cost a scout and a
-// fill. The others are for static files, which cost a scout and a HEAD. Disks are full, so each written row also deletes
+// fill. The others are for static files, which cost the same. Disks are full, so each written row also deletes
 // one, and both are billed. Purges, large objects and slow clients are left out.
 
 import { writeFileSync } from "node:fs";

@@ -2,7 +2,8 @@
 // its timers and the requests that it waits for have ended; after ten idle seconds its instance is dropped. Each object
 // has an isolate of its own. Where several share one, they also share leases and pushes of counts, and cost less.
 
-import { DatabaseSync, type SQLInputValue } from "node:sqlite";
+import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
+import { deserialize, serialize } from "node:v8";
 import { dataCentre } from "../../config/runtime/world/data-centres.ts";
 import { roundTrip } from "../../config/runtime/world/distance.ts";
 import { REGIONS, type RegionId } from "../../config/runtime/world/regions.ts";
@@ -123,7 +124,12 @@ export class Platform {
     const request = new Request(`https://www.site.test/${path}`, { headers: fields, ...(signal && { signal }) });
     Object.defineProperty(request, "cf", { value: { colo, clientAcceptEncoding: fields["accept-encoding"] } });
     const env = { ...this.env(colo, FREE, "edge"), STORE: store };
-    const response = await script.serve(request, env, (work) => void work, { countryOf: () => undefined });
+    const response = await script.serve(
+      request,
+      env,
+      (work) => void work,
+      () => undefined,
+    );
     if (Platform.isEdgeHit(response)) usage.edgeHits += 1;
     return response;
   }
@@ -273,7 +279,8 @@ class EmulatedStorage {
   readonly #usage: Usage;
   readonly #object: { readonly ring: () => Promise<void>; readonly waits: Waits };
   readonly #database = new DatabaseSync(":memory:");
-  readonly #values = new Map<string, unknown>();
+  readonly #statements = new Map<string, StatementSync>();
+  readonly #values = new Map<string, Buffer>();
   alarmAt: number | null = null;
 
   constructor(time: VirtualTime, usage: Usage, object: { readonly ring: () => Promise<void>; readonly waits: Waits }) {
@@ -288,7 +295,8 @@ class EmulatedStorage {
         this.#database.exec(query);
         return rowsOf([]);
       }
-      const statement = this.#database.prepare(query);
+      const statement = this.#statements.get(query) ?? this.#database.prepare(query);
+      this.#statements.set(query, statement);
       if (/^\s*SELECT/i.test(query)) {
         const rows = statement.all(...bindings);
         this.#usage.rowsRead += rows.length;
@@ -317,11 +325,12 @@ class EmulatedStorage {
   readonly kv = {
     get: (key: string): unknown => {
       this.#usage.rowsRead += 1;
-      return structuredClone(this.#values.get(key));
+      const value = this.#values.get(key);
+      return value && deserialize(value);
     },
     put: (key: string, value: unknown): void => {
       this.#usage.rowsWritten += 1;
-      this.#values.set(key, structuredClone(value));
+      this.#values.set(key, serialize(value));
     },
   };
 

@@ -194,7 +194,7 @@ export class Run {
   }
 
   #newPath({ colo }: Edge): string {
-    // Every second miss is for a new page, which costs a scout and a fill. A static file costs a scout and a HEAD.
+    // Every second miss is for a new page, and the others are for static files. Each costs a scout and a fill.
     const path = `unique/${this.#unique}${this.#unique++ % 2 === 0 ? "" : ".jpg"}`;
     const before = this.#requestedOnce.get(colo) ?? [];
     this.#requestedOnce.set(colo, [...before, { path, at: this.time.now }]);

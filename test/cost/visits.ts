@@ -22,7 +22,7 @@ export interface VisitRequest {
 }
 
 /** Draws ranks below `count`, each with a weight of (rank + 1) ^ -slope. */
-function zipf(count: number, slope: number): (chance: Chance) => number {
+export function zipf(count: number, slope: number): (chance: Chance) => number {
   let total = 0;
   const upTo = Float64Array.from({ length: count }, (_, rank) => (total += (rank + 1) ** -slope));
   return (chance) => {
