@@ -157,7 +157,7 @@ export function learnedFrom({ names }: Comparisons, now: EpochMillis): LearnedTr
 
 const goesByName = (proof: Proof): boolean => proof === "name" || proof === "sample";
 const isSetBack = ({ differences }: Name): boolean => differences !== undefined;
-// mutant: suspects-are-cleared, with AGREEING_VALUES
+// mutant: suspects-are-cleared, with () => AGREEING_VALUES
 const neededFor = (known: Name): number => (isSetBack(known) ? AGREEING_AFTER_DIFFERENCE : AGREEING_VALUES);
 
 const isRecent = (at: EpochMillis | undefined, now: EpochMillis): at is EpochMillis =>

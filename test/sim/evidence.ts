@@ -18,7 +18,7 @@ const crowds = (chance: Chance, kinds: readonly VisitorKind[]): Step[] =>
 
 /**
  * Three expired logins in a row make a cookie look harmless (docs/caching.md). So either there are only two, or a member
- * has been in each region before them, and no purge makes the regions forget that.
+ * has been in each region before them. Then it takes ten, and there are at most nine.
  */
 function club(chance: Chance): Partial<Plan> {
   if (chance.is(0.5)) {
@@ -26,10 +26,12 @@ function club(chance: Chance): Partial<Plan> {
     return { objects: ["club"], steps: [...crowds(chance, ["new", "lapsed", "lapsed", "member"]), ...purge] };
   }
   const first = [NEAR, FAR].map((region): Step => ({ ...asks(2_000, region), visitor: "member" }));
-  return { objects: ["club"], steps: [...first, ...crowds(chance, ["new", "expired", "expired", "member"])] };
+  const visits = crowds(chance, ["new", "expired", "expired", "member"]);
+  const surplus = visits.filter((step) => step.kind === "request" && step.visitor === "expired").slice(9);
+  return { objects: ["club"], steps: [...first, ...visits.filter((step) => !surplus.includes(step))] };
 }
 
-/** Its bodies differ with every request, so comparisons would clear the cookie. Only `Vary` shows that it matters. */
+/** The origin says in `Vary` that the cookie matters. */
 const byCookie = (chance: Chance): Partial<Plan> => ({
   objects: ["by-cookie"],
   steps: crowds(chance, ["new", "guest", "guest"]),

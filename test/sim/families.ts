@@ -8,6 +8,7 @@ import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import type { Scope } from "../../control-plane/purge/event.ts";
 import { heldClocks, withBusyMachines } from "./busy-machines.ts";
 import { Chance } from "./chance.ts";
+import { comparisons } from "./comparisons.ts";
 import { crowds, followers, outages } from "./crowds.ts";
 import { deployments } from "./deployments.ts";
 import { edgesOf, withPages } from "./edge-plans.ts";
@@ -16,6 +17,7 @@ import { longLeases } from "./long-leases.ts";
 import { PARTITIONS } from "./partitions.ts";
 import { quiet, quietAndCutOff } from "./pauses.ts";
 import { type Clock, MOST_DRIFT, mixed, type Plan, SAFETY_MILLIS, type Step } from "./plan.ts";
+import { repeatedFills } from "./repeated-fills.ts";
 import { idle, ringChanges } from "./ring-changes.ts";
 import { sharedLeases } from "./shared-leases.ts";
 import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf, several } from "./steps.ts";
@@ -67,6 +69,8 @@ export const FAMILIES = [
   "evidence",
   "deployments",
   "shared-leases",
+  "comparisons",
+  "repeated-fills",
 ] as const;
 
 /**
@@ -101,11 +105,18 @@ export const FAMILIES = [
  * `evidence`: members have a cookie that no list knows, or the origin refuses fills (evidence.ts).
  * `deployments`: the origin drops an immutable file, and purges spare it or not (deployments.ts).
  * `shared-leases`: isolates with different clocks answer under each other's long leases (shared-leases.ts).
+ * `comparisons`: only the content shows that members get another page, or nothing does (comparisons.ts).
+ * `repeated-fills`: one fill fails while a crowd waits, or the page is edited after its scout (repeated-fills.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
 /** These families take even seeds, by their remainder of 50, so that the others keep their seeds. */
-const AMONG_MIXED: Readonly<Record<number, Family>> = { 0: "deployments", 24: "shared-leases" };
+const AMONG_MIXED: Readonly<Record<number, Family>> = {
+  0: "deployments",
+  12: "comparisons",
+  24: "shared-leases",
+  36: "repeated-fills",
+};
 
 /** The families that share the odd seeds. */
 const IN_TURN = FAMILIES.filter((family) => family !== "mixed" && !Object.values(AMONG_MIXED).includes(family));
@@ -151,6 +162,8 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
   crowds,
   outages,
   customers,
+  comparisons,
+  "repeated-fills": repeatedFills,
   deployments,
   "first-after-version": firstAfterVersion,
   "away-writes": awayWrites,

@@ -4,7 +4,9 @@
 
 import type { Body, ByteSource } from "../../edge/body/source.ts";
 import { Fields } from "../../edge/http/fields.ts";
+import type { BeginDigest } from "../../edge/sharing/content.ts";
 import type { Chance } from "./chance.ts";
+import { codingOf } from "./codings.ts";
 import { isOverQuota, OF_MERIDIAN, type Selector } from "./customers.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { type HttpRequest, hasCookie, MEMBER, unkeyedInputOf } from "./visitors.ts";
@@ -21,7 +23,7 @@ export const SITE = "site.test";
  * that tells its variants apart; `metered`: by customer, and one of them and anonymous callers get errors; `throttled`: the same for all, but
  * one address gets errors that have no `Vary`; `club`: private for the visitor `member`; `picky`: a cacheable 404 for
  * requests without Accept-Language, and no `Vary`; `file`: immutable, and the same in every language;
- * `immutable-page`: HTML that claims the same.
+ * `immutable-page`: HTML that claims the same. `SHOPS` has the other kinds.
  */
 export type ObjectKind =
   | "tagged"
@@ -42,7 +44,16 @@ export type ObjectKind =
   | "club"
   | "picky"
   | "file"
-  | "immutable-page";
+  | "immutable-page"
+  | (typeof SHOPS)[number];
+
+/**
+ * HTML without a validator, of which the visitor `member` gets another version that is cacheable too. `shop`: only the
+ * content shows that; `declared-shop`: it has `Vary: Cookie`; `nonce-shop`: no two bodies are equal, and each is fresh for two
+ * seconds; `opaque-shop`: no body can be digested.
+ */
+const SHOPS = ["shop", "declared-shop", "nonce-shop", "opaque-shop"] as const;
+const isShop = (kind: ObjectKind): boolean => SHOPS.some((shop) => shop === kind);
 
 /** One request that reached the origin, or was sent to it. */
 export interface Fetch {
@@ -74,6 +85,8 @@ export interface Content {
   readonly version: number;
   /** See `Origin.variantFor`. Absent if any request could have got it. */
   readonly variant?: string;
+  /** `unique`: no other body has its content. `opaque`: it stands for a body that is too large for a digest. */
+  readonly is?: "unique" | "opaque" | undefined;
 }
 
 /** The head of a response, and the chunks of its body. */
@@ -103,6 +116,8 @@ export interface OriginPlan {
   readonly broken: number;
   /** The length of every body; any of a few if absent. */
   readonly size?: number;
+  /** The one fetch that gets a 503, counted from 0. */
+  readonly failedFetch?: number;
   /** The route's setting; its default if absent. */
   readonly forward?: "key" | "all";
   /** By what it tells customers apart. All objects must then be of their kinds. */
@@ -115,6 +130,8 @@ export class Origin {
   readonly #published: number[][];
   /** The statuses other than errors that each object has had, as `object status`. */
   readonly #statuses = new Set<string>();
+  /** Equal content has equal length. */
+  readonly #sizes = new Map<string, number>();
   /** The objects that a deployment has deleted. */
   readonly dropped = new Set<number>();
   readonly #plan: OriginPlan;
@@ -162,7 +179,7 @@ export class Origin {
   isPersonal(object: number, request: Fields): boolean {
     const kind = this.kindOf(object);
     if (kind === "by-cookie") return hasCookie(request, "guest");
-    if (kind === "club") return request.get("cookie")?.includes(MEMBER) === true;
+    if (kind === "club" || isShop(kind)) return request.get("cookie")?.includes(MEMBER) === true;
     if (kind === "picky") return request.has("accept-language");
     return kind === "members" && (hasCookie(request, "PHPSESSID") || request.has("authorization"));
   }
@@ -231,6 +248,7 @@ export class Origin {
     const isOdd = version % 2 === 1;
     const fields = new Fields();
     fields.set("date", new Date(EPOCH + this.#scheduler.now).toUTCString());
+    if (fetch.id === this.#plan.failedFetch) return this.#error(fetch, fields, undefined, 503);
     if (this.isErring || (kind === "failing" && !this.#mended && this.#chance.is(0.4)))
       return this.#error(fetch, fields);
     const selector = this.selectorOf(object);
@@ -251,33 +269,43 @@ export class Origin {
     fields.set("cache-control", cacheControlOf(kind, isPrivate));
     fields.set("cache-tag", tagsOf(object).join(","));
     // Text is negotiated, so its response may come from a variant in another coding.
-    if (object % 2 === 0) fields.set("content-type", kind === "immutable-page" ? "text/html" : "text/plain");
-    if (kind === "by-cookie") fields.set("vary", "Cookie");
+    if (object % 2 === 0)
+      fields.set("content-type", kind === "immutable-page" || isShop(kind) ? "text/html" : "text/plain");
+    if (kind === "by-cookie" || kind === "declared-shop") fields.set("vary", "Cookie");
     if (this.setsGuestCookie(object, request)) fields.set("set-cookie", `guest=fetch-${fetch.id}`);
     if (kind === "dated") fields.set("last-modified", new Date(EPOCH - 86_400_000).toUTCString());
-    else if (kind !== "public-by-customer") fields.set("etag", tag);
+    else if (kind !== "public-by-customer" && !isShop(kind)) fields.set("etag", tag);
     if (isConfirmed(request, kind, tag) && status === 200) return { status: 304, fields, pieces: [], breaks: false };
-    return this.#withBody(fetch, { status, fields }, variant);
+    const isUnique = isPersonal || isPrivate || kind === "nonce-shop";
+    const is = kind === "opaque-shop" ? "opaque" : isUnique ? "unique" : undefined;
+    return this.#withBody(fetch, { status, fields }, { variant, is });
   }
 
-  /** `variant`: the customer who alone gets this error. */
-  #error(fetch: Fetch, fields: Fields, variant?: string): OriginAnswer {
+  /** `variant`: the customer who alone gets this error. `given`: its status, for an error without a lifetime. */
+  #error(fetch: Fetch, fields: Fields, variant?: string, given?: number): OriginAnswer {
     // An origin that declares an error cacheable without `Vary` declares it for everybody.
     const isUndeclared = variant !== undefined && !fields.has("vary");
-    const directive = this.#chance.pick(isUndeclared ? ERROR_DIRECTIVES.slice(0, -1) : ERROR_DIRECTIVES);
+    const directive = this.#chance.pick(isUndeclared || given ? ERROR_DIRECTIVES.slice(0, -1) : ERROR_DIRECTIVES);
     if (directive !== undefined) fields.set("cache-control", directive);
     if (this.#chance.is(0.25)) fields.set("set-cookie", `incident=fetch-${fetch.id}`);
     if (fetch.audience === "all") fetch.audience = "those-waiting";
     // An outage is never one customer's alone. A 500 for an anonymous request, without `Vary`, looks like one.
     const ofCustomer = isUndeclared && variant === "none" ? [429] : [500, 429];
-    const status = this.#chance.pick(variant === undefined ? [500, 503, 429] : ofCustomer);
-    return this.#withBody(fetch, { status, fields }, variant);
+    const status = given ?? this.#chance.pick(variant === undefined ? [500, 503, 429] : ofCustomer);
+    return this.#withBody(fetch, { status, fields }, { variant, is: "unique" });
   }
 
-  #withBody(fetch: Fetch, { status, fields }: Pick<OriginAnswer, "status" | "fields">, variant?: string): OriginAnswer {
+  #withBody(
+    fetch: Fetch,
+    { status, fields }: Pick<OriginAnswer, "status" | "fields">,
+    facts: Pick<Content, "variant" | "is">,
+  ): OriginAnswer {
     const { object, version } = fetch;
-    const size = this.#plan.size ?? this.#chance.pick([40, 300, 2_500]);
-    const said = JSON.stringify({ fetch: fetch.id, object, version, variant });
+    const content = { fetch: fetch.id, object, version, ...facts };
+    const drawn = this.#plan.size ?? this.#chance.pick([100, 300, 2_500]);
+    const size = this.#sizes.get(nameOf(content)) ?? drawn;
+    this.#sizes.set(nameOf(content), size);
+    const said = JSON.stringify(content);
     const whole = encoder.encode(`${said} `.padEnd(size, "."));
     fields.set("content-length", `${whole.byteLength}`);
     // The body's facts are in one chunk.
@@ -288,14 +316,38 @@ export class Origin {
 
   /** Parses the first chunk of a body in any coding; undefined if it is not the origin's. */
   contentOf(bytes: Uint8Array): Content | undefined {
-    const text = decoder.decode(bytes);
-    const end = text.indexOf("}");
-    if (!text.startsWith('"fetch"', 1) || end < 0) return undefined;
-    const said = JSON.parse(`{${text.slice(1, end + 1)}`) as Omit<Content, "fetch"> & { fetch: number };
-    const fetch = this.fetches[said.fetch];
-    return fetch === undefined ? undefined : { ...said, fetch };
+    const said = saidIn(bytes);
+    const fetch = said && this.fetches[said.fetch];
+    return said && fetch && { ...said, fetch };
   }
 }
+
+type Said = Omit<Content, "fetch"> & { readonly fetch: number };
+
+/** Bodies with one name count as equal content. The number of their fetch is only there for the checks. */
+const nameOf = ({ fetch, object, version, variant, is }: Said): string =>
+  is === "unique" ? `fetch-${fetch}` : `${object}-${version}-${variant}`;
+
+function saidIn(bytes: Uint8Array): Said | undefined {
+  const text = decoder.decode(bytes);
+  const end = text.indexOf("}");
+  return text.startsWith('"fetch"', 1) && end >= 0 ? JSON.parse(`{${text.slice(1, end + 1)}`) : undefined;
+}
+
+/** Digests a body to the name of its content. A body that is not in the declared coding has no digest. */
+export const digester: BeginDigest = (coding = "identity") => {
+  let first: Uint8Array | undefined;
+  return {
+    write(chunk) {
+      first ??= chunk;
+    },
+    end() {
+      const said = first && codingOf(first) === coding ? saidIn(first) : undefined;
+      return said === undefined || said.is === "opaque" ? undefined : nameOf(said);
+    },
+    cancel: () => undefined,
+  };
+};
 
 /** What frameworks and proxies say in their errors. Only the last one has a lifetime. */
 const ERROR_DIRECTIVES = [undefined, "max-age=0", "no-store", "private", "max-age=5"] as const;
@@ -316,6 +368,8 @@ function cacheControlOf(kind: ObjectKind, isPrivate: boolean): string {
       return "max-age=600, public, stale-while-revalidate=30, stale-if-error=600";
     case "dated":
       return "max-age=3";
+    case "nonce-shop":
+      return "max-age=2";
     case "file":
     case "immutable-page":
       return "max-age=600, immutable";

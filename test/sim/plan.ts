@@ -203,6 +203,8 @@ export interface Plan extends OriginPlan {
   readonly coalesces?: boolean;
   /** The most origin requests in the safety phase: in all, or without those that edges send themselves. */
   readonly mostFetches?: { readonly all?: number; readonly byShards?: number };
+  /** The most clients that may get an origin's error. */
+  readonly mostErrors?: number;
   /** From this instant, every shard knows that a version has replaced the compiled one. */
   readonly replacedAt?: number;
   /** The most purges that hubs may log, including those for changes. */

@@ -38,7 +38,6 @@ import { Frequencies } from "../../edge/shard/shelf/frequencies.ts";
 import { Shelf } from "../../edge/shard/shelf/shelf.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import { ShieldAsker } from "../../edge/shard/upstream/ask-shield.ts";
-import { digesterWith } from "../../edge/sharing/content.worker.ts";
 import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";
 import type { ShardReply, TierRequest, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
@@ -58,7 +57,7 @@ import type { ReleaseChecks } from "./checks/releases.ts";
 import { BUSY_CODERS, CODERS } from "./codings.ts";
 import { Disk } from "./disk.ts";
 import { Life, type Target } from "./links.ts";
-import { Arriving, type Fetch, type Origin, type OriginAnswer, objectAt, pathOf } from "./origin.ts";
+import { Arriving, digester, type Fetch, type Origin, type OriginAnswer, objectAt, pathOf } from "./origin.ts";
 import type { ListsPlan, Plan } from "./plan.ts";
 import { asSent, letGo, ORIGIN_DOWN, received, type Sent, type ShardAnswer } from "./sent.ts";
 import { copy, type NodeClock, type Site } from "./site.ts";
@@ -364,7 +363,7 @@ export class Instance {
       knowledge: this.knowledge,
       upstream: (request) => asker.ask(request),
       decode: CODERS.decode,
-      digester: digesterWith(() => undefined),
+      digester,
       now,
       after,
       invalidate: (change) =>

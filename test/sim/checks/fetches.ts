@@ -16,7 +16,7 @@ import type { Scheduler } from "../scheduler.ts";
 import type { ObservedShard } from "./observed.ts";
 
 interface UnderWay {
-  readonly instance: Instance;
+  readonly instance: ObservedShard;
   readonly fetch: Fetch;
   readonly vector: Vector;
   /** The true time that its shard's clock showed when it began. A clock that is held back makes it look older. */
@@ -43,8 +43,6 @@ export class FetchChecks {
   readonly #underWay = new Map<string, Set<UnderWay>>();
   /** When an instance last heard of a change, by place. */
   readonly #changedAt = new Map<string, number>();
-  /** When a whole request last got a response that was no error, by place. */
-  readonly #scoutedAt = new Map<string, number>();
   /** Requests in flight, by place. */
   readonly #waiting = new Map<string, string[]>();
   /** Requests that must not be coalesced, by place. This does not change if a purge arrives meanwhile. */
@@ -103,13 +101,8 @@ export class FetchChecks {
     const own: UnderWay = { instance, fetch, vector: request.vector, datedAt: fetch.startedAt - instance.lag, isAlone };
     others.add(own);
     return {
-      landed: ({ status, fields }) => {
-        const { now } = this.#scheduler;
-        if (fetch.sentAs === "whole" && status < 429) this.#scoutedAt.set(anyLanguage, now);
-        // A fill's error is for nobody if a visitor has just been answered.
-        const scoutedAt = this.#scoutedAt.get(anyLanguage) ?? Number.NEGATIVE_INFINITY;
+      landed: ({ fields }) => {
         const isUnshared =
-          (status >= 429 && fetch.startedAt - scoutedAt < LOOKING_MILLIS) ||
           fetch.audience === "one" ||
           this.#origin.hasWavered(fetch.object) ||
           fields.has("set-cookie") ||

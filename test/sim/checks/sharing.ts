@@ -5,6 +5,7 @@
 // - a private response was made from its client's whole request, and a client for whom the origin has a page of their
 //   own gets no other;
 // - a client gets no message between tiers in place of a response, and none under a version that is known to be replaced;
+// - no more clients get an error than the plan allows;
 // - a file that purges spare is served after the origin has dropped it, where the plan says so.
 // Lost messages repeat requests, and lost isolates lose responses. So these hold only in calm runs:
 // - the origin gets a client's whole request at most once, and no other request for a page that was always private;
@@ -31,7 +32,7 @@ export interface Visit extends HttpRequest {
   readonly askedAt: number;
 }
 
-type SharingPlan = Pick<Plan, "isCalm" | "replacedAt" | "keepsFile">;
+type SharingPlan = Pick<Plan, "isCalm" | "mostErrors" | "replacedAt" | "keepsFile">;
 
 export class SharingChecks {
   readonly #findings: Findings;
@@ -40,6 +41,7 @@ export class SharingChecks {
   readonly #isCalm: boolean;
   readonly #replacedAt: number;
   readonly #keepsFile: Plan["keepsFile"];
+  #errorsLeft: number;
   /** The client that got each `Set-Cookie`. */
   readonly #cookies = new Map<string, string>();
   /** When a client first got a shared response, by region, object and variant. */
@@ -48,6 +50,7 @@ export class SharingChecks {
   constructor(findings: Findings, scheduler: Scheduler, origin: Origin, plan: SharingPlan) {
     const { isCalm = false, replacedAt, keepsFile } = plan;
     this.#keepsFile = keepsFile;
+    this.#errorsLeft = plan.mostErrors ?? Number.POSITIVE_INFINITY;
     this.#findings = findings;
     this.#scheduler = scheduler;
     this.#origin = origin;
@@ -59,6 +62,7 @@ export class SharingChecks {
   answered(visit: Visit, status: number, { config }: Admitted): void {
     // The origin never sends this status, and a referral has it.
     if (status === 204) this.#report("not-a-response", visit, "gets a 204");
+    if (status >= 429 && --this.#errorsLeft < 0) this.#report("too-many-errors", visit, `gets ${status}`);
     const isKept = visit.object === this.#keepsFile?.object && visit.askedAt < this.#keepsFile.until;
     const wasFetched = (): boolean => this.#origin.fetches.some(({ isImmutable }) => isImmutable);
     if (isKept && status !== 200 && wasFetched()) this.#report("file-lost", visit, `gets ${status}`);
