@@ -25,7 +25,10 @@ try {
   const rows = ["cold download", "second download"].map((name): Compared => ({ name, own: [], floor: [] }));
   // The first round warms up the compilers.
   for (let round = 0; round <= ROUNDS; round += 1) {
-    const work = (url: string) => download(`${url}/large/${LARGE_MIB}/${round}.mp4`);
+    const path = `/large/${LARGE_MIB}/${round}.mp4`;
+    const work = (url: string) => download(`${url}${path}`);
+    // The first request for a URL is a scout, which stores nothing.
+    await microsFor(sides.edge, work);
     for (const { own, floor } of rows) {
       const times = [await microsFor(sides.edge, work), await microsFor(sides.floor, work)] as const;
       if (round === 0) continue;

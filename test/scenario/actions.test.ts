@@ -317,7 +317,7 @@ describe("signed URLs", () => {
     const [one, other] = [await sign("/images/7.svg"), await sign("/images/7.svg", "--prefix")];
     await cdn.prime(one, "DE");
     expect(cacheStatusOf(await cdn.visit(other, "DE"))).toMatch(HIT);
-    // The scout and its HEAD.
+    // The scout and its fill.
     expect(await cdn.originRequests("/images/7.svg")).toBe(2);
   });
 
