@@ -505,6 +505,8 @@ export class CachedRequest {
     if (isLeader && (isEnough || isForAll || isOfRange)) return relay;
     // If the response was for one client only because of a field it varies by, this request may not have that field.
     if (vary !== undefined) return { do: "retry", learned: vary };
+    // The page may just have changed, so the fills that have waited share one more.
+    if (isUnlike && visitor.isFill && shardRequest.waits.length === 0) return { do: "look" };
     const staysFill = isForAll || isOfRange || visitor.isFill || (isError && isEnough);
     if (staysFill) return { do: "retry-as", flightKind: "own-fill" };
     const isLearned = (isUnlike || lesson === "private") && shardRequest.request.method === "GET";

@@ -142,7 +142,7 @@ export class Flights {
       flightKind === "own-request" || flightKind === "scout" ? { own: "whole" } : sentFor(shardRequest, names);
     const expects = sent.own === undefined ? this.#expectation(shardRequest, confirm) : undefined;
     const flight = this.#begin(shardRequest, { key, names }, { confirm, expects, ...how, ...sent });
-    if (flight.isWhole || shardRequest.personal) this.observer.ofOwn(shardRequest, flight.head, sharing);
+    if (flight.isWhole || shardRequest.personal) this.observer.ofOwn(shardRequest, flight, sharing);
     else this.observer.ofFill(shardRequest, flight.head, !isSpare(shardRequest));
     return { flight, isLeader: true };
   }

@@ -23,7 +23,7 @@ import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { FillResult } from "./flight.ts";
+import type { FillResult, Flight } from "./flight.ts";
 import type { FillPorts } from "./keep.ts";
 import { cacheable, isHeld, ofOwnAnswer, ofUnstoredFill } from "./observations.ts";
 import { needsOtherVariant } from "./selection.ts";
@@ -33,6 +33,7 @@ type ObserverPorts = Pick<
   "predictor" | "store" | "knowledge" | "now" | "after" | "digester" | "countComparison"
 >;
 type Kept = FillResult & { readonly kind: "kept" };
+type Sent = Pick<Flight, "isWhole"> & { readonly sentAt: EpochMillis };
 
 /** How a comparison has ended. `failed`: the origin did not answer, or sent an error. */
 export type Ending = ContentVerdict | "failed";
@@ -69,14 +70,14 @@ export class Observer {
     this.#fillForOthers = fillForOthers;
   }
 
-  /** Observes a request that goes whole, after this decision. */
-  ofOwn(request: ShardRequest, head: Promise<FillResult>, sharing: SharingDecision | undefined): void {
+  /** Observes a request that goes whole after this decision, or a fill that has its visitor's credentials. */
+  ofOwn(request: ShardRequest, { head, isWhole }: Flight, sharing: SharingDecision | undefined): void {
     if (request.request.method !== "GET") return;
     const { route, visitor } = request;
     const lacking = sharing?.kind === "compare" ? sharing.traits : undefined;
     const sentAt = this.#ports.now();
     if (lacking?.some(({ proof }) => proof === "sample")) this.observe(request, { kind: "sampling" });
-    const ending = head.then((result) => this.#ownEnded(request, result, sentAt));
+    const ending = head.then((result) => this.#ownEnded(request, result, { sentAt, isWhole }));
     const variant = this.#ports.predictor.variantOf(request, presentOf(this.#ports));
     for (const { name, token } of lacking ?? (sharing?.kind === "scout" ? visitor.traits.map(triedOf) : [])) {
       this.#comparisons.add(`${variant} ${name}`, token, ending);
@@ -147,7 +148,7 @@ export class Observer {
   }
 
   /** All that the header shows is observed before the first `await`, and so before any request that waited continues. */
-  async #ownEnded(request: ShardRequest, result: FillResult, sentAt: EpochMillis): Promise<Ending> {
+  async #ownEnded(request: ShardRequest, result: FillResult, { sentAt, isWhole }: Sent): Promise<Ending> {
     if (result.kind === "failed") return "failed";
     if (result.kind === "kept") return this.#clearedAbove(request, result);
     const { answer, seen, content } = result;
@@ -161,7 +162,8 @@ export class Observer {
     const reason = answer.facts?.refused;
     if (reason !== undefined) this.observe(request, { kind: "refused", reason }, evidence);
     const fillIfDue = (): void => {
-      if (this.#known(request).isFillDue) this.#fillForOthers(request, lengthOf(outline));
+      // A fill with credentials would only be repeated.
+      if (isWhole && this.#known(request).isFillDue) this.#fillForOthers(request, lengthOf(outline));
     };
     const traits = doubtedTraits(headOf(this.#known(request).page ?? outline), request.visitor).map(triedOf);
     const sampled = (digest: string | undefined): Sample => {
