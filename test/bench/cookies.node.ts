@@ -133,7 +133,7 @@ async function originRequests(start: StartIsolate, traffic: Traffic, row: Row): 
   const platform = new Platform({ time, usage: new Usage(), start, chances, config, origin });
   const edges = Array.from({ length: SITE.isolates }, (_, index) => ({
     colo: "AMS",
-    script: start({ time, chance: chances.of(`edge ${index}`), fetch, timers: FREE }),
+    script: start({ time, chance: chances.of(`edge ${index}`), fetch: platform.fetching(FREE), timers: FREE }),
   }));
   let unanswered = traffic.views.length;
   const ask = async (view: View): Promise<void> => {
