@@ -37,6 +37,7 @@ import { forgetInRegion, type Notified, type RegionShards } from "../changes/for
 import type { ChangeReply, ChangeReport } from "../changes/invalidation.ts";
 import { notifyShards, submitOwed } from "../changes/send-change.worker.ts";
 import { SHARD_LIMITS } from "../limits.ts";
+import type { CookieComparison } from "../observe/comparison.ts";
 import { learnWatch } from "../observe/tail.worker.ts";
 import { addCounts, addSentAlong, announce, collected, countComparison, shardTally } from "../observe/tally.worker.ts";
 import { OwnRing } from "../ring/own-ring.ts";
@@ -131,6 +132,11 @@ export class Shard extends NodeObject {
       ask: (...asked) => this.#askOther(...asked),
       notify: (...to) => this.#notify(...to),
       touchStorage: () => void ctx.storage.kv.get("any"),
+      countComparison: (comparison) => {
+        countComparison(region, comparison);
+        // A comparison ends with its body. By then the meter may have collected the last counts and stopped asking.
+        this.#announce();
+      },
     };
     this.#versions = new ShardVersions({
       compiled: config,
@@ -388,6 +394,7 @@ interface CommonParts {
   readonly ask: OtherShards["ask"];
   readonly notify: RegionShards["notify"];
   readonly touchStorage: () => void;
+  readonly countComparison: (comparison: CookieComparison) => void;
 }
 
 interface VersionHandler {
@@ -411,7 +418,7 @@ function partsFor(common: CommonParts, config: Config, rules: VersionRules): Ver
     upstream: (request) => upstream.ask(request),
     decode: upstream.coders.decode,
     digester: digesterWith(hold),
-    countComparison: (comparison) => countComparison(region, comparison),
+    countComparison: common.countComparison,
     now,
     after,
     others: { ring, ask },

@@ -7,11 +7,16 @@ import { ENOUGH_COMPARISONS } from "../../control-plane/api/observe/cookie-advic
 import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 
-const origin = createServer(({ url = "", headers: { cookie = "" } }, response) => {
+/** With the cookie `late`, the body of `/slow` ends only after this. */
+const slowBody = Promise.withResolvers<void>();
+
+const origin = createServer(async ({ url = "", headers: { cookie = "" } }, response) => {
   const fields = url === "/welcome" ? { "set-cookie": "banner=secret; Path=/" } : {};
   const vary = url === "/varying" ? { vary: "Cookie" } : {};
   response.writeHead(200, { "content-type": "text/html", "cache-control": "max-age=3600", ...fields, ...vary });
-  response.end(cookie.includes("who=") ? "Hello member" : "Hello");
+  response.write("Hello");
+  if (url === "/slow" && cookie.includes("late=")) await slowBody.promise;
+  response.end(cookie.includes("who=") ? " member" : "");
 });
 
 let cdn: Running;
@@ -62,3 +67,13 @@ test("a harmless cookie and a login get their lines, and no value is shown", asy
   await expect.poll(async () => (await tops()).cookieAdvice?.[0]?.text, PATIENTLY).toContain("The origin sets banner");
   expect(JSON.stringify(await tops())).not.toContain("secret");
 }, 120_000);
+
+test("a comparison counts although it ends after the last request was counted", async () => {
+  await cdn.prime("/slow");
+  const answer = visit("/slow", "late=secret");
+  const requests = async () => (await tops()).urls.find(({ name }) => name.endsWith("/slow"))?.requests;
+  await expect.poll(requests, PATIENTLY).toBe(2);
+  slowBody.resolve();
+  await answer;
+  await expect.poll(async () => (await tops()).cookies?.map(({ name }) => name), PATIENTLY).toContain("late");
+}, 60_000);

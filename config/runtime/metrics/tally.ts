@@ -201,7 +201,8 @@ export class Tally {
   /** Whether a push is due. */
   get dirty(): boolean {
     const series = this.#counters.size + this.#distributions.size + this.#gauges.size;
-    return this.#unacknowledged !== undefined || series > 0 || !this.popular.isEmpty;
+    const hasNames = Object.values(this.tops).some((names) => Object.keys(names).length > 0);
+    return this.#unacknowledged !== undefined || series > 0 || hasNames || !this.popular.isEmpty;
   }
 
   /**

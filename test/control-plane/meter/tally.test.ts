@@ -13,6 +13,7 @@ import {
   TALLY_SERIES,
   Tally,
 } from "../../../config/runtime/metrics/tally.ts";
+import { addTop } from "../../../config/runtime/metrics/tops.ts";
 
 const hit = { tier: "shard", outcome: "hit", status: "2xx", route: "all" } as const;
 
@@ -41,6 +42,15 @@ test("counts are summed by series, and a push resets them", () => {
       gauges: { "meridian_shard_entries|2": 5 },
     },
   });
+  tally.acknowledge(1);
+  expect(tally.dirty).toBe(false);
+});
+
+test("a name in a list causes a push although no series has changed", () => {
+  const tally = new Tally("isolate1", "weur");
+  const counts = { requests: 1, causes: { same: 1 }, before: 0 };
+  addTop(tally.tops, "cookies", "all;banner", counts, 10);
+  expect(tally.takeDeltas()?.tops).toEqual({ cookies: { "all;banner": counts } });
   tally.acknowledge(1);
   expect(tally.dirty).toBe(false);
 });
