@@ -21,6 +21,9 @@ export interface WarmQuery {
   readonly keep?: true;
   /** Visitors got status 200, and this media type if it is known. No other response is stored. */
   readonly like?: { readonly type?: string | undefined };
+  /** As in `PopularUrl`. With a variant, only that one is requested, and only on the visitors' route. */
+  readonly variant?: string | undefined;
+  readonly route?: string | undefined;
 }
 
 /** What the control API sends to a region's warmer (edge/serve/warmer.worker.ts). */
@@ -44,6 +47,8 @@ export type Warmed =
       readonly cause?: string;
       /** The only Accept-Language that was warmed, if the URL varies by that field. */
       readonly onlyLanguage?: string;
+      /** The response varies by a field that did not select the query's `variant`, so visitors need another one. */
+      readonly variesMore?: true;
       /** The absolute target, if the response is a redirect. */
       readonly redirect?: string;
       /** The hosts by which the route's origin may call itself. */
@@ -58,3 +63,10 @@ export type Warmed =
   /** The request is valid, but there is nothing to warm. */
   | { readonly kind: "passed-over"; readonly reason: "residency" | "not-cached" }
   | { readonly kind: "failed"; readonly detail: string };
+
+/** Timeouts of an origin, of Meridian, and of Cloudflare in front of an origin. */
+const TIMEOUTS: ReadonlySet<number> = new Set([408, 504, 522, 524]);
+
+/** Whether a visit has timed out, or got no whole response, which is how a silent node or body shows. */
+export const isWorthRepeating = (warmed: Warmed): boolean =>
+  warmed.kind === "failed" || (warmed.kind === "answered" && TIMEOUTS.has(warmed.status));

@@ -208,7 +208,7 @@ export const ROUTES = {
     summary: "Fetch the most requested URLs that earlier purges match",
     access: ["purge"],
     body: refillBodySchema,
-    responses: { 200: json(prefetchResultSchema, "What is warm, and each failure") },
+    responses: { 200: json(prefetchResultSchema, "What is warm, what was skipped, and each failure") },
     problems: [
       ...(["malformed-body", "body-too-large", "unsupported-media-type", "invalid-body"] as const),
       ...(["no-such-purge", "purge-forgotten", "hub-unreachable"] as const),

@@ -24,4 +24,18 @@ export const refillFaults = ({ failures }: Pick<PrefetchResult, "failures">): st
 ];
 
 /** Says why a refill without failures has fetched nothing. */
-export const NOTHING_TO_REFILL = "Nothing was refilled: no matching URL is among those that visitors have requested.";
+export const NOTHING_TO_REFILL =
+  "Nothing was refilled: no matching URL is among the shared pages that visitors have requested.";
+
+/** Skipped URLs that are named for people. */
+const NAMED_SKIPS = 5;
+
+/** What a refill has left out although nothing is wrong: the first skipped URLs, and the requests that it may not know. */
+export function refillNotes(result: Pick<PrefetchResult, "skipped" | "uncountedSeconds">): string[] {
+  const skips = [...new Set(result.skipped?.map(({ url, detail }) => `Skipped ${url}: ${detail}.`))];
+  const notes = skips.slice(0, NAMED_SKIPS);
+  if (skips.length > NAMED_SKIPS) notes.push(`Skipped ${skips.length - NAMED_SKIPS} more.`);
+  const seconds = result.uncountedSeconds;
+  if (seconds !== undefined) notes.push(`The refill may not know requests of the last ${seconds} s before the purge.`);
+  return notes;
+}

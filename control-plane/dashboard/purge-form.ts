@@ -1,7 +1,7 @@
 // The purge form as a value: the text for each kind of scope, the resulting request body, and the fields of the API's
 // errors. form-lists.ts reads the texts.
 
-import { NOTHING_TO_REFILL, refillFaults } from "../client/refill-result.ts";
+import { NOTHING_TO_REFILL, refillFaults, refillNotes } from "../client/refill-result.ts";
 import { type FormLists, type ListKind, listsOf, USUAL } from "./form-lists.ts";
 import { formatClock, formatMillis, formatPlural } from "./format.ts";
 import { type DryRun, instantOf, type PageProblem, type Purge, type RefillResult } from "./model.ts";
@@ -164,10 +164,13 @@ export function refillText({ id, result }: FormRefill): { readonly text: string;
   if (result === undefined) return { text: `Refilling after ${id}.`, faults: [] };
   const faults = refillFaults(result);
   const warm = `${formatPlural(result.warm, "response")} warm, for ${formatPlural(result.urls, "URL")}.`;
-  if (faults.length === 0) return { text: result.urls === 0 ? NOTHING_TO_REFILL : `Refill: ${warm}`, faults };
+  const notes = refillNotes(result);
+  if (faults.length === 0) {
+    return { text: [result.urls === 0 ? NOTHING_TO_REFILL : `Refill: ${warm}`, ...notes].join(" "), faults };
+  }
   const more = faults.length > SHOWN_FAULTS ? [`And ${faults.length - SHOWN_FAULTS} more.`] : [];
   return {
-    text: `The purge ${id} holds, but its refill is incomplete: ${warm}`,
+    text: [`The purge ${id} holds, but its refill is incomplete: ${warm}`, ...notes].join(" "),
     faults: [...faults.slice(0, SHOWN_FAULTS), ...more],
   };
 }

@@ -5,7 +5,7 @@
 //   source a: push 7 -> counted, the answer is lost; push 7 again -> number already reached: answered, not counted
 
 import { LIMITS } from "../../config/limits.ts";
-import type { PopularUrl } from "../../config/runtime/metrics/popular-urls.ts";
+import { gone, type PopularUrl } from "../../config/runtime/metrics/popular-urls.ts";
 import type { MeterPush, MeterSample, MeterTotals, SeriesKey } from "../../config/runtime/metrics/tally.ts";
 import { halveTops, mergeTops, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
@@ -101,6 +101,11 @@ export class MeterLedger {
     return this.#popularity.at(now);
   }
 
+  /** Forgets URLs that a refill has skipped. The next request that counts brings one back. */
+  forget(urls: readonly PopularUrl[], now: EpochMillis): void {
+    this.#popularity.add(urls.map(gone), now);
+  }
+
   /** Whether the region has ever had a response with tags. */
   get tags(): TagsAnswer {
     return { v: 1, tags: this.#state.tags ?? "unknown" };
@@ -113,8 +118,9 @@ export class MeterLedger {
 
   /** The state to store. The next `add` changes it, so store or copy it first. */
   stored(): StoredLedger {
+    const { popular: _loaded, ...state } = this.#state;
     const popular = this.#popularity.stored();
-    return popular === undefined ? this.#state : { ...this.#state, popular };
+    return popular === undefined ? state : { ...state, popular };
   }
 
   #addTops(added: Tops, now: EpochMillis): void {

@@ -1,5 +1,6 @@
 // A region's meter: the Durable Object around the ledger. It answers POST /add (a push from an isolate), GET /totals,
-// GET /tops, /popular, /tags and POST /trace (edges' responses by id), and passes on live requests (/lines, /tail).
+// GET /tops, /popular, /tags, POST /popular/forget and POST /trace (edges' responses by id), and passes on live
+// requests (/lines, /tail).
 // A shard pushes once; then the meter collects its counts every few seconds, until there are none. So shards need no
 // timers. Counts are written then, and reported only after they are written: so a scraped counter never decreases, and
 // a crash loses only counts that were never reported. The alarm is set only while there are new counts, so an idle
@@ -7,6 +8,7 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { collectMillis } from "../../config/runtime/metrics/pace.worker.ts";
+import type { PopularUrl } from "../../config/runtime/metrics/popular-urls.ts";
 import type { TailRequest, TailWatch } from "../../config/runtime/metrics/tail.ts";
 import type { MeterAcknowledgement, MeterPush, PushId } from "../../config/runtime/metrics/tally.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
@@ -64,6 +66,7 @@ export class Meter extends NodeObject {
     if (request.method === "GET" && pathname === "/popular") {
       return Response.json((await this.#load()).popular(epochMillis(Date.now())));
     }
+    if (request.method === "POST" && pathname === "/popular/forget") return this.#forget(await request.json());
     if (request.method === "POST" && pathname === "/lines") {
       return Response.json(this.#tail.add(await request.json(), epochMillis(Date.now())));
     }
@@ -177,6 +180,14 @@ export class Meter extends NodeObject {
       await Promise.all([this.#write(), request.text()]);
     }
     return Response.json(ledger.tags);
+  }
+
+  /** It is written before the answer, because an idle meter sets no alarm. */
+  async #forget(urls: readonly PopularUrl[]): Promise<Response> {
+    (await this.#load()).forget(urls, epochMillis(Date.now()));
+    this.#dirty = true;
+    await this.#write();
+    return Response.json({ v: 1 });
   }
 
   async #totals(): Promise<Response> {

@@ -4,8 +4,8 @@
 import { type PopularUrl, PopularUrls } from "../../config/runtime/metrics/popular-urls.ts";
 import { type EpochMillis, KiB } from "../../config/runtime/units.ts";
 
-/** The URLs that a region remembers for refills, and their characters, which are written with its counts. */
-export const POPULAR_URLS = 2_500;
+/** The URLs and variants that a region remembers for refills, and their characters, which are written with its counts. */
+export const POPULAR_URLS = 4_000;
 const POPULAR_CHARACTERS = 512 * KiB;
 const HALF_LIFE_MILLIS = 3_600_000;
 /** Weights are recomputed this often, because that visits every URL. */
@@ -29,10 +29,13 @@ export class Popularity {
     this.#agedAt = at;
   }
 
-  /** Adds requests that have arrived at `now`. */
+  /** Adds requests that have arrived at `now`, and forgets the entries that are gone. */
   add(more: readonly PopularUrl[], now: EpochMillis): void {
     if (Math.abs(now - this.#agedAt) >= AGEING_MILLIS) [this.#urls, this.#agedAt] = [tableOf(this.at(now)), now];
-    for (const one of more) this.#urls.add(one);
+    for (const one of more) {
+      if (one.isGone) this.#urls.remove(one);
+      else this.#urls.add(one);
+    }
   }
 
   /** The URLs with their weights at `now`. */

@@ -16,7 +16,10 @@ const topNames = z.record(z.string(), topCounts).exactOptional();
 const popularUrl = z.object({
   url: z.string(),
   country: z.string().optional(),
+  route: z.string().optional(),
+  variant: z.string().optional(),
   requests: z.number().min(0),
+  isGone: z.literal(true).optional(),
   tags: z.string().optional(),
   type: z.string().optional(),
   isImmutable: z.literal(true).optional(),

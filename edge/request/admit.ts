@@ -110,6 +110,8 @@ export interface Arrival {
   readonly region: RegionId | undefined;
   readonly countryOf: (address: string) => string | undefined;
   readonly config: Config;
+  /** Decides routes' conditions for a request that stands for visitors, but has none of their data. */
+  readonly meets?: RouteSubject["meets"];
 }
 
 /** Admits a request, or refuses it: 400, 404, 405, 414, 431 or 508. */
@@ -164,7 +166,7 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
     host,
     path,
     method: arrival.method,
-    meets: (when) => meets(when, { fields, country: place.country }),
+    meets: arrival.meets ?? ((when) => meets(when, { fields, country: place.country })),
   };
   const paths = config.strictPaths ? "strict" : "as-written";
   const choice = chooseRoute(config.routes, subject, paths);

@@ -1,7 +1,7 @@
 // Requests a URL like a client, so that a region's caches store it before clients request it. Admission, key, owner,
 // shard, shield and gate are those of a client's request, without any client's data. The body is read to its end,
 // because only then is the entry complete. A route's other actions at the edge (redirects, signatures) are skipped,
-// because no client is served.
+// because no client is served. A refill's query repeats visitors' requests: it has their route and their variant.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
@@ -10,12 +10,17 @@ import { withTarget } from "../../config/runtime/spelling/normal-url.ts";
 import { listOf } from "../../config/runtime/structured.ts";
 import { bytes, millis } from "../../config/runtime/units.ts";
 import type { Chunks, Warmed, WarmQuery } from "../../config/runtime/warming.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import { type Redirect, redirectOf } from "../action/redirect.ts";
+import { actionsOf } from "../action/route-actions.ts";
 import type { Body } from "../body/source.ts";
 import { Fields } from "../http/fields.ts";
 import { type Admitted, admit } from "../request/admit.ts";
 import { canonicalUrls } from "../request/cache-key.ts";
 import { withoutRemoved } from "../request/field-rules.ts";
+import { fieldsToRepeat, isReachable, variesMore } from "../request/repeatable.ts";
 import { newRequestId } from "../request/request-id.worker.ts";
+import { routeNamed } from "../route/match-route.ts";
 import { EdgeRequest } from "./edge-request.ts";
 import { WorkerPorts } from "./ports.worker.ts";
 import {
@@ -27,22 +32,25 @@ import {
 } from "./warm-variants.ts";
 
 /**
- * Warms the variants of one URL that browsers request, in one region, or returns why that failed. No further variant is
- * started after the time of one request.
+ * Warms the variants of one URL that browsers request, or the query's own variant, in one region, or returns why that
+ * failed. No further variant is started after the time of one request.
  */
 export async function warm(
   env: Environment,
   query: WarmQuery,
   countryOf: (address: string) => string | undefined,
 ): Promise<Warmed> {
+  if (query.variant !== undefined) {
+    return warmVariant(env, { ...query, fields: fieldsToRepeat(query.variant) }, countryOf);
+  }
   // A body that the caller wants is read here, so it is requested without a coding.
-  const variant = query.keep === undefined ? FIRST_VARIANT : { "accept-encoding": "identity" };
-  const first = await warmVariant(env, { ...query, variant }, countryOf);
+  const fields = query.keep === undefined ? FIRST_VARIANT : { "accept-encoding": "identity" };
+  const first = await warmVariant(env, { ...query, fields }, countryOf);
   if (first.kind !== "answered" || query.keep !== undefined || !isWarm(first)) return first;
   let all = first;
-  for (const variant of first.others.requests) {
+  for (const fields of first.others.requests) {
     if (all.took > LIMITS.requestBudgetMillis) return { kind: "failed", detail: "its variants took too long" };
-    const next = await warmVariant(env, { ...query, variant }, countryOf);
+    const next = await warmVariant(env, { ...query, fields }, countryOf);
     // An API may refuse a browser's request for a page.
     if (next.kind === "answered" && next.status === 406) continue;
     if (next.kind !== "answered" || !isWarm(next)) return next;
@@ -56,7 +64,7 @@ export async function warm(
 export const purgedUrls = (env: Environment, url: string): readonly string[] =>
   canonicalUrls(new WorkerPorts(env).config().routes)(url);
 
-type VariantQuery = WarmQuery & { readonly variant: VariantFields };
+type VariantQuery = WarmQuery & { readonly fields: VariantFields };
 type AnsweredVariant = Extract<Warmed, { kind: "answered" }> & { readonly others: BrowserVariants };
 
 const isWarm = ({ status, stored }: AnsweredVariant): boolean => status < 400 && stored !== false;
@@ -75,6 +83,11 @@ async function warmVariant(
     return { kind: "passed-over", reason: "residency" };
   }
   if (asked.handling !== "lookup" && query.keep === undefined) return { kind: "passed-over", reason: "not-cached" };
+  const redirect = query.like && redirectByRoute(asked, ports.ownRegion);
+  if (redirect !== undefined && query.region !== undefined) {
+    const unread = { bytes: bytes(0), took: millis(0), others: { requests: [], onlyLanguage: undefined } };
+    return { kind: "answered", region: query.region, status: redirect.status, outcome: "redirect", ...unread };
+  }
   const removed = asked.route.actions?.request?.remove ?? [];
   const like = query.like && { status: 200, type: query.like.type, allowsOrigins: false, vary: [] };
   const served = await EdgeRequest.ask(
@@ -84,7 +97,7 @@ async function warmVariant(
       admitted: asked,
       method: "GET",
       fields: withoutRemoved(
-        Fields.from(Object.entries(query.variant)),
+        Fields.from(Object.entries(query.fields)),
         removed.map((name) => name.toLowerCase()),
       ),
       sharing: { fill: { cookies: [], like }, isPrefetch: true },
@@ -107,6 +120,7 @@ async function warmVariant(
     outcome,
     ...storageOf(outcome, answer.facts?.cacheStatus.at(-1)),
     ...(lacksLifetime(asked, answer, now()) && { stored: false, cause: "no-freshness" }),
+    ...(query.variant !== undefined && variesMore(query.variant, asked.route, answer.fields) && { variesMore: true }),
     redirect: location === undefined ? undefined : URL.parse(location, withTarget(asked.url, asked.written))?.href,
     originHosts: originHostsOf(asked),
     others: browserVariants(asked.route, answer.fields),
@@ -114,6 +128,13 @@ async function warmVariant(
     took: millis(now() - arrivedAt),
     content,
   };
+}
+
+/** The redirect with which the edge answers visitors, so that they never get a stored response. */
+function redirectByRoute({ route, url, written, client }: Admitted, ownRegion?: RegionId): Redirect | undefined {
+  const rules = actionsOf(route)?.redirect;
+  const secure = ownRegion !== undefined ? "unknown" : client.scheme === "https" ? "yes" : "no";
+  return rules && redirectOf(rules, { url, written, method: "GET", secure });
 }
 
 function originHostsOf({ config, route }: Admitted): string[] {
@@ -128,9 +149,11 @@ function admitted(
   query: VariantQuery,
   countryOf: (address: string) => string | undefined,
 ): Admitted | Extract<Warmed, { readonly kind: "invalid" }> {
-  const fields = Fields.from(Object.entries(query.variant));
+  const fields = Fields.from(Object.entries(query.fields));
   if (query.from !== undefined) fields.set("meridian-from", query.from);
   if (query.after !== undefined) fields.set("meridian-min-purge", query.after);
+  const config = ports.config();
+  const met = query.route === undefined ? undefined : routeNamed(config, query.route)?.match.when;
   const admission = admit({
     method: "GET",
     url: query.url,
@@ -141,12 +164,16 @@ function admitted(
     local: true,
     region: ports.ownRegion,
     countryOf,
-    config: ports.config(),
+    config,
+    meets: query.variant === undefined ? undefined : (when) => when === met,
   });
   if (admission.kind === "refused") {
     const { code, detail } = admission;
     const parameter = code === "bad-meridian-from" ? "from" : code === "bad-min-purge" ? "after" : "url";
     return { kind: "invalid", parameter, detail };
+  }
+  if (query.route !== undefined && (admission.route.name !== query.route || !isReachable(admission.route))) {
+    return { kind: "invalid", parameter: "url", detail: `The route ${query.route} has changed.` };
   }
   const scheme = admission.url.startsWith("https:") ? "https" : "http";
   return { ...admission, client: { scheme } };

@@ -5,7 +5,7 @@
 
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { after, now } from "../../config/runtime/node/timers.worker.ts";
-import type { Warmed, WarmOrder } from "../../config/runtime/warming.ts";
+import { isWorthRepeating, type Warmed, type WarmOrder, type WarmQuery } from "../../config/runtime/warming.ts";
 import { WorkerPorts } from "./ports.worker.ts";
 import { warm } from "./warm.worker.ts";
 
@@ -38,19 +38,23 @@ export class Warmer {
     return new Response(body, { headers: { "content-type": "application/json" } });
   }
 
-  /** Puts each result at its query's index. Never rejects. */
+  /** Puts each result at its query's index. A query that times out is tried once more. Never rejects. */
   async #warm({ queries, concurrency }: WarmOrder, giveUpAt: number, results: Warmed[]): Promise<void> {
     const failed = (fault: unknown): Warmed => ({ kind: "failed", detail: String(fault).slice(0, 200) });
     // The isolate may have served no client yet, and then knows only the compiled configuration.
     const ports = new WorkerPorts(this.#env);
     const renewed = ports.edge.version.renew(ports);
+    const visit = (query: WarmQuery): Promise<Warmed> =>
+      Promise.resolve(renewed)
+        .then(() => warm(this.#env, query, () => undefined))
+        .catch(failed);
     const waiting = queries.entries();
     const work = async (): Promise<void> => {
       for (const [index, query] of waiting) {
         if (now() >= giveUpAt) return;
-        results[index] = await Promise.resolve(renewed)
-          .then(() => warm(this.#env, query, () => undefined))
-          .catch(failed);
+        const first = await visit(query);
+        results[index] = first;
+        if (isWorthRepeating(first) && now() < giveUpAt) results[index] = await visit(query);
       }
     };
     await Promise.all(Array.from({ length: concurrency }, work));

@@ -105,6 +105,7 @@ interface Messages extends AccessMessages, rollout.RolloutMessages {
   "/totals answer": MeterTotals;
   "/tops answer": Tops;
   "/popular answer": PopularUrl[];
+  "/popular/forget": PopularUrl[];
   "/tags answer": TagsAnswer;
   "stored by a meter": StoredLedger;
 }
@@ -566,6 +567,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
   "/totals answer": { v: 1, since: "instant", totals: measurements, samples: [sample] },
   "/tops answer": tops,
   "/popular answer": [popularUrl],
+  "/popular/forget": [popularUrl],
   "/tags answer": { v: 1, tags: { none: "", seen: "", unknown: "" } },
   "stored by a meter": {
     v: 1,

@@ -46,7 +46,10 @@ export const tops = {
 export const popularUrl = {
   url: text,
   "country?": text,
+  "route?": text,
+  "variant?": text,
   requests: "number",
+  "isGone?": true,
   "tags?": text,
   "type?": text,
   "isImmutable?": true,

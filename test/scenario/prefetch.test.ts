@@ -13,6 +13,8 @@ import { cacheStatusOf, HIT, opaqueTagOf, type Running, regionOf, startCdn } fro
 let cdn: Running;
 let site: Server;
 let sitemaps: Readonly<Record<string, string | Buffer>> = {};
+/** How many more requests for a path get a 504. */
+let timeouts: Record<string, number> = {};
 const asked: string[] = [];
 let underWay = 0;
 let mostAtOnce = 0;
@@ -25,6 +27,11 @@ beforeAll(async () => {
     response.once("close", () => {
       underWay -= 1;
     });
+    const late = timeouts[request.url ?? ""] ?? 0;
+    if (late > 0) {
+      timeouts[request.url ?? ""] = late - 1;
+      return void response.writeHead(504).end();
+    }
     const sitemap = sitemaps[request.url ?? ""];
     const type = sitemap === undefined ? "text/plain" : "application/xml";
     const fields = Object.fromEntries(new URL(request.url ?? "", "http://site").searchParams);
@@ -43,6 +50,7 @@ beforeAll(async () => {
         { name: "account", match: { paths: ["/account/*"] }, origin: "shop", mode: "bypass" },
         { name: "eu", match: { paths: ["/eu/*"] }, origin: "shop", residency: ["weur"] },
         { name: "devices", match: { paths: ["/devices/*"] }, origin: "site", key: { device: true } },
+        { name: "french", match: { paths: ["/site/*"], when: { countries: ["FR"] } }, origin: "site" },
         { name: "site", match: { paths: ["/site/*"] }, origin: "site" },
         { name: "pages", origin: "shop" },
       ],
@@ -101,7 +109,37 @@ describe("a refill", () => {
     sitemaps = {};
     await cdn.prime("/site/retyped", "JP");
     sitemaps = { "/site/retyped": "<for-robots/>" };
-    expect(await refill({ urls: [url("/site/retyped")] })).toMatchObject({ warm: 0, unstored: 1 });
+    expect(await refill({ urls: [url("/site/retyped")] })).toMatchObject({
+      warm: 0,
+      skipped: [{ reason: "changed" }],
+      failures: [],
+    });
+  });
+
+  test("warms each route, device, coding and language that visitors used", async () => {
+    const agent = (name: string) => ({ headers: { "user-agent": name } });
+    const page = "?surrogate-key=variants&vary=Accept-Encoding,Accept-Language";
+    const visits: Parameters<Running["visit"]>[] = [
+      [`/site/a${page}`, "US", { headers: { "accept-encoding": "identity" } }],
+      [`/site/a${page}`, "US", { headers: { "accept-encoding": "gzip", "accept-language": "de" } }],
+      [`/site/a${page}`, "FR", BROWSER],
+      [`/devices/a${page}`, "US", agent("Mozilla/5.0 (iPad)")],
+      [`/devices/a${page}`, "US", agent("Mozilla/5.0 (iPhone) Mobile")],
+      [`/devices/a${page}`, "US", agent("Googlebot")],
+    ];
+    for (const visit of visits) await cdn.prime(...visit);
+    expect(await refill({ tags: ["variants"] })).toMatchObject({ urls: 2, warm: 3, failures: [] });
+    asked.length = 0;
+    for (const visit of visits) expect(cacheStatusOf(await cdn.visit(...visit))).toMatch(HIT);
+    expect(asked).toEqual([]);
+  });
+
+  test("tries a visit that timed out once more, but no more", async () => {
+    const [once, always] = ["/site/once?surrogate-key=late", "/site/always?surrogate-key=late"];
+    for (const path of [once, always]) await cdn.prime(path, "DE");
+    timeouts = { [once]: 1, [always]: 9 };
+    expect(await refill({ tags: ["late"] })).toMatchObject({ warm: 1, failed: 1, failures: [{ url: url(always) }] });
+    expect(timeouts).toEqual({ [once]: 0, [always]: 7 });
   });
 });
 

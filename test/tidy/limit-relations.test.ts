@@ -6,6 +6,7 @@ import { LIMITS } from "../../config/limits.ts";
 import { SETTINGS_BYTES } from "../../config/version/size.ts";
 import { API_SCOPE_BURST } from "../../control-plane/api/access/purge-quota.ts";
 import { PREFETCH_MILLIS } from "../../control-plane/api/prefetch/prefetch.ts";
+import { REFILL_VARIANTS } from "../../control-plane/api/refill/choice.ts";
 import { API_SETTINGS_BODY_BYTES } from "../../control-plane/api/rollout/rollout.worker.ts";
 import { CLIENT_LIMITS } from "../../control-plane/client/limits.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
@@ -29,7 +30,7 @@ import { LEASE_SHORT_MILLIS } from "../../edge/shard/purges/purge-knowledge.ts";
 import { JUST_READ_MILLIS } from "../../edge/shard/shard.ts";
 import { VERSION_LATE_MILLIS } from "../../edge/shard/shard-versions.ts";
 import { STORE_CALLS, STORE_RECORD_BYTES } from "../../edge/store/cache-api-store.worker.ts";
-import { ENTRY_HEAD_BYTES } from "../../edge/store/entries.ts";
+import { ENTRY_HEAD_BYTES, MOST_VARIANTS } from "../../edge/store/entries.ts";
 import { CONNECTION_QUEUE } from "../../origin/connections.ts";
 import { ORIGIN_HEADER_BYTES } from "../../origin/failure.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
@@ -114,6 +115,7 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
   ["one token's burst of scopes fits into a purge set", API_SCOPE_BURST, PURGE_RECORDS],
   ["the client cuts tags to a length that the API accepts", CLIENT_LIMITS.nextTagCharacters, LIMITS.tagCharacters],
   ["the client waits for a whole prefetch", PREFETCH_MILLIS, CLIENT_LIMITS.clientPrefetchMillis],
+  ["a shard stores all variants that a refill fetches", REFILL_VARIANTS, MOST_VARIANTS],
   ["the client waits for a whole refill", LIMITS.refillMillis, CLIENT_LIMITS.clientRefillMillis],
 ];
 

@@ -33,6 +33,7 @@ import { PREFETCH_REDIRECTS } from "../../control-plane/api/prefetch/site-urls.t
 import { SITEMAP_BYTES } from "../../control-plane/api/prefetch/sitemap-text.worker.ts";
 import { INDEX_DEPTH, MOST_SITEMAPS } from "../../control-plane/api/prefetch/sitemap-urls.ts";
 import { IDEMPOTENCY_KEY_CHARACTERS, REASON_CHARACTERS } from "../../control-plane/api/purges/purge-body.ts";
+import { REFILL_VARIANTS } from "../../control-plane/api/refill/choice.ts";
 import { API_SETTINGS_BODY_BYTES } from "../../control-plane/api/rollout/rollout.worker.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { AUDIT_ENTRIES } from "../../control-plane/hub/log/log.worker.ts";
@@ -244,7 +245,12 @@ const TOPICS: Readonly<Record<string, readonly Row[]>> = {
     ["Redirects from one URL", count(PREFETCH_REDIRECTS), "They are not followed."],
     ["URLs of a refill (`purge --refill`)", count(LIMITS.refillUrls), "The purge is refused."],
     ["Time of a refill", duration(LIMITS.refillMillis), "The remaining URLs are reported as failed."],
-    ["URLs that a region remembers for refills", count(POPULAR_URLS), "The least requested ones are forgotten."],
+    [
+      "URLs and their variants that a region remembers for refills",
+      count(POPULAR_URLS),
+      "The least requested ones are forgotten.",
+    ],
+    ["Variants of such a URL in a refill", count(REFILL_VARIANTS), "The least requested ones are left out."],
     ["Characters of such a URL", count(POPULAR_URL_CHARACTERS), "It is not refilled."],
     ["Tags of such a URL", count(POPULAR_TAGS), "A purge of a further tag does not refill it."],
   ],

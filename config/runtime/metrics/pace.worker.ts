@@ -7,6 +7,8 @@ import { ownRegion } from "../node/nodes.worker.ts";
 const METER_COLLECT_MILLIS = 5_000;
 /** An edge that sent no counts along with a request for this long pushes them. The platform ends it after 30 s. */
 export const EDGE_QUIET_MILLIS = 20_000;
+/** How long the count of a request may take to reach a deployment's meter: both times, and one collection to spare. */
+export const COUNTS_DEPLOYED_MILLIS = EDGE_QUIET_MILLIS + 2 * METER_COLLECT_MILLIS;
 /** Both times in the local run, where requests are few and free, and people wait for their counts. */
 const COUNTS_LOCAL_MILLIS = 1_000;
 

@@ -1,17 +1,20 @@
 // The most requested URLs that a cache may share, with what a refill needs to know of each. The lists of tops.ts do not
 // suffice for that: they are short, cut long URLs, have no tags, and include private pages, which must never be fetched
 // without their visitor. Both travel the same way, from edges through shards to meters (tally.ts).
+// A URL has an entry for each country, route and variant that visitors have used, so that each ages by itself.
 // Invariant: a table stays within its limits. A full one drops its least requested URLs, of equal ones the oldest.
 
 import { hash32 } from "../hash.ts";
 
 /** Longer URLs are not counted, because counts travel in a header field. */
 export const POPULAR_URL_CHARACTERS = 1_024;
+/** The same for a variant: a browser's Accept, Accept-Language and Origin fit. */
+export const POPULAR_VARIANT_CHARACTERS = 384;
 /** Tags of one response that are remembered. */
 export const POPULAR_TAGS = 128;
 const TAG_DIGITS = 5;
 /** Characters that a URL's JSON has besides its texts. */
-const JSON_CHARACTERS = 64;
+const JSON_CHARACTERS = 80;
 /** A full table shrinks to this share of its limits, so that it is rarely sorted. */
 const KEPT_SHARE = 0.8;
 
@@ -21,7 +24,13 @@ export interface PopularUrl {
   readonly url: string;
   /** The visitors' country, if that is in the cache key. */
   readonly country?: string | undefined;
+  /** The visitors' route, if it has conditions. */
+  readonly route?: string | undefined;
+  /** The request fields that selected the response, as a `variantKey`. Releases up to 0.7.0 do not report it. */
+  readonly variant?: string | undefined;
   readonly requests: number;
+  /** The entry is to be forgotten, because its page is gone. It has no requests, so earlier releases ignore it. */
+  readonly isGone?: true | undefined;
   /** The `tagCode` of each tag, joined. */
   readonly tags?: string | undefined;
   /** The media type, if all visitors get the same. */
@@ -45,9 +54,20 @@ export const tagCodesOf = ({ tags = "" }: PopularUrl): string[] =>
     tags.slice(index * TAG_DIGITS, (index + 1) * TAG_DIGITS),
   );
 
-const keyOf = ({ url, country }: PopularUrl): string => (country === undefined ? url : `${url} ${country}`);
-const sizeOf = ({ url, tags = "", type = "" }: PopularUrl): number =>
-  url.length + tags.length + type.length + JSON_CHARACTERS;
+/** What tells a table to forget an entry. */
+export const gone = ({ url, country, route, variant }: Omit<PopularUrl, "requests">): PopularUrl => ({
+  url,
+  country,
+  route,
+  variant,
+  requests: 0,
+  isGone: true,
+});
+
+const keyOf = ({ url, country = "", route = "", variant = "" }: PopularUrl): string =>
+  `${url} ${country} ${route} ${variant}`;
+const sizeOf = ({ url, route = "", variant = "", tags = "", type = "" }: PopularUrl): number =>
+  url.length + route.length + variant.length + tags.length + type.length + JSON_CHARACTERS;
 
 /** Requests by URL. */
 export class PopularUrls {
@@ -70,17 +90,27 @@ export class PopularUrls {
     return [...this.#urls.values()];
   }
 
-  /** Adds requests to a URL, and replaces what is known of its response. A 304 has no tags, so the known ones stay. */
+  /**
+   * Adds requests to a URL, and replaces what is known of its response. A 304 has no tags, so the known ones stay. An
+   * entry that is gone replaces the known one, so that the next table forgets it too.
+   */
   add(more: PopularUrl): void {
-    const known = this.#urls.get(keyOf(more));
-    if (known !== undefined) this.#delete(known);
-    const sum = { ...more, tags: more.tags ?? known?.tags, requests: more.requests + (known?.requests ?? 0) };
+    const known = this.remove(more);
+    const requests = more.requests + (known?.requests ?? 0);
+    const sum = more.isGone ? gone(more) : { ...more, tags: more.tags ?? known?.tags, requests };
     this.#urls.set(keyOf(sum), sum);
     this.#characters += sizeOf(sum);
     const { urls, characters } = this.#limits;
     if (this.#urls.size <= urls && this.#characters <= characters) return;
     const kept = new Set(this.#first({ urls: urls * KEPT_SHARE, characters: characters * KEPT_SHARE }));
     for (const one of this.#urls.values()) if (!kept.has(one)) this.#delete(one);
+  }
+
+  /** Removes the entry for the same URL, country, route and variant, and returns it. */
+  remove(like: PopularUrl): PopularUrl | undefined {
+    const known = this.#urls.get(keyOf(like));
+    if (known !== undefined) this.#delete(known);
+    return known;
   }
 
   /** Removes the most requested URLs, as many as fit into these characters, and returns them. */

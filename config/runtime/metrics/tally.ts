@@ -35,7 +35,7 @@ const TALLY_SOURCES = 4_096;
 /** Popular URLs that wait for a push. One push to a meter takes all of them. */
 const TALLIED_POPULAR = { urls: 1_000, characters: 96 * KiB };
 /** Characters of popular URLs in a push, for each series that it may have. Twelve series leave room for the longest. */
-const POPULAR_CHARACTERS_PER_SERIES = 160;
+const POPULAR_CHARACTERS_PER_SERIES = 200;
 
 /** One metric with one set of label values: the name, then the values in the catalogue's order, separated by `|`. */
 export type SeriesKey = string;

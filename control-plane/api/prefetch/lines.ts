@@ -96,12 +96,22 @@ export const prefetchResultSchema = z
     alreadyWarm: count,
     unstored: count.meta({ description: "Answered, but the origin or the route forbids storing" }),
     passedOver: count.meta({
-      description: "Not requested: the route stores nothing, or is restricted to other regions",
+      description: "Not requested: the route stores nothing, or is restricted to other regions. Of a refill: `skipped`",
     }),
     failed: count.meta({ description: "No answer, or a status of 400 or more" }),
     bytes: count,
     omitted: count.meta({ description: "URLs and sitemaps beyond the limit of one prefetch" }),
     failures: z.array(z.strictObject({ url: z.string(), region: z.string().optional(), detail: z.string() })),
+    skipped: z
+      .array(z.strictObject({ url: z.string(), region: z.string(), reason: z.string(), detail: z.string() }))
+      .optional()
+      .meta({
+        description:
+          "What a refill has passed over and forgotten, which is no failure. Reasons: gone, moved, private, changed, route",
+      }),
+    uncountedSeconds: count.optional().meta({
+      description: "A refill may not know the requests of so many seconds before its purge",
+    }),
   })
   .meta({
     id: "PrefetchResult",

@@ -7,48 +7,71 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Receipt } from "../../hub/commands.ts";
 import { probesOf, purgeTarget } from "../../purge/purge-target.ts";
 
+/** Variants of one visit. A shard stores no more for a key, so further ones would evict the most requested. */
+export const REFILL_VARIANTS = 32;
+
 /** A purge that a hub has accepted. */
 export type RefilledPurge = Pick<Receipt, "id" | "scopes" | "keepImmutable">;
 
-/** A URL in a region. */
-export type RefillVisit = WarmQuery & { readonly region: RegionId };
+/** A URL in a region, for the visitors of one country and route. It has a query for each variant, the most requested first. */
+export interface RefillVisit {
+  readonly url: string;
+  readonly region: RegionId;
+  readonly queries: readonly WarmQuery[];
+}
 
 export interface RefillChoice {
   /** In the order in which they were made. */
   readonly purges: readonly RefilledPurge[];
-  /** The number of URLs. */
-  readonly most: number;
   /** The URLs under which the responses for a URL are stored. */
   readonly purgedUrls: (url: string) => readonly string[];
 }
 
-/** The visits for each chosen URL, the most requested URL first. Each demands the last purge that matches it. */
-export function chooseVisits(
+/** A URL that a purge matches. */
+export interface MatchingUrl {
+  readonly url: string;
+  requests: number;
+  readonly visits: RefillVisit[];
+}
+
+/** The matching URLs, the most requested first. Each visit demands the last purge that matches it. */
+export function matchingUrls(
   regions: readonly { readonly region: RegionId; readonly popular: readonly PopularUrl[] }[],
-  { purges, most, purgedUrls }: RefillChoice,
-): RefillVisit[][] {
+  { purges, purgedUrls }: RefillChoice,
+): MatchingUrl[] {
   const matchers = purges.map((purge) => ({ ...purge, keys: keysOfPurge(purge, purgedUrls) }));
   const keysByUrl = new Map<string, readonly string[]>();
-  const found = new Map<string, { requests: number; readonly visits: RefillVisit[] }>();
+  const found = new Map<string, MatchingUrl>();
   for (const { region, popular } of regions) {
-    for (const one of popular) {
-      const { url, country, type, isImmutable } = one;
+    for (const variants of Map.groupBy(popular, ({ url, country, route }) => `${url} ${country} ${route}`).values()) {
+      // A meter lists the most recently requested entry last.
+      const { url, country, route, isImmutable } = variants.at(-1) as PopularUrl;
+      const { type } = variants.findLast((one) => one.type !== undefined) ?? {};
       const ofUrl = keysByUrl.get(url) ?? purgedUrls(url).flatMap(keysOfUrl);
       keysByUrl.set(url, ofUrl);
-      const own = [...ofUrl, ...tagCodesOf(one).map((code) => `tag ${code}`)];
+      const own = [...ofUrl, ...variants.flatMap(tagCodesOf).map((code) => `tag ${code}`)];
       const purge = matchers.findLast(
         ({ keys, keepImmutable }) => !(keepImmutable && isImmutable) && own.some((key) => keys.has(key)),
       );
       if (purge === undefined) continue;
-      const sum = found.get(url) ?? { requests: 0, visits: [] };
+      const sum = found.get(url) ?? { url, requests: 0, visits: [] };
       found.set(url, sum);
-      sum.requests += one.requests;
-      sum.visits.push({ url, region, from: country, after: purge.id, like: { type } });
+      for (const { requests } of variants) sum.requests += requests;
+      const queries = variants
+        .sort(byRequests)
+        .slice(0, REFILL_VARIANTS)
+        .map((one) => {
+          const like = { type: one.type && type };
+          return { url, region, from: country, after: purge.id, like, route, variant: one.variant };
+        });
+      sum.visits.push({ url, region, queries });
     }
   }
-  const ranked = [...found.values()].sort((a, b) => b.requests - a.requests);
-  return ranked.slice(0, most).map(({ visits }) => visits);
+  return [...found.values()].sort(byRequests);
 }
+
+const byRequests = (a: { readonly requests: number }, b: { readonly requests: number }): number =>
+  b.requests - a.requests;
 
 const keysOfPurge = ({ scopes }: RefilledPurge, purgedUrls: RefillChoice["purgedUrls"]): ReadonlySet<string> =>
   new Set(

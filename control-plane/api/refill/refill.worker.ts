@@ -1,27 +1,26 @@
 // Refills after a purge: asks the regions' meters what is popular, and has each region's warmers fetch its part. Every
 // visit demands its purge, so no tier answers it with an older response, whatever the purge's state.
 // Invariant: a refill never fails its purge. Each region and each visit that is not warm afterwards is in the result.
+// Popular URLs are visitors' data: a token gets only those within its limits, and their queries only with `read`.
 
 import { LIMITS } from "../../../config/limits.ts";
-import type { PopularUrl } from "../../../config/runtime/metrics/popular-urls.ts";
-import { millis } from "../../../config/runtime/units.ts";
-import type { Warmed, WarmOrder } from "../../../config/runtime/warming.ts";
+import { COUNTS_DEPLOYED_MILLIS } from "../../../config/runtime/metrics/pace.worker.ts";
+import { gone, type PopularUrl } from "../../../config/runtime/metrics/popular-urls.ts";
+import { type Millis, millis } from "../../../config/runtime/units.ts";
+import type { Warmed, WarmOrder, WarmQuery } from "../../../config/runtime/warming.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
-import { PrefetchRun } from "../../client/prefetch-run.ts";
 import type { Receipt } from "../../hub/commands.ts";
-import type { TokenRecord } from "../access/access.ts";
-import { mayRead } from "../access/token-limits.ts";
+import { authorize, type TokenRecord } from "../access/access.ts";
+import { isLimited, mayRead } from "../access/token-limits.ts";
 import { ask, askAll, type NodeFailure } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
-import type { PrefetchLine, PrefetchResult } from "../prefetch/lines.ts";
-import { countIn, lineOf } from "../prefetch/prefetch.ts";
-import { chooseVisits, type RefillVisit } from "./choice.ts";
+import type { PrefetchResult } from "../prefetch/lines.ts";
+import { matchingUrls, type RefillVisit } from "./choice.ts";
+import { isWarm, joined, type RefillLine, refillLine, resultOf, withoutQueries } from "./result.ts";
 
 /** Warmers of a region, and the concurrent visits of each: one of its six connections is left for probes. */
 const WARMERS = 4;
 const WARMER_VISITS = 5;
-/** Visits of one region in a refill. A URL has several if the cache key has the country. */
-const REGION_VISITS = 2 * LIMITS.refillUrls;
 /** The share of the strictest origin's `maxConcurrent` that a region's visits take. The rest is left to clients. */
 const ORIGIN_SHARE = 1 / 4;
 /**
@@ -32,7 +31,7 @@ const LOCAL_COUNTS_MILLIS = 1_200;
 
 const NOT_REACHED: Warmed = {
   kind: "failed",
-  detail: `it was not fetched within the limits of a refill: ${LIMITS.refillMillis / 1000} s, and ${REGION_VISITS} requests in a region`,
+  detail: `it was not fetched within the limits of a refill: ${LIMITS.refillMillis / 1000} s`,
 };
 
 /** Fetches the `most` most requested URLs that these purges match, and that the token may request. */
@@ -42,63 +41,103 @@ export async function refill(
   purges: readonly Receipt[],
   most: number,
 ): Promise<PrefetchResult> {
-  const uncounted = Math.min(0, (purges.at(-1)?.acceptedAt ?? 0) - ports.now()) + LOCAL_COUNTS_MILLIS;
+  const sincePurge = Math.max(0, ports.now() - (purges.at(-1)?.acceptedAt ?? 0));
+  const uncounted = Math.max(0, (ports.localMode ? LOCAL_COUNTS_MILLIS : COUNTS_DEPLOYED_MILLIS) - sincePurge);
+  // A deployment's counts take too long to wait for, because visitors would miss the cache meanwhile.
+  const uncountedSeconds = ports.localMode ? 0 : Math.ceil(uncounted / 1000);
   if (ports.localMode && uncounted > 0) await ports.pause(millis(uncounted));
   const answers = await askAll<PopularUrl[]>(ports, ports.meter, { path: "/popular" });
-  const matching = chooseVisits(
+  const matching = matchingUrls(
     answers.flatMap((one) => (one.kind === "answer" ? [{ region: one.region, popular: one.body }] : [])),
-    { purges, most, purgedUrls: ports.purgedUrls },
+    { purges, purgedUrls: ports.purgedUrls },
   );
-  const chosen = matching.filter((visits) => visits.every(({ url }) => mayRead(token, url)));
-  const byRegion = [...Map.groupBy(chosen.flat(), ({ region }) => region)];
-  const visited = await Promise.all(byRegion.map(([region, visits]) => warmRegion(ports, region, visits)));
-  const unnamed = answers.flatMap((one): PrefetchLine[] => {
+  const chosen = matching.filter(({ url }) => mayRead(token, url)).slice(0, most);
+  const visits = chosen.flatMap((one) => one.visits);
+  const byRegion = [...Map.groupBy(visits, ({ region }) => region)];
+  const visited = await Promise.all(byRegion.map(([region, own]) => refillRegion(ports, region, own)));
+  const unnamed = answers.flatMap((one): RefillLine[] => {
     if (one.kind === "answer") return [];
     const detail = `${one.region} was not refilled, because its meter ${failureText(one)}`;
     return [{ kind: "failed", url: "*", region: one.region, detail }];
   });
-  // A token that is limited to tags may purge URLs that it may neither request nor see.
-  if (chosen.length < matching.length) {
-    const detail = `the token may not request ${matching.length - chosen.length} of the matching URLs: add their hosts to its limits`;
+  // A token that is limited to tags alone can refill nothing. For any other, other sites' URLs are no fault.
+  if (isLimited(token) && token.hosts === undefined && token.prefixes === undefined && matching.length > 0) {
+    const count = Math.min(most, matching.length);
+    const detail = `the token may not request ${count} of the matching URLs: add their hosts to its limits`;
     unnamed.push({ kind: "failed", url: "*", detail });
   }
-  return { ...resultOf([...unnamed, ...visited.flat()]), urls: chosen.length, regions: byRegion.length };
+  const lines = [...unnamed, ...visited.flat()];
+  return {
+    ...resultOf(authorize(token, ["read"]).kind === "allowed" ? lines : lines.map(withoutQueries)),
+    urls: chosen.length,
+    regions: byRegion.length,
+    ...(uncountedSeconds > 0 && { uncountedSeconds }),
+  };
 }
 
-/** All regions take their URLs in the same order, so they share the shield's fills. */
-async function warmRegion(ports: ControlPorts, region: RegionId, visits: RefillVisit[]): Promise<PrefetchLine[]> {
+/** Makes a region's visits, and has its meter forget what they have skipped. */
+async function refillRegion(ports: ControlPorts, region: RegionId, visits: RefillVisit[]): Promise<RefillLine[]> {
+  // Every URL's main variant comes first, in case the time runs out. Other codings are often made from it.
+  const ranked = visits.flatMap(({ queries }) => queries.map((query, rank) => ({ query, rank })));
+  const queries = ranked.sort((a, b) => a.rank - b.rank).map(({ query }) => query);
+  const giveUpAt = ports.now() + LIMITS.refillMillis;
+  const first = await warmRegion(ports, region, queries, millis(LIMITS.refillMillis));
+  const firstLine = (query: WarmQuery): RefillLine => first.get(query) ?? refillLine(query.url, region, NOT_REACHED);
+  // 1. A variant is stored.
+  // 2. The next one's response varies by one more field, such as Accept-Encoding, so the shard drops the first.
+  // So variants that are not alone are requested again. That is a hit, unless it has happened.
+  const inDoubt = visits.flatMap((visit) => (visit.queries.length > 1 ? visit.queries : []));
+  const again = inDoubt.filter((query) => isWarm(firstLine(query)));
+  const second = await warmRegion(ports, region, again, millis(giveUpAt - ports.now()));
+  const lineFor = (query: WarmQuery): RefillLine => {
+    const line = second.get(query);
+    return line === undefined || isWarm(line) ? firstLine(query) : line;
+  };
+  const command = queries
+    .filter((query) => lineFor(query).kind === "skipped")
+    .map(({ from, ...query }) => gone({ ...query, country: from }));
+  if (command.length > 0) {
+    // If this fails, `ask` logs it, and the next refill skips the same URLs.
+    const timeout = millis(LIMITS.gatherTimeoutMillis);
+    await ask(ports, { node: ports.meter(region), region }, { path: "/popular/forget", command }, timeout);
+  }
+  return visits.map((visit) => visit.queries.map(lineFor).reduce(joined));
+}
+
+/**
+ * The line of each query that was answered in time. All regions take their URLs in the same order, so they share the
+ * shield's fills.
+ */
+async function warmRegion(
+  ports: ControlPorts,
+  region: RegionId,
+  queries: readonly WarmQuery[],
+  withinMillis: Millis,
+): Promise<ReadonlyMap<WarmQuery, RefillLine>> {
+  const lines = new Map<WarmQuery, RefillLine>();
+  if (queries.length === 0 || withinMillis <= 0) return lines;
   const strictest = Math.min(...Object.values(ports.config.origins).map(({ maxConcurrent }) => maxConcurrent));
-  const atOnce = Math.max(1, Math.min(WARMERS * WARMER_VISITS, Math.floor(strictest * ORIGIN_SHARE), visits.length));
+  const atOnce = Math.max(1, Math.min(WARMERS * WARMER_VISITS, Math.floor(strictest * ORIGIN_SHARE), queries.length));
   const warmers = Math.ceil(atOnce / WARMER_VISITS);
-  const warmShare = async (warmer: number): Promise<PrefetchLine[]> => {
-    const share = visits.filter((_, index) => index % warmers === warmer);
+  const warmShare = async (warmer: number): Promise<void> => {
     const command: WarmOrder = {
       v: 1,
-      queries: share.slice(0, REGION_VISITS / warmers),
+      queries: queries.filter((_, index) => index % warmers === warmer),
       concurrency: Math.floor(atOnce / warmers),
-      withinMillis: millis(LIMITS.refillMillis),
+      withinMillis,
     };
     const node = { node: ports.warmer(region, warmer), region };
-    const timeout = millis(LIMITS.refillMillis + LIMITS.gatherTimeoutMillis);
+    const timeout = millis(withinMillis + LIMITS.gatherTimeoutMillis);
     const answer = await ask<(Warmed | null)[]>(ports, node, { path: "/warm", command }, timeout);
-    return share.map((visit, index) =>
-      answer.kind === "answer"
-        ? lineOf(visit, answer.body[index] ?? NOT_REACHED)
-        : lineOf(visit, { kind: "failed", detail: `${region} ${failureText(answer)}` }),
-    );
+    for (const [index, query] of command.queries.entries()) {
+      const warmed: Warmed | null | undefined =
+        answer.kind === "answer" ? answer.body[index] : { kind: "failed", detail: `${region} ${failureText(answer)}` };
+      if (warmed) lines.set(query, refillLine(query.url, region, warmed));
+    }
   };
-  return (await Promise.all(Array.from({ length: warmers }, (_, warmer) => warmShare(warmer)))).flat();
+  await Promise.all(Array.from({ length: warmers }, (_, warmer) => warmShare(warmer)));
+  return lines;
 }
 
 const failureText = (failure: NodeFailure): string =>
   failure.kind === "refused" ? `refused: ${failure.refusal.detail}` : failure.detail;
-
-/** The same result as a prefetch with these lines has. */
-function resultOf(lines: readonly PrefetchLine[]): PrefetchResult {
-  const run = new PrefetchRun([]);
-  for (const line of lines) {
-    run.add(line);
-    countIn(run.result, line);
-  }
-  return run.result;
-}

@@ -10,7 +10,7 @@ import { batchesOf, fieldsOf } from "../../lists/batches.ts";
 import { type Listed, type ReadList, urlsOf } from "../../lists/scopes.ts";
 import { maySpare } from "../../purge/sparing.ts";
 import { MeridianClient, MeridianError, type PurgeRequest, type Receipt } from "../client.web.ts";
-import { faultOfRefill, NOTHING_TO_REFILL, refillFaults } from "../refill-result.ts";
+import { faultOfRefill, NOTHING_TO_REFILL, refillFaults, refillNotes } from "../refill-result.ts";
 import { readInput } from "./read-input.node.ts";
 
 const input = (name: string): string => (process.env[`INPUT_${name.toUpperCase()}`] ?? "").trim();
@@ -74,6 +74,7 @@ async function refill(client: MeridianClient, purges: readonly string[], count: 
   const faults = refillFaults(result);
   for (const fault of faults) annotate("warning", `The purge holds, but the refill is incomplete: ${fault}`);
   if (result.urls === 0 && faults.length === 0) console.log(NOTHING_TO_REFILL);
+  for (const note of refillNotes(result)) console.log(note);
   return result.warm;
 }
 

@@ -177,6 +177,10 @@ export class FakeMeter implements Node {
     if (pathname === "/trace")
       return Response.json(this.traced.filter(({ requestId }) => requestId === JSON.parse(init.body as string)));
     if (pathname === "/tags") return Response.json(this.ledger.tags);
+    if (pathname === "/popular/forget") {
+      this.ledger.forget(JSON.parse(init.body as string), this.#world.time);
+      return Response.json({ v: 1 });
+    }
     if (pathname === "/popular") return Response.json(this.ledger.popular(this.#world.time));
     if (pathname === "/tops") return Response.json(this.ledger.tops);
     if (pathname === "/totals") return Response.json(this.ledger.totals(this.#world.time));

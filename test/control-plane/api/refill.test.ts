@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { type PopularUrl, tagCode } from "../../../config/runtime/metrics/popular-urls.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import type { Warmed } from "../../../config/runtime/warming.ts";
+import type { Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
 import { keySetSchema, receiptSchema } from "../../../control-plane/api/schemas.ts";
 import { MeridianClient } from "../../../control-plane/client/client.web.ts";
 import { checkSignature } from "../../../control-plane/tools/cli/purge/receipt-signature.node.ts";
@@ -88,6 +88,115 @@ test("a region makes twenty requests at a time, and no warmer more than five", a
   expect(world.orders.map(({ concurrency }) => concurrency)).toEqual([5, 5, 5, 5]);
 });
 
+const withToken = async (world: Deployment, rights: object, body: object) => {
+  const post = { method: "POST", headers: { "content-type": "application/json" } };
+  const wanted = JSON.stringify({ name: "editor", scopes: ["purge"], ...rights });
+  const created = await world.request("/v1/tokens", { ...post, as: "admin", body: wanted });
+  const { secret: bearer } = (await created.json()) as { secret: string };
+  const answer = await world.request("/v1/purges", { ...post, bearer, body: JSON.stringify(body) });
+  return receiptSchema.parse(await answer.json()).refill;
+};
+
+function answering(world: Deployment, change: (query: WarmQuery) => Partial<Warmed>): void {
+  const usual = world.warming;
+  world.warming = (query) => ({ ...usual(query), ...change(query) }) as Warmed;
+}
+
+test.each<[Partial<Warmed>, string]>([
+  [{ status: 404 }, "gone"],
+  [{ status: 400 }, "gone"],
+  [{ status: 301, stored: true }, "moved"],
+  [{ status: 302, stored: false }, "moved"],
+  [{ status: 403 }, "private"],
+  [{ stored: false, cause: "private" }, "private"],
+  [{ stored: false, cause: "no-freshness" }, "private"],
+  [{ stored: false, cause: "fill-differs" }, "changed"],
+  [{ variesMore: true }, "changed"],
+  [{ onlyLanguage: "en" }, "changed"],
+  [{ kind: "passed-over", reason: "not-cached" }, "route"],
+  [{ kind: "invalid", parameter: "url", detail: "No route" }, "route"],
+])("after %j a page is skipped as %s, and forgotten until a visitor gets it again", async (change, reason) => {
+  const world = await Deployment.start();
+  const offer = page("/offer", 5, { country: "DE", route: "german", variant: "accept-encoding:\n" });
+  world.requested("weur", [offer, page("/", 1)]);
+  answering(world, ({ url }) => (url === offer.url ? change : {}));
+  const refill = async () => (await purged(world, { everything: true, refill: 9 })).refill;
+  const skipped = [{ url: offer.url, region: "weur", reason }];
+  expect(await refill()).toMatchObject({ warm: 1, passedOver: 1, failed: 0, failures: [], skipped });
+  expect(await refill()).toMatchObject({ urls: 1, warm: 1, passedOver: 0 });
+  world.requested("weur", [offer]);
+  expect((await refill())?.urls).toBe(2);
+});
+
+describe("a URL with several variants", () => {
+  const variants = async (change: (query: WarmQuery) => Partial<Warmed>) => {
+    const world = await Deployment.start();
+    world.requested("weur", [page("/", 1, { variant: "rare" }), page("/", 5, { variant: "usual" }), page("/b", 1)]);
+    answering(world, change);
+    return { world, refill: (await purged(world, { everything: true, refill: 9 })).refill };
+  };
+
+  test("counts once, and its variants are checked after all are fetched", async () => {
+    const { world, refill } = await variants(() => ({}));
+    expect(refill).toMatchObject({ urls: 2, warm: 2 });
+    expect(world.warmed.map(({ variant }) => variant)).toEqual(["usual", undefined, "rare", "usual", "rare"]);
+  });
+
+  test("is not warm if one fails, also in the check", async () => {
+    let usual = 0;
+    const { refill } = await variants(({ variant }) => (variant === "usual" && ++usual > 1 ? { status: 500 } : {}));
+    expect(refill).toMatchObject({ warm: 1, failed: 1 });
+  });
+
+  test("is not warm if one is skipped, and only that one is forgotten", async () => {
+    const { world, refill } = await variants(({ variant }) => (variant === "rare" ? { status: 406 } : {}));
+    expect(refill).toMatchObject({ warm: 1, passedOver: 1 });
+    const known = world.meter("weur").ledger.popular(world.time);
+    expect(known.map(({ variant }) => variant)).toEqual(["usual", undefined]);
+  });
+});
+
+test("a refill on a deployment says for how long before its purge it may not know the requests", async () => {
+  const world = await site({ localMode: false });
+  const { id, refill } = await purged(world, { everything: true, refill: 1 });
+  expect(refill?.uncountedSeconds).toBe(30);
+  world.time = epochMillis(world.time + 30_000);
+  const body = JSON.stringify({ purges: [id], refill: 1 });
+  const headers = { "content-type": "application/json" };
+  const later = await (await world.request("/v1/refills", { as: "purge", method: "POST", headers, body })).json();
+  expect(later).toMatchObject({ warm: 1 });
+  expect(later).not.toHaveProperty("uncountedSeconds");
+  expect((await purged(await site(), { everything: true, refill: 1 })).refill).not.toHaveProperty("uncountedSeconds");
+});
+
+describe("popular URLs are visitors' data", () => {
+  test.each<Partial<Warmed>>([
+    { status: 500 },
+    { status: 404 },
+    { stored: false, cause: "settling" },
+    { kind: "failed", detail: `TypeError: cannot load ${SHOP}/album?share=secret` },
+  ])("after %j only a token with `read` sees the query", async (change) => {
+    const shown = async (scopes: string[]): Promise<string> => {
+      const world = await Deployment.start();
+      world.requested("weur", [page("/album?share=secret", 1)]);
+      answering(world, () => change);
+      return JSON.stringify(await withToken(world, { scopes }, { everything: true, refill: 1 }));
+    };
+    const hidden = await shown(["purge"]);
+    expect([hidden.includes("/album?..."), hidden.includes("secret")]).toEqual([true, false]);
+    expect(await shown(["purge", "read"])).toContain("/album?share=secret");
+  });
+
+  test("a token's limits apply before the ranking, and other sites' URLs are no failure", async () => {
+    const world = await Deployment.start();
+    const news = { tags: tagCode("news") };
+    world.requested("weur", [page("/a", 9, news), page("https://small.example/a", 1, news)]);
+    const refill = await withToken(world, { hosts: ["small.example"], tags: ["news"] }, { tags: ["news"], refill: 1 });
+    expect(refill).toMatchObject({ urls: 1, warm: 1, failures: [] });
+    expect(visitsIn(world)).toEqual(["weur https://small.example/a"]);
+  });
+});
+
 test("a dry run and a refused purge fetch nothing, and a bad count purges nothing", async () => {
   const world = await site();
   expect((await world.purge({ everything: true, refill: 9, dryRun: true })).status).toBe(200);
@@ -101,6 +210,7 @@ describe("the purge holds, and the result names what is not warm", () => {
 
   test.each<[Partial<Warmed> | undefined, string]>([
     [{ status: 503 }, "weur answered with status 503"],
+    [{ status: 429 }, "weur answered with status 429"],
     [{ stored: false, cause: "settling" }, "not stored"],
     [undefined, "not fetched within the limits of a refill"],
   ])("after the visit %j", async (change, detail) => {
@@ -109,6 +219,7 @@ describe("the purge holds, and the result names what is not warm", () => {
     world.warming = (query) => (change && { ...usual(query), ...change }) as Warmed;
     const receipt = await purged(world, everything);
     expect(receipt.refill).toMatchObject({ warm: 0, failures: [{ detail: expect.stringContaining(detail) }] });
+    expect(world.meter("weur").ledger.popular(world.time)).toHaveLength(4);
     const keys = keySetSchema.parse(await (await world.request("/v1/keys")).json());
     expect(checkSignature(receipt, keys).kind).toBe("signed");
   });
@@ -128,12 +239,7 @@ describe("the purge holds, and the result names what is not warm", () => {
 
   test("if the token may purge a tag, but not request or see its URLs", async () => {
     const world = await site();
-    const body = JSON.stringify({ name: "editor", scopes: ["purge"], tags: ["blog"] });
-    const post = { method: "POST", headers: { "content-type": "application/json" } };
-    const created = await world.request("/v1/tokens", { ...post, as: "admin", body });
-    const { secret: bearer } = (await created.json()) as { secret: string };
-    const answer = await world.request("/v1/purges", { ...post, bearer, body: '{"tags":["blog"],"refill":9}' });
-    const { refill } = receiptSchema.parse(await answer.json());
+    const refill = await withToken(world, { tags: ["blog"] }, { tags: ["blog"], refill: 9 });
     expect(refill?.failures).toEqual([{ url: "*", detail: expect.stringContaining("may not request 1 of") }]);
     expect(world.warmed).toEqual([]);
   });

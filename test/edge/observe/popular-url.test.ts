@@ -2,8 +2,10 @@
 
 import { expect, test } from "vitest";
 import {
+  gone,
   POPULAR_TAGS,
   POPULAR_URL_CHARACTERS,
+  POPULAR_VARIANT_CHARACTERS,
   type PopularUrl,
   PopularUrls,
   tagCode,
@@ -14,6 +16,7 @@ import { epochMillis } from "../../../config/runtime/units.ts";
 import { MeterLedger } from "../../../control-plane/meter/ledger.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
 import { popularUrlOf } from "../../../edge/observe/popular-url.ts";
+import { fieldsToRepeat } from "../../../edge/request/repeatable.ts";
 import { given, recorded, type SentRequest } from "./recorded.ts";
 
 const HIT = { answered: { outcome: "hit", by: "edge" } } as const;
@@ -33,9 +36,9 @@ test.each([
   expect(popularUrlOf(recorded({}, given({ cacheStatus })), 1) !== undefined).toBe(counts);
 });
 
-test("errors, redirects, unsafe requests and overlong URLs do not count", () => {
+test("errors, temporary redirects, unsafe requests and overlong URLs do not count", () => {
   const long = `https://shop.example/${"a".repeat(POPULAR_URL_CHARACTERS)}`;
-  const all = [ofHit({}, {}, 404), ofHit({}, {}, 301), ofHit({ method: "POST" }), ofHit({ url: long })];
+  const all = [ofHit({}, {}, 403), ofHit({}, {}, 302), ofHit({ method: "POST" }), ofHit({ url: long })];
   expect(all.filter(Boolean)).toEqual([]);
 });
 
@@ -43,12 +46,73 @@ test("a URL counts as it is in the cache key, with its response's tags, type and
   const fields = { "content-type": "Text/CSS; charset=utf-8", "cache-control": "immutable", "surrogate-key": "A b" };
   expect(ofHit({ url: "https://shop.example/caf%c3%a9?v=1&utm_source=mail" }, fields)).toEqual({
     url: "https://shop.example/caf%c3%a9?v=1",
+    variant: "accept-encoding:\n",
     requests: 1,
     tags: tagCode("a") + tagCode("b"),
     type: "text/css",
     isImmutable: true,
   });
   expect(ofHit({}, { "content-type": "image/avif", vary: "Accept" })?.type).toBeUndefined();
+});
+
+const PAGE = { "content-type": "text/html" };
+const BROWSER = { accept: "text/html", "accept-encoding": "gzip, deflate, br, zstd", "accept-language": "de" };
+const ANY = { accept: "*/*", "accept-encoding": "br, gzip" };
+const TABLET = { "user-agent": "Mozilla/5.0 (iPad)" };
+
+test.each<[string, Record<string, string>, Record<string, string>, object | undefined]>([
+  ["/a", {}, PAGE, { ...ANY, "accept-encoding": "" }],
+  ["/a", BROWSER, PAGE, ANY],
+  ["/a", {}, { "content-type": "image/png" }, { ...ANY, "accept-encoding": "gzip, br" }],
+  ["/a", BROWSER, { ...PAGE, vary: "Accept, Accept-Language" }, { ...BROWSER, "accept-encoding": "br, gzip" }],
+  ["/a", {}, { ...PAGE, vary: "Accept" }, { "accept-encoding": "" }],
+  ["/a", { ...ANY, origin: "https://a.example" }, { vary: "Origin" }, { ...ANY, origin: "https://a.example" }],
+  ["/a", { ...ANY, ...TABLET, cookie: "_ga=1" }, { vary: "Cookie, User-Agent, RSC" }, ANY],
+  ["/a", { rsc: "1" }, { vary: "RSC" }, undefined],
+  ["/a", { "accept-language": "x".repeat(POPULAR_VARIANT_CHARACTERS) }, { vary: "Accept-Language" }, undefined],
+  ["/a", { "accept-language": "\u00e9" }, { vary: "Accept-Language" }, undefined],
+  ["/a", { cookie: "NEXT_LOCALE=de" }, PAGE, undefined],
+  ["/keyed/a", { cookie: "currency=eur" }, PAGE, undefined],
+  ["/keyed/a", { ...ANY, ...TABLET }, PAGE, { ...ANY, "user-agent": "Mozilla/5.0 (Tablet; Meridian)" }],
+])("a request for %s with %j that got %j is repeated with %j", (path, fields, response, repeated) => {
+  const variant = ofHit({ url: `https://shop.example${path}`, fields }, response)?.variant;
+  expect(variant === undefined ? undefined : fieldsToRepeat(variant)).toEqual(repeated);
+});
+
+test.each<[Record<string, string>, string | undefined]>([
+  [{ "x-app": "1" }, "app"],
+  [{ cookie: "group=b" }, "group"],
+  [{ cookie: "beta=1" }, undefined],
+  [{ "x-whole": "1" }, undefined],
+])("a request that %j sends to a route with conditions counts for the route %s", (fields, route) => {
+  const counted = ofHit({ url: "https://shop.example/when/a", fields });
+  expect(counted && { route: counted.route }).toEqual(route && { route });
+});
+
+test("a shared 404 makes the meter forget a page, a visitor's own does not, and the next 200 brings it back", () => {
+  const own = given({ cacheStatus: ["meridian-shard;fwd=uri-miss;fwd-status=404;detail=scout"] });
+  expect(popularUrlOf(recorded({}, { ...own, status: 404 }), 1)).toBeUndefined();
+  const now = epochMillis(1_000);
+  const [edge, ledger] = [new Tally("edge-one", "weur"), new MeterLedger(undefined, now, "isolate")];
+  const after = (...statuses: number[]): number[] => {
+    for (const status of statuses) edge.popular.add(ofHit({}, PAGE, status) as PopularUrl);
+    const decoded = decodePush(JSON.stringify(edge.takeDeltas()));
+    if (decoded.kind === "invalid") throw new Error(decoded.detail);
+    ledger.add(decoded.push, now);
+    edge.acknowledge(decoded.push.sequence);
+    return ledger.popular(now).map(({ requests }) => requests);
+  };
+  expect([after(200, 200), after(200, 404), after(301), after(404, 200)]).toEqual([[2], [], [], [1]]);
+});
+
+test("a meter that has forgotten its last URL does not load it again", () => {
+  const now = epochMillis(1_000);
+  const page = { url: "https://h/a", requests: 1 };
+  const stored = { ...new MeterLedger(undefined, now, "isolate").stored(), popular: { urls: [page], at: now } };
+  const ledger = new MeterLedger(stored, now, "isolate");
+  expect(ledger.popular(now)).toEqual([page]);
+  ledger.forget([gone(page)], now);
+  expect(new MeterLedger(ledger.stored(), now, "another").popular(now)).toEqual([]);
 });
 
 test("a 304, which has no tags, leaves those of the page", () => {
@@ -70,12 +134,20 @@ test.each([
 test("every URL of an edge reaches the meter through small pushes, also the largest, and outlasts its restart", () => {
   const [edge, shard] = [new Tally("edge-one", "weur"), new Tally("shard-one", "weur")];
   const tags = tagCode("a").repeat(POPULAR_TAGS);
-  edge.popular.add({ url: "u".repeat(POPULAR_URL_CHARACTERS), tags, type: "t".repeat(113), requests: 2 });
+  const [route, variant] = ["r".repeat(64), "v".repeat(POPULAR_VARIANT_CHARACTERS)];
+  edge.popular.add({
+    url: "u".repeat(POPULAR_URL_CHARACTERS),
+    route,
+    variant,
+    tags,
+    type: "t".repeat(113),
+    requests: 2,
+  });
   for (let index = 0; index < 300; index += 1) edge.popular.add({ url: `https://h/${index}`, requests: 1 });
   for (let pushes = 0; pushes < 20; pushes += 1) {
     const push = edge.takeDeltas(0, 12);
     if (push === undefined) break;
-    expect(JSON.stringify(push).length).toBeLessThan(2_200);
+    expect(JSON.stringify(push).length).toBeLessThan(2_700);
     shard.add(push);
     edge.acknowledge(push.sequence);
   }

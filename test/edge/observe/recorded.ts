@@ -18,11 +18,17 @@ export interface SentRequest {
   readonly tailClients?: Config["tailClients"];
 }
 
+const when = (conditions: object): object => ({ paths: ["/when/*"], when: conditions });
 const checked = validate({
   origins: { shop: { url: "http://origin.test" } },
   regions: { weur: {}, apac: {} },
   routes: [
     { name: "eu", match: { paths: ["/eu/*"] }, origin: "shop", residency: ["weur"] },
+    { name: "keyed", match: { paths: ["/keyed/*"] }, origin: "shop", key: { cookies: ["currency"], device: true } },
+    { name: "app", match: when({ fields: { "x-app": ["1"] } }), origin: "shop" },
+    { name: "whole", match: when({ fields: { "x-whole": ["1"] } }), origin: "shop", forward: "all" },
+    { name: "beta", match: when({ cookies: { beta: ["1"] } }), origin: "shop" },
+    { name: "group", match: when({ cookies: { group: ["b"] } }), origin: "shop", ignoreCookies: ["group"] },
     { name: "all", origin: "shop", key: { query: { except: ["utm_*"] } } },
   ],
 });

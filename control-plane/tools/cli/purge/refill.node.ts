@@ -4,7 +4,7 @@
 import { LIMITS } from "../../../../config/limits.ts";
 import { type PrefetchResult, prefetchResultSchema } from "../../../api/prefetch/lines.ts";
 import { ROUTES } from "../../../api/routes.ts";
-import { failedRefill, NOTHING_TO_REFILL, refillFaults } from "../../../client/refill-result.ts";
+import { failedRefill, NOTHING_TO_REFILL, refillFaults, refillNotes } from "../../../client/refill-result.ts";
 import type { ApiClient } from "../client.node.ts";
 import { describeFailure } from "../failure.ts";
 import { CLI_LIMITS } from "../limits.ts";
@@ -28,6 +28,7 @@ export function showRefill(result: PrefetchResult, { json }: { readonly json?: b
   const faults = refillFaults(result);
   if (result.urls > 0 && !json) terminal.out(`\nRefill: ${resultLines(result).join("\n")}`);
   if (faults.length === 0 && result.urls === 0) terminal.err(NOTHING_TO_REFILL);
+  if (!json) for (const note of refillNotes(result)) terminal.out(note);
   if (faults.length === 0) return;
   terminal.err("The purge holds, but the refill is incomplete. Visitors get the rest from the origin.");
   for (const fault of faults.slice(0, LIMITS.problemErrors)) terminal.err(fault);

@@ -16,7 +16,10 @@ export function resultLines(result: PrefetchResult): string[] {
   const read = formatBytes(bytes(result.bytes));
   const lines = [`${warm} warm (${alreadyWarm} already were), ${read} read; ${extentOf(urls, regions)}.`];
   if (unstored > 0) lines.push(`${unstored} answered but not stored: the origin or the route forbids it.`);
-  if (passedOver > 0) lines.push(`${passedOver} skipped: the route stores nothing, or is restricted to other regions.`);
+  const why = result.skipped
+    ? "gone, moved or no longer shared. Later refills leave these out"
+    : "the route stores nothing, or is restricted to other regions";
+  if (passedOver > 0) lines.push(`${passedOver} skipped: ${why}.`);
   if (failed > 0) lines.push(`${failed} failed.`);
   if (omitted > 0) {
     const most = LIST_LIMITS.listItems;

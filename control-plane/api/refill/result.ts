@@ -1,0 +1,101 @@
+// What a refill reports. A visit is warm, skipped or a failure. It is skipped if the site has changed so that there is
+// nothing to warm, as a deployment may intend. It is a failure if the origin or Meridian could not do its part.
+// Invariant: a visit is warm only if every variant that its visitors used is stored.
+
+import { explainCause } from "../../../config/runtime/causes.ts";
+import type { Warmed } from "../../../config/runtime/warming.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import { PrefetchRun } from "../../client/prefetch-run.ts";
+import type { PrefetchLine, PrefetchResult } from "../prefetch/lines.ts";
+import { countIn, lineOf } from "../prefetch/prefetch.ts";
+
+interface Skip {
+  readonly reason: "gone" | "moved" | "private" | "changed" | "route";
+  readonly detail: string;
+}
+
+/** The result of a visit, or of one of its variants. */
+export type RefillLine =
+  | Extract<PrefetchLine, { readonly kind: "visited" | "failed" }>
+  | ({ readonly kind: "skipped"; readonly url: string; readonly region: RegionId } & Skip);
+
+/** Statuses below 500 by which an origin asks for another attempt. They say nothing about the page. */
+const TRY_LATER: ReadonlySet<number> = new Set([408, 425, 429]);
+const FORBIDDEN: ReadonlySet<number> = new Set([401, 402, 403, 407, 451]);
+/** Causes by which a response itself rules out sharing (config/runtime/causes.ts). Others pass, such as `settling`. */
+const NOT_SHARED: ReadonlySet<string> = new Set([
+  ...["private", "no-store", "no-freshness", "never-usable", "personal", "cookie", "set-cookie", "authorization"],
+  ...["vary", "vary-withheld", "must-understand", "status", "event-stream", "too-large", "too-many-tags"],
+]);
+
+/** The line for a warmer's result. */
+export function refillLine(url: string, region: RegionId, warmed: Warmed): RefillLine {
+  const skip = skipOf(warmed);
+  if (skip !== undefined) return { kind: "skipped", url, region, ...skip };
+  // Only a skip is passed over.
+  return lineOf({ url, region }, warmed) as RefillLine;
+}
+
+function skipOf(warmed: Warmed): Skip | undefined {
+  switch (warmed.kind) {
+    case "answered":
+      return skipOfAnswer(warmed);
+    case "passed-over":
+      return { reason: "route", detail: "its route stores nothing now, or is restricted to other regions" };
+    case "invalid":
+      return warmed.parameter === "after" ? undefined : { reason: "route", detail: "its visitors' route has changed" };
+    case "failed":
+      return undefined;
+  }
+}
+
+function skipOfAnswer(answer: Extract<Warmed, { readonly kind: "answered" }>): Skip | undefined {
+  const { status, stored, cause = "" } = answer;
+  if (status >= 500 || TRY_LATER.has(status)) return undefined;
+  if (FORBIDDEN.has(status)) return { reason: "private", detail: `it is private (status ${status})` };
+  if (status >= 400) return { reason: "gone", detail: `it is gone (status ${status})` };
+  if (status >= 300) return { reason: "moved", detail: `it has moved (status ${status})` };
+  if (stored === false) {
+    const detail = `it is not shared, because ${explainCause(cause).text}`;
+    if (cause === "fill-differs") return { reason: "changed", detail: "its response is unlike what visitors got" };
+    return NOT_SHARED.has(cause) ? { reason: "private", detail } : undefined;
+  }
+  if (!answer.variesMore && answer.onlyLanguage === undefined) return undefined;
+  return { reason: "changed", detail: "it varies by a header whose values are not known yet" };
+}
+
+/** The line for two variants of a visit: the worse one, or their sum if both are warm. */
+export function joined(one: RefillLine, other: RefillLine): RefillLine {
+  if (!isWarm(one)) return one.kind === "skipped" && other.kind !== "skipped" && !isWarm(other) ? other : one;
+  if (!isWarm(other)) return other;
+  return { ...one, outcome: one.outcome === "hit" ? other.outcome : one.outcome, bytes: one.bytes + other.bytes };
+}
+
+/** Whether the response is stored for its visitors. */
+export const isWarm = (
+  line: RefillLine,
+): line is Extract<RefillLine, { readonly kind: "visited" }> & { detail?: undefined } =>
+  line.kind === "visited" && line.status < 400 && line.detail === undefined;
+
+/** A line for a token that may not read requests. A query may be a secret, such as the key of a shared album. */
+export function withoutQueries(line: RefillLine): RefillLine {
+  const url = line.url.replace(/\?.*$/s, "?...");
+  // The text of an unexpected error may quote the URL.
+  return line.kind === "failed" ? { ...line, url, detail: line.detail.replace(/\?\S+/g, "?...") } : { ...line, url };
+}
+
+/** The same result as a prefetch with these lines has, and the skipped visits. */
+export function resultOf(lines: readonly RefillLine[]): PrefetchResult {
+  const run = new PrefetchRun([]);
+  const skipped: NonNullable<PrefetchResult["skipped"]> = [];
+  for (const line of lines) {
+    if (line.kind === "skipped") {
+      const { kind: _kind, ...skip } = line;
+      skipped.push(skip);
+    } else {
+      run.add(line);
+      countIn(run.result, line);
+    }
+  }
+  return { ...run.result, passedOver: skipped.length, ...(skipped.length > 0 && { skipped }) };
+}

@@ -1,0 +1,92 @@
+// What a refill must send to reach the stored response that a visitor got, and how it sends that. A refill has no
+// cookie and no credential. It repeats only the fields by which browsers negotiate, and the class of the device.
+// Invariant: a request that repeats a variant has the visitor's cache key and variant. If no such request exists, the
+// visitor has no repeatable variant, so a refill never warms a response that only its own request would find.
+
+import { POPULAR_VARIANT_CHARACTERS } from "../../config/runtime/metrics/popular-urls.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import { isCompressible } from "../http/compression.ts";
+import type { Fields } from "../http/fields.ts";
+import { fieldsOfVariant, variantKey, varyOf } from "../http/vary.ts";
+import type { Admitted } from "./admit.ts";
+import { cookiesOf } from "./cookies.ts";
+import { type Device, deviceOf } from "./device.ts";
+import { withoutRemoved } from "./field-rules.ts";
+import { keyCookieField, localeCookies } from "./keyed-fields.ts";
+import { selectingNames } from "./withheld.ts";
+
+/** The selecting fields that identify no visitor. */
+const REPEATED: readonly string[] = ["accept", "accept-encoding", "accept-language", "origin", "sec-ch-ua-mobile"];
+
+/** What a refill sends for those of them that browsers always have, while they select nothing. */
+const USUAL: Readonly<Record<string, string | undefined>> = {
+  accept: "*/*",
+  "accept-encoding": "gzip, br",
+  "accept-language": undefined,
+};
+
+/** A User-Agent of each class. A request without one is a desktop's. */
+const AGENTS: Readonly<Record<Device, string>> = {
+  desktop: "",
+  mobile: "user-agent:Mozilla/5.0 (Mobile; Meridian)\n",
+  tablet: "user-agent:Mozilla/5.0 (Tablet; Meridian)\n",
+  bot: "user-agent:Mozilla/5.0 (compatible; Meridian bot)\n",
+};
+
+/** The request fields that select a response: those in its `Vary`, and those in its route's key and variants. */
+export function selectingIn(route: Route, response: Fields): string[] {
+  const vary = varyOf(response);
+  const named = vary.kind === "fields" ? vary.names : [];
+  const known = route.key.headers.map((name) => name.toLowerCase());
+  return selectingNames(route, { known, named, sent: [], isCoded: response.has("content-encoding") });
+}
+
+/**
+ * Whether a refill may use a route without meeting its conditions. It may not if the origin gets every field, because
+ * the response may depend on the field that has chosen the route.
+ */
+export const isReachable = ({ match, forward }: Route): boolean => match.when === undefined || forward !== "all";
+
+/** The variant of a visitor's request, as a `variantKey`; undefined if a refill cannot repeat it. */
+export function repeatableVariant({ route, url }: Admitted, sent: Fields, response: Fields): string | undefined {
+  const removed = (route.actions?.request?.remove ?? []).map((name) => name.toLowerCase());
+  const request = withoutRemoved(sent, removed);
+  if (!isReachable(route) || needsCookies(route, url, request)) return undefined;
+  const selecting = selectingIn(route, response).filter((name) => name !== "cookie");
+  // A refill would fetch another variant, such as the page instead of a router's data.
+  if (selecting.some((name) => !REPEATED.includes(name) && request.has(name))) return undefined;
+  // A store may select text by coding although this response does not say so, because another one did.
+  const type = response.get("content-type");
+  if (type === undefined || isCompressible(type)) selecting.push("accept-encoding");
+  const names = REPEATED.filter((name) => selecting.includes(name));
+  const variant = variantKey(names, request) + (route.key.device ? AGENTS[deviceOf(request)] : "");
+  return variant.length > POPULAR_VARIANT_CHARACTERS || /[^\n -~]/.test(variant) ? undefined : variant;
+}
+
+/**
+ * Whether cookies are in the visitor's key. Or they choose the route and are not ignored: then all its visitors have
+ * them, and the first after a purge goes to the origin for a comparison.
+ */
+function needsCookies(route: Route, url: string, request: Fields): boolean {
+  if (keyCookieField(request, route) !== undefined || localeCookies(request, route, url).length > 0) return true;
+  const { cookies = {}, share } = route.match.when ?? {};
+  return cookiesOf(request, route).some(
+    ({ name, role }) => role !== "ignored" && (Object.hasOwn(cookies, name) || name === share?.cookie),
+  );
+}
+
+/** The fields of a request for a variant. */
+export function fieldsToRepeat(variant: string): Record<string, string> {
+  const fields = Object.fromEntries(fieldsOfVariant(variant));
+  for (const [name, value] of Object.entries(USUAL)) {
+    if (value !== undefined && !selects(variant, name)) fields[name] = value;
+  }
+  return fields;
+}
+
+/** Whether a response has begun to vary by a field that every browser sends, and that the variant does not record. */
+export const variesMore = (variant: string, route: Route, response: Fields): boolean =>
+  selectingIn(route, response).some((name) => Object.hasOwn(USUAL, name) && !selects(variant, name));
+
+const selects = (variant: string, name: string): boolean =>
+  variant.split("\n").some((line) => line.split(":")[0] === name);
