@@ -1,11 +1,14 @@
 // The purges that the relay has accepted and the control API has not, and the order in which they are sent.
 // Invariant: a purge leaves only with a receipt for a batch that was formed after it arrived. So a URL that arrives again
 // while its batch is under way is sent again. Batches that have failed take turns with new ones, and so block none.
+// Wide purges, of a whole host or of everything, go first, and their receipt also counts for the purges that they cover.
+// They are recognized by their scope, so the journal needs no mark for them.
 
-import { type EpochMillis, epochMillis, KiB, MiB } from "../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis, KiB, MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import type { Scope } from "../purge/event.ts";
-import { scopeKey } from "../purge/scope.ts";
+import { EVERYTHING, scopeKey } from "../purge/scope.ts";
 import type { Purge } from "./purge-forms.ts";
+import { isWide, siteOf } from "./sites.ts";
 
 /** Unsent purges, and their characters: three minutes of the API's rate. Further ones are widened. */
 export const RELAY_BACKLOG_PURGES = 100_000;
@@ -19,6 +22,8 @@ const BATCH_PURGES = 2_500;
 const BATCH_CHARACTERS = 400 * KiB;
 /** The pause before a single purge is repeated that has failed for an unknown reason. */
 const SUSPECT_MILLIS = 30_000;
+/** Wide batches in a row: one for each kind and severity. A queue that stays full would otherwise send nothing else. */
+const WIDE_BATCHES = 4;
 
 /** Purges of one kind and severity, for one request to the API. Never empty. */
 export type Batch = readonly Purge[];
@@ -28,25 +33,53 @@ export type Added = "added" | "widened" | "full";
 /** A text that identifies a purge, without line breaks. */
 export const keyOf = ({ scope, severity }: Purge): string => `${severity} ${scopeKey(scope)}`;
 
+const isWideBatch = ([first]: Batch): boolean => first !== undefined && isWide(first.scope);
+
+interface Waiting {
+  readonly purge: Purge;
+  /** Its first arrival. */
+  readonly arrivedAt: EpochMillis;
+  /** The number of its last arrival. */
+  readonly arrival: number;
+}
+
+/** A batch that is under way or has failed. */
+interface Formed {
+  /** When it may be sent again. */
+  readonly dueAt: EpochMillis;
+  /** The arrival of its oldest purge. */
+  readonly arrivedAt: EpochMillis;
+  /** The number of the last arrival before it was formed. */
+  readonly arrival: number;
+}
+
 export class Backlog {
   readonly #widen: (scope: Scope) => readonly Scope[];
-  readonly #waiting = new Map<string, Purge>();
-  /** Batches that are under way or have failed, and when each may be sent again. */
-  readonly #formed = new Map<Batch, EpochMillis>();
+  /** The purges that are in no batch yet, oldest first. */
+  readonly #wide = new Map<string, Waiting>();
+  readonly #narrow = new Map<string, Waiting>();
+  readonly #formed = new Map<Batch, Formed>();
   readonly #refused = new Map<string, Purge>();
   #turn: "new" | "failed" = "new";
+  #wideInARow = 0;
+  #arrivals = 0;
   #count = 0;
   #characters = 0;
 
-  /** `kept`: the purges of an earlier run. */
-  constructor(widen: (scope: Scope) => readonly Scope[], kept: readonly Purge[] = []) {
+  /** `kept`: the purges of an earlier run, which have waited since `keptAt`. */
+  constructor(
+    widen: (scope: Scope) => readonly Scope[],
+    kept: readonly Purge[] = [],
+    keptAt: EpochMillis = epochMillis(0),
+  ) {
     this.#widen = widen;
-    for (const purge of kept) this.#put(purge);
+    for (const purge of kept) this.#put(purge, keptAt);
   }
 
   /** All purges, including those under way and refused ones. */
   get all(): readonly Purge[] {
-    return [...this.#refused.values(), ...[...this.#formed.keys()].flat(), ...this.#waiting.values()];
+    const waiting = [...this.#wide.values(), ...this.#narrow.values()].map(({ purge }) => purge);
+    return [...this.#refused.values(), ...[...this.#formed.keys()].flat(), ...waiting];
   }
 
   /** The characters of the keys of `all`. */
@@ -59,37 +92,64 @@ export class Backlog {
     return this.#count - this.#refused.size;
   }
 
+  /** How many refused purges are kept for the next run. */
+  get refusedCount(): number {
+    return this.#refused.size;
+  }
+
+  /** How long the oldest unsent purge has waited; 0 if there is none. */
+  oldestAge(now: EpochMillis): Millis {
+    const [[wide], [narrow]] = [this.#wide.values(), this.#narrow.values()];
+    const candidates = [wide, narrow, ...this.#formed.values()];
+    return millis(candidates.reduce((age, one) => Math.max(age, now - (one?.arrivedAt ?? now)), 0));
+  }
+
   /** Adds a request's purges, or wider ones if there is no room. `purges` is what has to be stored for the request. */
-  add(asked: readonly Purge[]): { readonly kind: Added; readonly purges: readonly Purge[] } {
-    const newOf = (purges: readonly Purge[]): number => purges.filter((one) => !this.#waiting.has(keyOf(one))).length;
+  add(
+    asked: readonly Purge[],
+    now: EpochMillis = epochMillis(0),
+  ): { readonly kind: Added; readonly purges: readonly Purge[] } {
+    const newOf = (purges: readonly Purge[]): number =>
+      purges.filter((one) => !this.#lineOf(one).has(keyOf(one))).length;
     const more = newOf(asked);
     const fits = more === 0 || (this.#count + more <= RELAY_BACKLOG_PURGES && this.#characters < BACKLOG_CHARACTERS);
     const purges = fits ? asked : this.#widened(asked);
     if (!fits && this.#count + newOf(purges) > RELAY_BACKLOG_PURGES + WIDENED_PURGES)
       return { kind: "full", purges: [] };
-    for (const purge of purges) this.#put(purge);
+    for (const purge of purges) this.#put(purge, now);
     return { kind: fits ? "added" : "widened", purges };
   }
 
-  /** The batch to send now, if any. The caller reports its outcome before it asks for another. */
+  /** The batch to send now, if any. The caller reports its outcome, or leaves it, before it asks for another. */
   next(now: EpochMillis): Batch | undefined {
-    const failed = [...this.#formed].find(([, dueAt]) => dueAt <= now)?.[0];
-    const takesFailed = failed !== undefined && (this.#turn === "failed" || this.#waiting.size === 0);
-    this.#turn = takesFailed ? "new" : "failed";
-    return takesFailed ? failed : this.#form(now);
+    const due = [...this.#formed].filter(([, { dueAt }]) => dueAt <= now).map(([batch]) => batch);
+    const wide = (): Batch | undefined => due.find(isWideBatch) ?? this.#form(this.#wide, now);
+    const failed = due.find((batch) => !isWideBatch(batch));
+    const narrow = (): Batch | undefined => this.#takeNarrow(failed, now);
+    const batch = this.#wideInARow < WIDE_BATCHES ? (wide() ?? narrow()) : (narrow() ?? wide());
+    this.#wideInARow = batch !== undefined && isWideBatch(batch) ? this.#wideInARow + 1 : 0;
+    return batch;
   }
 
-  /** The API has accepted this batch. */
-  delivered(batch: Batch): void {
-    this.#formed.delete(batch);
+  /** Whether a wide purge waits behind this batch. The caller then leaves the batch instead of repeating it. */
+  isOvertaken(batch: Batch): boolean {
+    return this.#wide.size > 0 && !isWideBatch(batch);
+  }
+
+  /** The API has accepted this batch. Returns how many other purges it covers, which need not be sent any more. */
+  delivered(batch: Batch): number {
+    const { arrival } = this.#remove(batch);
     for (const purge of batch) this.#account(purge, -1);
+    const before = this.#count;
+    if (isWideBatch(batch)) this.#removeCovered(batch, arrival);
+    return before - this.#count;
   }
 
   /** The API has refused these purges of a batch. Returns how many older refused ones were dropped for them. */
   refused(batch: Batch, culprits: ReadonlySet<Purge>, now: EpochMillis): number {
-    this.#formed.delete(batch);
+    const formed = this.#remove(batch);
     const rest = batch.filter((purge) => !culprits.has(purge));
-    if (rest.length > 0) this.#formed.set(rest, now);
+    if (rest.length > 0) this.#formed.set(rest, { ...formed, dueAt: now });
     for (const purge of culprits) {
       if (this.#refused.has(keyOf(purge))) this.#account(purge, -1);
       else this.#refused.set(keyOf(purge), purge);
@@ -105,10 +165,10 @@ export class Backlog {
 
   /** The batch has failed, perhaps because of one of its purges. Its halves are sent apart. */
   split(batch: Batch, now: EpochMillis): void {
-    this.#formed.delete(batch);
+    const formed = { ...this.#remove(batch), dueAt: now };
     const half = Math.ceil(batch.length / 2);
-    if (batch.length === 1) this.#formed.set(batch, epochMillis(now + SUSPECT_MILLIS));
-    else this.#formed.set(batch.slice(0, half), now).set(batch.slice(half), now);
+    if (batch.length === 1) this.#formed.set(batch, { ...formed, dueAt: epochMillis(now + SUSPECT_MILLIS) });
+    else this.#formed.set(batch.slice(0, half), formed).set(batch.slice(half), formed);
   }
 
   #widened(purges: readonly Purge[]): readonly Purge[] {
@@ -116,10 +176,47 @@ export class Backlog {
     return [...new Map(wide.map((purge) => [keyOf(purge), purge])).values()];
   }
 
-  #put(purge: Purge): void {
-    if (this.#waiting.has(keyOf(purge))) return;
-    this.#waiting.set(keyOf(purge), purge);
-    this.#account(purge, 1);
+  #lineOf({ scope }: Purge): Map<string, Waiting> {
+    return isWide(scope) ? this.#wide : this.#narrow;
+  }
+
+  #put(purge: Purge, now: EpochMillis): void {
+    const [line, key] = [this.#lineOf(purge), keyOf(purge)];
+    const earlier = line.get(key);
+    this.#arrivals += 1;
+    line.set(key, { purge, arrivedAt: earlier?.arrivedAt ?? now, arrival: this.#arrivals });
+    if (earlier === undefined) this.#account(purge, 1);
+  }
+
+  #remove(batch: Batch): Formed {
+    const formed = this.#formed.get(batch);
+    if (formed === undefined) throw new Error("The batch is not in the backlog.");
+    this.#formed.delete(batch);
+    return formed;
+  }
+
+  /** A purge that arrived after `last` stays: the API may have carried out the wide batch before that page changed. */
+  #removeCovered(wide: Batch, last: number): void {
+    const keys = new Set(wide.map(keyOf));
+    // A soft purge does not replace a hard one.
+    const isCovered = ({ scope, severity }: Purge): boolean =>
+      [EVERYTHING, siteOf(scope) ?? EVERYTHING].some(
+        (one) => keys.has(keyOf({ scope: one, severity: "hard" })) || keys.has(keyOf({ scope: one, severity })),
+      );
+    for (const line of [this.#wide, this.#narrow]) {
+      for (const [key, { purge, arrival }] of line) {
+        if (arrival > last || !isCovered(purge)) continue;
+        line.delete(key);
+        this.#account(purge, -1);
+      }
+    }
+    for (const [batch, formed] of [...this.#formed]) {
+      if (formed.arrival > last) continue;
+      this.#formed.delete(batch);
+      for (const purge of batch.filter(isCovered)) this.#account(purge, -1);
+      const rest = batch.filter((purge) => !isCovered(purge));
+      if (rest.length > 0) this.#formed.set(rest, formed);
+    }
   }
 
   #account(purge: Purge, sign: 1 | -1): void {
@@ -127,20 +224,27 @@ export class Backlog {
     this.#characters += sign * keyOf(purge).length;
   }
 
+  /** A new batch or the failed one, in turns. */
+  #takeNarrow(failed: Batch | undefined, now: EpochMillis): Batch | undefined {
+    const takesFailed = failed !== undefined && (this.#turn === "failed" || this.#narrow.size === 0);
+    this.#turn = takesFailed ? "new" : "failed";
+    return takesFailed ? failed : this.#form(this.#narrow, now);
+  }
+
   /** A batch has one kind of scope, because a limited token often may purge URLs but no tags. */
-  #form(now: EpochMillis): Batch | undefined {
+  #form(line: Map<string, Waiting>, now: EpochMillis): Batch | undefined {
+    const [first] = line.values();
+    if (first === undefined) return undefined;
     const batch: Purge[] = [];
     let characters = 0;
-    for (const [key, purge] of this.#waiting) {
-      const [first = purge] = batch;
-      if (purge.scope.kind !== first.scope.kind || purge.severity !== first.severity) continue;
+    for (const [key, { purge }] of line) {
+      if (purge.scope.kind !== first.purge.scope.kind || purge.severity !== first.purge.severity) continue;
       characters += key.length;
       if (batch.length === BATCH_PURGES || characters > BATCH_CHARACTERS) break;
       batch.push(purge);
-      this.#waiting.delete(key);
+      line.delete(key);
     }
-    if (batch.length === 0) return undefined;
-    this.#formed.set(batch, now);
+    this.#formed.set(batch, { dueAt: now, arrivedAt: first.arrivedAt, arrival: this.#arrivals });
     return batch;
   }
 }

@@ -1,12 +1,23 @@
 // The relay's unsent purges on disk: a file with one line for each. New lines are appended, and synchronized before
 // their requests are answered. Sent lines stay until they are half of the file, which is then replaced in one step. So
 // a crash loses nothing that was answered, and at worst repeats some purges. All calls are synchronous, so no purge can
-// arrive while the file is being replaced.
+// arrive while the file is being replaced. The file's modification time is set to the arrival of its oldest unsent purge:
+// a time in the lines would be damage to earlier releases.
 
-import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, renameSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  renameSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname } from "node:path";
 import { readTextLeniently } from "../../config/runtime/read-text.node.ts";
-import { MiB } from "../../config/runtime/units.ts";
+import { MiB, type Millis, millis } from "../../config/runtime/units.ts";
 import { EVERYTHING, type ParsedScope, parsePrefixScope, parseTagScope, parseUrlScope } from "../purge/scope.ts";
 import { type Backlog, keyOf } from "./backlog.ts";
 import type { Purge } from "./purge-forms.ts";
@@ -33,14 +44,20 @@ export function readJournal(file: string): { readonly purges: readonly Purge[]; 
   return { purges, damaged: lines.length - purges.length };
 }
 
+/** How long the purges in a journal have waited. For a file of an earlier release, it is the time since the last write. */
+export const ageOfJournal = (file: string): Millis =>
+  millis(existsSync(file) ? Math.max(0, Math.round(Date.now() - statSync(file).mtimeMs)) : 0);
+
 /** Keeps a backlog in a file. Each method throws the system's error if the disk fails. */
 export class Journal {
   readonly #file: string;
   readonly #backlog: Pick<Backlog, "all" | "characters">;
+  readonly #oldestAge: () => Millis;
   /** Without line ends. Infinite after a failed write, which may have left half a line. */
   #characters = Number.POSITIVE_INFINITY;
 
-  constructor(file: string, backlog: Pick<Backlog, "all" | "characters">) {
+  constructor(file: string, backlog: Pick<Backlog, "all" | "characters">, oldestAge: () => Millis = () => millis(0)) {
+    this.#oldestAge = oldestAge;
     this.#file = file;
     this.#backlog = backlog;
     this.rewrite();
@@ -53,6 +70,7 @@ export class Journal {
     else {
       this.#characters = Number.POSITIVE_INFINITY;
       this.#characters = before + write(this.#file, "a", purges);
+      this.#backdate();
     }
   }
 
@@ -71,6 +89,15 @@ export class Journal {
     // Windows cannot open a folder.
     if (process.platform !== "win32") synchronized(folder, "r", () => undefined);
     this.#characters = characters;
+    this.#backdate();
+  }
+
+  #backdate(): void {
+    try {
+      utimesSync(this.#file, new Date(), new Date(Date.now() - this.#oldestAge()));
+    } catch {
+      // Some network volumes refuse this. The purges are stored, and only their age after a restart is too low.
+    }
   }
 }
 

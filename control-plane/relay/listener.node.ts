@@ -22,6 +22,8 @@ export interface ListenAddress {
 export interface Answer {
   readonly status: number;
   readonly text: string;
+  /** The media type, if the line is for programs. */
+  readonly type?: "application/json";
 }
 
 /** A request, or why the connection's bytes are none. */
@@ -86,10 +88,10 @@ function serve(socket: Socket, handle: Handler): void {
   });
 }
 
-function responseOf({ status, text }: Answer, connection: string, extent: "head" | "whole"): string {
+function responseOf({ status, text, type }: Answer, connection: string, extent: "head" | "whole"): string {
   return [
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
-    "Content-Type: text/plain; charset=utf-8",
+    `Content-Type: ${type ?? "text/plain; charset=utf-8"}`,
     "X-Content-Type-Options: nosniff",
     `Content-Length: ${Buffer.byteLength(text) + 1}`,
     `Connection: ${connection}`,

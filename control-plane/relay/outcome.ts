@@ -22,21 +22,30 @@ export type Outcome =
 /** Problems that are about a request's scopes. */
 const OF_SCOPES: readonly string[] = ["host-not-allowed", "invalid-body", "too-many-scopes", "body-too-large"];
 
-const has = <Value>(json: unknown, ...members: readonly (string & keyof Value)[]): json is Value =>
-  typeof json === "object" && json !== null && members.every((member) => member in json);
+/** Whether a value is an object with these members. */
+export const has = <Value = Record<string, unknown>>(
+  json: unknown,
+  ...members: readonly (string & keyof Value)[]
+): json is Value => typeof json === "object" && json !== null && members.every((member) => member in json);
+
+/** Explains an answer that is not the API's. */
+export const foreignDetailOf = ({ status, diversion }: ApiReply): string =>
+  diversion ? `${diversion.summary} ${diversion.advice}` : `the answer (${status}) is not the control API's`;
+
+/** A problem's detail, with that of its first error. */
+export const detailOf = ({ detail, errors }: Problem): string =>
+  [detail, ...(Array.isArray(errors) ? errors : []).slice(0, 1).map((error) => error?.detail)].join(": ");
 
 /** What to do with a batch after this answer. */
-export function outcomeOf(batch: Batch, { status, json, diversion }: ApiReply): Outcome {
+export function outcomeOf(batch: Batch, reply: ApiReply): Outcome {
+  const { status, json, diversion } = reply;
   if (status < 300 && has<Receipt>(json, "id", "state", "signature")) return { kind: "delivered", receipt: json };
   if (!has<Problem>(json, "code", "title", "detail")) {
-    const detail = diversion
-      ? `${diversion.summary} ${diversion.advice}`
-      : `the answer (${status}) is not the control API's`;
     const mayBeScopes = [400, 403, 413, 500].includes(status) && diversion?.code !== "access-refused";
-    return { kind: mayBeScopes ? "suspect" : "unavailable", detail };
+    return { kind: mayBeScopes ? "suspect" : "unavailable", detail: foreignDetailOf(reply) };
   }
   const errors = Array.isArray(json.errors) ? json.errors : [];
-  const detail = [json.detail, ...errors.slice(0, 1).map((error) => error?.detail)].join(": ");
+  const detail = detailOf(json);
   if (!OF_SCOPES.includes(json.code)) return { kind: json.code === "internal" ? "suspect" : "unavailable", detail };
   const named = errors.flatMap((error) => batch[Number(/^\/\w+\/(\d+)$/.exec(error?.pointer)?.[1])] ?? []);
   const culprits = new Set(batch.length === 1 ? batch : named);

@@ -4,6 +4,7 @@
 
 import type { Scope } from "../purge/event.ts";
 import { type ParsedScope, parsePrefixScope, parseTagScope, parseUrlScope } from "../purge/scope.ts";
+import { HEALTH_PATH } from "./health.ts";
 import type { RequestHead } from "./request-head.ts";
 import { hostsFor, type Sites, wholeCache } from "./sites.ts";
 import { tagsOfList, tagsOfPattern } from "./tag-patterns.ts";
@@ -51,7 +52,9 @@ export function translate(head: RequestHead, sites: Sites): Translation {
   if (method === "CONNECT") {
     return refused("the relay reads only plain HTTP. In MediaWiki, set $wgInternalServer to an http:// URL", 405);
   }
-  if (!PURGE_METHODS.includes(method)) return refused(`the relay accepts only ${PURGE_METHODS.join(", ")}`, 405);
+  if (!PURGE_METHODS.includes(method)) {
+    return refused(`the relay accepts only ${PURGE_METHODS.join(", ")}. Its health check is GET ${HEALTH_PATH}`, 405);
+  }
   const isKnown = (name: string): boolean => LIST_FIELDS.includes(name) || PATTERN_FIELDS.includes(name);
   const unknown = [...fields.keys()].find((name) => SELECTING_NAME.test(name) && !isKnown(name));
   if (unknown !== undefined) return refused(`the relay does not know the header ${unknown}`);

@@ -1,21 +1,27 @@
 // The relay: it stands where a site expects its Varnish, and passes the site's purges on to the control API.
 // Invariant: a request gets 200 only after its purges are on the disk. Requests that arrive together share one write.
 // The journal is named after the relay's address, so the socket also keeps a second relay away from the file.
+// The token is checked before the journal is opened, so a start with a wrong one leaves the file as it is.
 
 import { join } from "node:path";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { parseJson } from "../../config/runtime/parse-json.ts";
 import { isLoopback } from "../../config/runtime/spelling/loopback.ts";
 import { type Bucket, takeFrom } from "../../config/runtime/token-bucket.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
-import type { ApiEndpoint } from "../client/transport.web.ts";
+import { type ApiEndpoint, callApi } from "../client/transport.web.ts";
 import { Backlog } from "./backlog.ts";
-import { Journal, readJournal } from "./journal.node.ts";
+import { type Health, isHealthCheck } from "./health.ts";
+import { ageOfJournal, Journal, readJournal } from "./journal.node.ts";
 import { type Answer, type ListenAddress, listen, type Received } from "./listener.node.ts";
 import { quoted, type RelayEvent, type RelayLog, summaryOf } from "./log.ts";
 import { type Purge, translate } from "./purge-forms.ts";
-import { Sender } from "./sender.node.ts";
+import { Sender, silenceOf } from "./sender.node.ts";
 import { onSites, type Sites, wholeCache, widened } from "./sites.ts";
+import { probeOf, type TokenVerdict, unchecked, verdictOf } from "./token-check.ts";
 
+/** How long the start waits for the check of the token. */
+const CHECK_MILLIS = 3_000;
 /** How long a relay that is being stopped continues to send. */
 const STOP_MILLIS = 3_000;
 /** Lines about single requests. A web page could otherwise fill the disk through the log. */
@@ -31,6 +37,8 @@ export interface RelayOptions {
   /** The folder for the journal. */
   readonly state: string;
   readonly log: RelayLog;
+  /** For tests: how long the start waits for the check of the token. */
+  readonly checkMillis?: number;
 }
 
 export interface RunningRelay {
@@ -43,23 +51,36 @@ const now = () => epochMillis(Math.round(performance.now()));
 const hostAndPort = ({ host, port }: ListenAddress): string => `${host.includes(":") ? `[${host}]` : host}:${port}`;
 const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-/** Starts a relay. Rejects with a message for the user if it cannot listen or keep a journal. */
+/** Starts a relay. Rejects with a message for the user if it cannot listen or keep a journal, or if its token is refused. */
 export async function startRelay(options: RelayOptions): Promise<RunningRelay> {
   const { log } = options;
-  let relay: Relay;
-  const onError = (error: Error): void => relay.note({ kind: "refused", text: `A connection: ${error.message}` });
-  const listener = await listen(options.listen, (received) => relay.answer(received), onError).catch((error) => {
+  // Requests wait during the check of the token. They would be lost if the socket were opened only after it.
+  let open: (relay: Relay) => void = () => undefined;
+  const opened = new Promise<Relay>((resolve) => {
+    open = resolve;
+  });
+  const onError = (error: Error): void =>
+    void opened.then((relay) => relay.note({ kind: "refused", text: `A connection: ${error.message}` }));
+  const answer = async (received: Received): Promise<Answer> => (await opened).answer(received);
+  const listener = await listen(options.listen, answer, onError).catch((error) => {
     throw new Error(`cannot listen on ${hostAndPort(options.listen)}: ${messageOf(error)}. Give another --listen`);
   });
   const { address } = listener;
   const file = join(options.state, `relay-${hostAndPort(address).replace(/[^\w.]+/g, "-")}.txt`);
   const api = isLoopback(new URL(options.endpoint.api).hostname) ? "local" : "deployed";
+  const verdict = await checkToken(options);
+  if (verdict.kind === "refused") {
+    listener.close();
+    throw new Error(`${verdict.text}. Any unsent purges stay in ${file}`);
+  }
+  let relay: Relay;
   try {
     relay = new Relay(options, { given: options.sites, frontDoor: options.frontDoor, api, port: address.port }, file);
   } catch (error) {
     listener.close();
     throw new Error(`cannot keep unsent purges in ${file}: ${messageOf(error)}. Give another folder with --state`);
   }
+  open(relay);
   if (!isLoopback(address.host)) {
     log({ kind: "warning", text: "Everybody who can reach this address can purge. Protect it with a firewall." });
   }
@@ -67,6 +88,8 @@ export async function startRelay(options: RelayOptions): Promise<RunningRelay> {
   const also = options.sites.length === 0 && options.frontDoor !== undefined ? ` and on ${options.frontDoor}` : "";
   const text = `The relay is ready at http://${hostAndPort(address)}. It purges URLs on ${hosts}${also}, through ${options.endpoint.api}. ${relay.unsent} unsent in ${file}`;
   log({ kind: "listening", text, address: hostAndPort(address) });
+  // Scripts read the address from the first line.
+  if (verdict.kind !== "accepted") log({ kind: "warning", text: verdict.text });
   const stop = async (): Promise<void> => {
     await relay.stop();
     // Only now may another relay take the address, and with it the journal.
@@ -74,6 +97,13 @@ export async function startRelay(options: RelayOptions): Promise<RunningRelay> {
     log({ kind: "stopped", text: `${relay.unsent} unsent in ${file}` });
   };
   return { address, stop };
+}
+
+async function checkToken({ endpoint, sites, checkMillis = CHECK_MILLIS }: RelayOptions): Promise<TokenVerdict> {
+  const distinct = [...new Set(sites)];
+  const answer = await callApi(endpoint, { path: "/v1/purges", body: probeOf(distinct), timeoutMillis: checkMillis });
+  if (answer.kind === "unreachable") return unchecked(silenceOf(endpoint.api, answer.cause));
+  return verdictOf(distinct, answer.kind === "answer" ? { ...answer, json: parseJson(answer.text) } : answer);
 }
 
 class Relay {
@@ -99,9 +129,10 @@ class Relay {
     const kept = purges.flatMap(({ scope, severity }) =>
       onSites(sites, scope).map((one) => ({ scope: one, severity })),
     );
-    const backlog = new Backlog((scope) => widened(sites, scope), [...instead, ...kept]);
+    const keptAt = epochMillis(now() - ageOfJournal(file));
+    const backlog = new Backlog((scope) => widened(sites, scope), [...instead, ...kept], keptAt);
     this.#backlog = backlog;
-    this.#journal = new Journal(file, backlog);
+    this.#journal = new Journal(file, backlog, () => backlog.oldestAge(now()));
     const { signal } = this.#stopping;
     // The timer rejects only when the signal aborts.
     const pause = (millis: number): Promise<void> => sleep(millis, undefined, { signal }).catch(() => undefined);
@@ -116,6 +147,8 @@ class Relay {
 
   async answer(received: Received): Promise<Answer> {
     if (received.kind === "unreadable") return this.#refuse(received.status, quoted(received.detail));
+    if (isHealthCheck(received.head))
+      return { status: 200, text: JSON.stringify(this.#health()), type: "application/json" };
     const request = `${received.head.method} ${quoted(received.head.target)}`;
     const asked = translate(received.head, this.#sites);
     if (asked.kind === "refused") return this.#refuse(asked.status, `${request}: ${asked.detail}`);
@@ -125,7 +158,7 @@ class Relay {
         text: `${request}: no cached response can have the tags ${asked.ignored.join(" ")}`,
       });
     }
-    const { kind, purges } = this.#backlog.add(asked.purges);
+    const { kind, purges } = this.#backlog.add(asked.purges, now());
     if (kind === "full") return this.#refuse(503, `${request}: too many purges are unsent`);
     if (kind === "widened") {
       this.note({
@@ -157,6 +190,11 @@ class Relay {
     await this.#writing?.isStored;
     this.#onDisk(() => this.#journal.rewrite());
     this.#noteOmitted();
+  }
+
+  #health(): Health {
+    const { unsent, refusedCount: refused } = this.#backlog;
+    return { unsent, oldestUnsentSeconds: Math.floor(this.#backlog.oldestAge(now()) / 1000), refused };
   }
 
   #noteOmitted(): void {

@@ -79,7 +79,7 @@ export class Sender {
       if (outcome.kind === "suspect" && batch.length === 1) return;
       const own = Math.min(LAST_RETRY_MILLIS, FIRST_RETRY_MILLIS * 2 ** this.#failures++);
       await pause(Math.max(own, Math.min(retryAfterMillis, LONGEST_RETRY_AFTER_MILLIS)));
-      if (outcome.kind === "suspect") return;
+      if (outcome.kind === "suspect" || backlog.isOvertaken(batch)) return;
     }
   }
 
@@ -89,9 +89,10 @@ export class Sender {
     if (outcome.kind === "delivered") {
       const { id, state, warnings = [] } = outcome.receipt;
       this.#bucket = takeFrom(this.#bucket, RATE, now(), batch.length).bucket;
-      backlog.delivered(batch);
+      const covered = backlog.delivered(batch);
+      const also = covered > 0 ? `. It covers ${covered} more of the unsent purges` : "";
       onProgress();
-      log({ kind: "purged", text: `Purge ${id} is ${state}: ${summaryOf(batch)}`, receipt: outcome.receipt });
+      log({ kind: "purged", text: `Purge ${id} is ${state}: ${summaryOf(batch)}${also}`, receipt: outcome.receipt });
       for (const { detail } of warnings) log({ kind: "warning", text: `Purge ${id}: ${detail}` });
       return;
     }
@@ -123,7 +124,7 @@ export class Sender {
       case "refused":
         return { outcome: outcomeOf(batch, answer), retryAfterMillis: answer.retryAfterMillis };
       case "unreachable":
-        return { outcome: { kind: "unavailable", detail: `no answer from ${api}: ${reasonOf(answer.cause)}` } };
+        return { outcome: { kind: "unavailable", detail: silenceOf(api, answer.cause) } };
     }
   }
 }
@@ -136,8 +137,9 @@ function bodyOf(batch: Batch): PurgeRequest {
   return { ...scopes, soft: severity === "soft", reason: "meridian relay" };
 }
 
-function reasonOf(cause: unknown): string {
+/** Says why an API has not answered. */
+export function silenceOf(api: string, cause: unknown): string {
   // Node's `fetch` fails with "fetch failed", and has the reason in the cause.
   const fault = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
-  return fault instanceof Error ? fault.message || fault.name : String(fault);
+  return `no answer from ${api}: ${fault instanceof Error ? fault.message || fault.name : String(fault)}`;
 }

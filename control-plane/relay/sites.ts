@@ -33,17 +33,30 @@ function mayBeSite({ api, port }: Sites, url: URL): boolean {
   return api === "local" || /\.(?!localhost$)[a-z][^.]*\.?$/.test(url.hostname);
 }
 
+/** The prefix of all URLs of a host. */
+export const wholeSite = (host: string): string => `//${host}/`;
+
 /** All of a host. A token that is limited to the host or to this prefix may purge it. */
-const wholeHost = (host: string): Scope => ({ kind: "prefix", prefix: `//${host}/` });
+const wholeHost = (host: string): Scope => ({ kind: "prefix", prefix: wholeSite(host) });
 
 /** What a program means when it empties its proxy without naming a host. */
 export const wholeCache = ({ given }: Sites): readonly Scope[] =>
   given.length > 0 ? given.map(wholeHost) : [EVERYTHING];
 
+/** All of the host of a URL or prefix. Undefined for other scopes, which may match on any host. */
+export function siteOf(scope: Scope): Scope | undefined {
+  if (scope.kind !== "url" && scope.kind !== "prefix") return undefined;
+  return wholeHost((scope.kind === "url" ? scope.url : scope.prefix).split("/")[2] as string);
+}
+
+/** Whether a scope is a whole host or everything, as those of `widened` are. */
+export const isWide = (scope: Scope): boolean =>
+  scope.kind === "everything" || (scope.kind === "prefix" && /^\/\/[^/]+\/$/.test(scope.prefix));
+
 /** Scopes that cover this one. There are only a few of them for each host. */
 export function widened(sites: Sites, scope: Scope): readonly Scope[] {
-  if (scope.kind !== "url" && scope.kind !== "prefix") return wholeCache(sites);
-  return [wholeHost((scope.kind === "url" ? scope.url : scope.prefix).split("/")[2] as string)];
+  const site = siteOf(scope);
+  return site === undefined ? wholeCache(sites) : [site];
 }
 
 /** A scope that an earlier run has left, on this run's sites. That run may have lacked `--site`. */

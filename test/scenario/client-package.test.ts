@@ -71,7 +71,10 @@ test("its command relays a PURGE, and stops at SIGTERM", async () => {
   expect((await fetch(`http://${JSON.parse(line).address}/a`, { method: "PURGE" })).status).toBe(200);
   relay.kill("SIGTERM");
   expect(await once(relay, "exit")).toEqual([0, null]);
-  expect(api.asked).toMatchObject([{ token: "Bearer secret", body: { urls: ["//shop.example/a"] } }]);
+  expect(api.asked).toMatchObject([
+    { token: "Bearer secret", body: { dryRun: true } },
+    { token: "Bearer secret", body: { urls: ["//shop.example/a"] } },
+  ]);
 });
 
 test("its types are those of the API's schemas, and need no others", async () => {

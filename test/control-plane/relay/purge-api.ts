@@ -3,7 +3,7 @@
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { TokenRecord } from "../../../control-plane/api/access/access.ts";
 import { PurgeQuota } from "../../../control-plane/api/access/purge-quota.ts";
-import { mayPurge } from "../../../control-plane/api/access/token-limits.ts";
+import { limitsOf, mayPurge } from "../../../control-plane/api/access/token-limits.ts";
 import { readPurgeValue } from "../../../control-plane/api/purges/purge-body.ts";
 import { scopeKey } from "../../../control-plane/purge/scope.ts";
 import { problemReply, RECEIPT, type Reply } from "../tools/cli/fake-api.ts";
@@ -26,8 +26,12 @@ export class PurgeApi {
     if (read.kind === "problem") return { status: read.problem.status, body: read.problem };
     const { scopes } = read.request;
     const outside = scopes.filter(({ scope }) => !mayPurge(this.limits, scope));
-    const errors = outside.map(({ pointer }) => ({ pointer, detail: "the token is limited" }));
+    const errors = outside.map(({ pointer }) => ({
+      pointer,
+      detail: `the token is limited to ${limitsOf(this.limits)}`,
+    }));
     if (errors.length > 0) return problemReply("host-not-allowed", "not allowed", errors);
+    if (read.request.dryRun) return { status: 200, body: { dryRun: true } };
     const taken = this.#quota.take("relay", scopes.length, undefined, epochMillis(now));
     if (taken.kind === "refused") return { status: 429, body: taken.problem, fields: taken.fields };
     for (const { scope } of scopes) this.purged.push(scopeKey(scope));

@@ -10,6 +10,7 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  utimesSync,
   writeFileSync,
 } from "node:fs";
 import { connect } from "node:net";
@@ -19,14 +20,15 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Backlog } from "../../../control-plane/relay/backlog.ts";
-import { Journal, readJournal } from "../../../control-plane/relay/journal.node.ts";
+import type { Health } from "../../../control-plane/relay/health.ts";
+import { ageOfJournal, Journal, readJournal } from "../../../control-plane/relay/journal.node.ts";
 import type { RelayEvent } from "../../../control-plane/relay/log.ts";
 import { readListen } from "../../../control-plane/relay/options.node.ts";
 import type { Purge } from "../../../control-plane/relay/purge-forms.ts";
 import { type RelayOptions, startRelay } from "../../../control-plane/relay/relay.node.ts";
 import { register } from "../../../control-plane/tools/cli/commands/relay.node.ts";
 import { ROOT } from "../../tidy/source-tree.ts";
-import { FakeApi } from "../tools/cli/fake-api.ts";
+import { FakeApi, problemReply, type Reply } from "../tools/cli/fake-api.ts";
 import { runCommand } from "../tools/cli/run-command.ts";
 import { PurgeApi } from "./purge-api.ts";
 
@@ -52,10 +54,16 @@ async function surroundings() {
     startRelay({
       ...{ listen: { host: "127.0.0.1", port }, endpoint: { api, token: "t" }, sites: [], state },
       log: (event) => events.push(event),
+      checkMillis: 60_000,
       ...more,
     });
+  /** The options for an API that gives this answer to every request. */
+  const answering = ({ status, body, fields }: Reply): Partial<RelayOptions> => {
+    const content = typeof body === "string" ? body : JSON.stringify(body);
+    return { endpoint: { api, token: "t", fetch: async () => new Response(content, { status, headers: fields }) } };
+  };
   const journal = (): string => join(state, readdirSync(state)[0] as string);
-  return { purges, server, network, api, state, events, start, journal };
+  return { purges, server, network, api, state, events, start, answering, journal };
 }
 
 test("pipelined requests are answered in order, and a refused one does not affect the others", async () => {
@@ -103,11 +111,138 @@ test("purges that a limited token may not make apply to --site after a restart w
   const { start, purges } = await surroundings();
   purges.limits = { hosts: ["a.test"] };
   const first = await start();
-  await send(first.address.port, purgeOf(1, "origin.test"), "PURGE / HTTP/1.1\r\nClear-Cache: true\r\n\r\n");
+  await send(first.address.port, purgeOf(1, "origin.test"));
   await first.stop();
   expect(purges.purged).toEqual([]);
   await (await start(first.address.port, { sites: ["a.test"] })).stop();
-  expect(purges.purged).toEqual(["url //a.test/1", "prefix //a.test/"]);
+  expect(purges.purged).toEqual(["url //a.test/1"]);
+});
+
+test("a whole-site purge at the end of a journal of release 0.7.0 is sent first, and instead of what it covers", async () => {
+  const { start, purges, journal } = await surroundings();
+  purges.limits = { hosts: ["a.test"], tags: ["a"] };
+  const first = await start();
+  await first.stop();
+  writeFileSync(journal(), "hard tag a\nhard url //a.test/1\nsoft url //a.test/2\nhard everything\n");
+  await (await start(first.address.port, { sites: ["a.test"] })).stop();
+  expect([purges.purged, readFileSync(journal(), "utf8")]).toEqual([["prefix //a.test/", "tag a"], ""]);
+});
+
+test.each(["token-missing", "token-unknown", "token-expired", "scope-missing"] as const)(
+  "after %s the relay does not start, frees its address, and leaves its journal as it is",
+  async (code) => {
+    const { start, answering, journal, purges } = await surroundings();
+    const first = await start();
+    await first.stop();
+    const content = "hard url //a.test/1\nhard url //a.test/1\n";
+    writeFileSync(journal(), content);
+    const refused = start(first.address.port, { ...answering(problemReply(code, "no")), sites: ["b.test"] });
+    await expect(refused).rejects.toThrow(`the control API refuses the token (${code}): no. Give a valid token`);
+    expect(readFileSync(journal(), "utf8")).toBe(content);
+    await (await start(first.address.port)).stop();
+    expect(purges.purged).toEqual(["url //a.test/1"]);
+  },
+);
+
+test("a token for other hosts than all of --site does not start the relay", async () => {
+  const { start, purges } = await surroundings();
+  purges.limits = { hosts: ["b.test", "*.a.test"] };
+  await expect(start(0, { sites: ["a.test", "c.test", "a.test"] })).rejects.toThrow(
+    "the token may purge nothing on a.test, c.test: the token is limited to b.test, *.a.test.",
+  );
+});
+
+test.each<[PurgeApi["limits"], string[], string | undefined]>([
+  [{}, [], undefined],
+  [{}, ["a.test"], undefined],
+  [{ hosts: ["a.test"] }, [], undefined],
+  [{ hosts: ["a.test"] }, ["a.test:8443"], undefined],
+  [{ hosts: ["a.test"] }, ["a.test", "b.test"], "b.test"],
+  [{ prefixes: ["//a.test/wiki"] }, ["a.test"], "a.test"],
+  [{ hosts: ["b.test"], tags: ["node"] }, ["a.test"], "a.test"],
+])("a token limited to %j starts a relay for %j, and its check purges nothing", async (limits, sites, outside) => {
+  const { start, purges, events } = await surroundings();
+  purges.limits = limits;
+  await (await start(0, { sites })).stop();
+  const warnings = events.slice(1, -1).map((event) => event.text.split(":")[0]);
+  expect(warnings).toEqual(outside === undefined ? [] : [`The token may not purge all of ${outside}`]);
+  expect(purges.purged).toEqual([]);
+});
+
+test.each<[string, Reply]>([
+  ["a proxy's 502", { status: 502, body: "<h1>Bad gateway</h1>" }],
+  ["a proxy's 401", { status: 401, body: { code: "token-unknown" } }],
+  ["a firewall's 403", { status: 403, body: "<h1>Blocked</h1>" }],
+  ["a maintenance page", { status: 200, body: "<h1>Back soon</h1>" }],
+  ["a redirect", { status: 302, body: "", fields: { location: "/login" } }],
+  ["an API without hubs", problemReply("tokens-unverifiable", "no hub")],
+  ["a rate limit", problemReply("too-many-requests", "wait")],
+])("after %s the relay starts, and warns below its first line", async (_, reply) => {
+  const { start, answering, events } = await surroundings();
+  await (await start(0, answering(reply))).stop();
+  expect(events.map(({ kind }) => kind)).toEqual(["listening", "warning", "stopped"]);
+  expect(events[1]?.text).toContain("The token could not be checked");
+});
+
+test("an API that never answers the check does not stop the start, and a purge that arrives meanwhile is kept", async () => {
+  const { start, api, purges } = await surroundings();
+  const first = await start();
+  await first.stop();
+  let statuses: Promise<number[]> | undefined;
+  const silentOnce: RelayOptions["endpoint"]["fetch"] = async (url, request) => {
+    if (statuses !== undefined) return fetch(url, request);
+    statuses = send(first.address.port, purgeOf(1));
+    await once(request.signal, "abort");
+    throw request.signal.reason;
+  };
+  const relay = await start(first.address.port, { endpoint: { api, token: "t", fetch: silentOnce }, checkMillis: 1 });
+  expect(await statuses).toEqual([200]);
+  await relay.stop();
+  expect(purges.purged).toEqual(["url //a.test/1"]);
+});
+
+test("the health check is 200 during an outage, and has the queue's size and its age from before a restart", async () => {
+  const { start, journal, network, events } = await surroundings();
+  const health = async (port: number) => {
+    const response = await fetch(`http://127.0.0.1:${port}/healthz`);
+    expect([response.status, response.headers.get("content-type")]).toEqual([200, "application/json"]);
+    return (await response.json()) as Health;
+  };
+  const first = await start();
+  const { port } = first.address;
+  expect(await health(port)).toEqual({ unsent: 0, oldestUnsentSeconds: 0, refused: 0 });
+  await first.stop();
+  expect(events.map(({ kind }) => kind)).toEqual(["listening", "stopped"]);
+
+  writeFileSync(journal(), "hard url //a.test/1\n");
+  const anHourAgo = new Date(Date.now() - 3_600_500);
+  utimesSync(journal(), anHourAgo, anHourAgo);
+  network.isUp = false;
+  const second = await start(port);
+  await send(port, purgeOf(2));
+  const { unsent, oldestUnsentSeconds } = await health(port);
+  expect([unsent, Math.floor(oldestUnsentSeconds / 3_600)]).toEqual([2, 1]);
+  // The next start reads this, both after a crash and after a stop.
+  expect(ageOfJournal(journal())).toBeGreaterThan(3_600_000);
+  await second.stop();
+  expect(ageOfJournal(journal())).toBeGreaterThan(3_600_000);
+}, 60_000);
+
+test.each([
+  ["HEAD /healthz HTTP/1.0", 200, []],
+  ["GET /healthz?probe=1 HTTP/1.1\r\nHost: relay.default.svc", 200, []],
+  ["GET /healthz HTTP/1.1\r\nOrigin: http://page.test", 403, []],
+  ["GET /healthz HTTP/1.1\r\nSec-Fetch-Site: cross-site", 403, []],
+  ["GET /healthz HTTP/1.1\r\nReferer: http://page.test/", 405, []],
+  ["GET /health HTTP/1.1\r\nHost: a.test\r\nCache-Control: no-cache", 405, []],
+  ["GET http://a.test/healthz HTTP/1.1", 405, []],
+  ["PURGE /healthz HTTP/1.1\r\nHost: a.test", 200, ["url //a.test/healthz"]],
+])("beside the health check, %j gets %i and purges %j", async (head, status, purged) => {
+  const { start, purges } = await surroundings();
+  const relay = await start();
+  expect(await send(relay.address.port, `${head}\r\n\r\n`)).toEqual([status]);
+  await relay.stop();
+  expect(purges.purged).toEqual(purged);
 });
 
 test.each([
@@ -176,7 +311,10 @@ test("`meridian relay` sends its token, purges on --site, and logs the receipt",
     interrupt: (interrupt) => void send(port, purgeOf(1)).then(interrupt),
   });
   expect([run.exit, server.asked[0]?.token, purges.purged]).toEqual([0, "Bearer secret", ["url //shop.test/1"]]);
-  expect(JSON.parse(run.out.split("\n")[1] ?? "")).toMatchObject({ kind: "purged", receipt: { id: "weur.k3f9x2.17" } });
+  expect(JSON.parse(run.out.split("\n").find((line) => line.includes('"purged"')) ?? "")).toMatchObject({
+    kind: "purged",
+    receipt: { id: "weur.k3f9x2.17" },
+  });
   expect(readdirSync(join(state, "meridian"))).toEqual([`relay-127.0.0.1-${port}.txt`]);
 });
 

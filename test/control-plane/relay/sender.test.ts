@@ -2,7 +2,14 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { Backlog, keyOf, RELAY_BACKLOG_PURGES, RELAY_REFUSED_PURGES } from "../../../control-plane/relay/backlog.ts";
+import { scopeKey } from "../../../control-plane/purge/scope.ts";
+import {
+  Backlog,
+  type Batch,
+  keyOf,
+  RELAY_BACKLOG_PURGES,
+  RELAY_REFUSED_PURGES,
+} from "../../../control-plane/relay/backlog.ts";
 import type { RelayEvent } from "../../../control-plane/relay/log.ts";
 import type { Purge } from "../../../control-plane/relay/purge-forms.ts";
 import { Sender } from "../../../control-plane/relay/sender.node.ts";
@@ -16,6 +23,10 @@ const url = (path: string | number, host = "a.test"): Purge => ({
 });
 const tag = (name: string, severity: Purge["severity"] = "hard"): Purge => ({
   scope: { kind: "tag", tag: name },
+  severity,
+});
+const site = (severity: Purge["severity"] = "hard"): Purge => ({
+  scope: { kind: "prefix", prefix: "//a.test/" },
   severity,
 });
 const urls = (count: number): Purge[] => Array.from({ length: count }, (_, index) => url(index));
@@ -113,8 +124,9 @@ test("what a limited token may not purge is logged and kept, and the rest is pur
   api.limits = { hosts: ["a.test"] };
   await sender.drain();
   expect(api.purged).toEqual(["url //a.test/1"]);
-  expect([backlog.unsent, backlog.all]).toEqual([0, [tag("a"), everything, ...foreign]]);
-  expect(events[0]).toMatchObject({ kind: "failed", text: expect.stringMatching(/tag a.*the token is limited/) });
+  expect([backlog.unsent, backlog.all]).toEqual([0, [everything, tag("a"), ...foreign]]);
+  expect(backlog.refusedCount).toBe(52);
+  expect(events[1]).toMatchObject({ kind: "failed", text: expect.stringMatching(/tag a.*the token is limited/) });
 });
 
 test.each<[string, Reply]>([
@@ -146,6 +158,76 @@ test("a full backlog keeps what it has, and widens new purges until those fill t
   expect(add(url("", "new.test"))).toBe("full");
   expect(add(url("again"))).toBe("widened: hard prefix //a.test/");
   expect(backlog.unsent).toBe(RELAY_BACKLOG_PURGES + 1_000);
+});
+
+test("the purge that replaces a full queue overtakes the batch that waits for the API, and nothing else is sent", async () => {
+  const { sender, api, backlog, events } = world(urls(RELAY_BACKLOG_PURGES), (_, call) => {
+    if (call === 3) backlog.add([url("more")]);
+    return call <= 5 ? { status: 502, body: "" } : undefined;
+  });
+  await sender.drain();
+  expect([api.purged, backlog.all, backlog.characters]).toEqual([["prefix //a.test/"], [], 0]);
+  expect(events.at(-1)?.text).toContain("It covers 100000 more");
+});
+
+test.each<[string, Purge, Purge[], Purge[]]>([
+  ["a site", site(), [url(1), { ...url(2), severity: "soft" }, site("soft")], [url(1, "a.test.b"), tag("a")]],
+  ["a site, if it is soft,", site("soft"), [{ ...url(2), severity: "soft" }], [url(1)]],
+  ["everything", { scope: { kind: "everything" }, severity: "hard" }, [url(1, "b.test"), tag("a"), site()], []],
+])("a purge of %s replaces only the purges that it covers", async (_, wide, covered, others) => {
+  const { sender, api } = world([...others, wide, ...covered]);
+  await sender.drain();
+  expect(api.purged).toEqual([wide, ...others].map(({ scope }) => scopeKey(scope)));
+});
+
+test("a purge that arrives, or arrives again, while that of its site is under way is still sent", async () => {
+  const { sender, api, backlog } = world([url(1), url(2), site()], (_, call) => {
+    return void (call === 1 && backlog.add([url(2), url(3)]));
+  });
+  await sender.drain();
+  expect(api.purged).toEqual(["prefix //a.test/", "url //a.test/2", "url //a.test/3"]);
+});
+
+test("a failed batch that is younger than the purge of its site is not replaced by it", () => {
+  const backlog = newBacklog([site()]);
+  const next = (at: number): Batch => backlog.next(epochMillis(at)) ?? expect.unreachable();
+  backlog.split(next(0), epochMillis(0));
+  backlog.add([url(1)]);
+  backlog.split(next(1), epochMillis(1));
+  backlog.delivered(next(60_000));
+  expect(backlog.all).toEqual([url(1)]);
+});
+
+test("a purge of a site that the token may not make replaces nothing", async () => {
+  const { sender, api, backlog } = world([url("wiki/1"), site()]);
+  api.limits = { prefixes: ["//a.test/wiki"] };
+  await sender.drain();
+  expect([api.purged, backlog.all]).toEqual([["url //a.test/wiki/1"], [site()]]);
+});
+
+test("purges of a site that keep arriving do not hold back the others", async () => {
+  const { sender, api, backlog } = world([tag("a"), site()], (_, call) => void (call < 50 && backlog.add([site()])));
+  await sender.drain();
+  expect(api.purged.indexOf("tag a")).toBe(4);
+});
+
+test("the queue's age is that of its oldest unsent purge, through repetitions, batches and failures", () => {
+  const [backlog, at] = [newBacklog([]), epochMillis];
+  const next = (): Batch => backlog.next(at(50)) ?? expect.unreachable();
+  const ages = [backlog.oldestAge(at(100))];
+  const steps = [
+    () => backlog.add([url(1), url(2)], at(10)),
+    () => backlog.add([url(1), tag("a")], at(20)),
+    () => backlog.split(next(), at(50)),
+    () => backlog.delivered(next()),
+    () => backlog.delivered(next()),
+    () => backlog.delivered(next()),
+  ];
+  for (const step of steps) {
+    step();
+    ages.push(backlog.oldestAge(at(100)));
+  }
+  expect(ages).toEqual([0, 90, 90, 90, 90, 90, 0]);
 });
 
 test("refused purges cannot fill the backlog", () => {

@@ -1,0 +1,23 @@
+// The relay's health check. Its answer has only numbers, because it needs no token. Its status is 200 even while the API
+// is unavailable: a supervisor that then restarted the relay, or sent it no requests, would only lose purges.
+
+import type { RequestHead } from "./request-head.ts";
+
+/** Not `/` or `/health`, which may be pages: FOSHttpCache refreshes a page with a GET, and that must fail visibly. */
+export const HEALTH_PATH = "/healthz";
+
+/** The answer to a health check. */
+export interface Health {
+  /** Purges that wait to be sent, or for their receipt. */
+  readonly unsent: number;
+  /** How long the oldest of them has waited; 0 if there is none. */
+  readonly oldestUnsentSeconds: number;
+  /** Purges that the API has refused, and that wait for a restart. */
+  readonly refused: number;
+}
+
+/** Whether a request is a health check. A GET from a web page is none, and may have only `Referer` to show that. */
+export const isHealthCheck = ({ method, target, fields }: RequestHead): boolean =>
+  (method === "GET" || method === "HEAD") &&
+  target.split("?")[0] === HEALTH_PATH &&
+  !["origin", "sec-fetch-site", "referer"].some((name) => fields.has(name));

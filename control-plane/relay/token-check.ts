@@ -1,0 +1,54 @@
+// Decides from one request whether the relay's token can purge. The request is a dry run, so it purges nothing and needs
+// only the scope purge. The relay refuses to start only if the API itself says that the token can purge nothing: a relay
+// that does not listen loses purges, so every doubt is a warning.
+
+import type { Problem, PurgeRequest } from "../client/messages.ts";
+import { type ApiReply, detailOf, foreignDetailOf, has } from "./outcome.ts";
+import { wholeSite } from "./sites.ts";
+
+/** `text` is for the operator. */
+export type TokenVerdict =
+  | { readonly kind: "accepted" }
+  | { readonly kind: "refused" | "limited" | "unchecked"; readonly text: string };
+
+const OF_TOKEN: readonly string[] = ["token-missing", "token-unknown", "token-expired", "scope-missing"];
+/** How the API lists limits that are all hosts. Prefixes have a slash, and tags a space. */
+const ONLY_HOSTS = /^the token is limited to [^\s/]+(?:, [^\s/]+)*$/;
+
+/** The request's body. Without sites it has no scope, and the API says so only after it has admitted the token. */
+export const probeOf = (sites: readonly string[]): PurgeRequest => ({
+  dryRun: true,
+  ...(sites.length > 0 && { prefixes: sites.map(wholeSite) }),
+});
+
+/** The verdict if the API has not answered, for this reason. */
+export const unchecked = (reason: string): TokenVerdict => ({
+  kind: "unchecked",
+  text: `The token could not be checked. The relay keeps purges until the API accepts them. Reason: ${reason}`,
+});
+
+/** What the answer to `probeOf(sites)` says about the token. */
+export function verdictOf(sites: readonly string[], reply: ApiReply): TokenVerdict {
+  const { status, json } = reply;
+  if (status < 300 && has(json, "dryRun")) return { kind: "accepted" };
+  if (!has<Problem>(json, "code", "title", "detail")) return unchecked(foreignDetailOf(reply));
+  if (json.code === "invalid-body" && sites.length === 0) return { kind: "accepted" };
+  if (OF_TOKEN.includes(json.code)) {
+    const advice = "Give a valid token with the scope purge in MERIDIAN_TOKEN or --token";
+    return { kind: "refused", text: `the control API refuses the token (${json.code}): ${json.detail}. ${advice}` };
+  }
+  return json.code === "host-not-allowed" ? verdictOfLimits(sites, json) : unchecked(detailOf(json));
+}
+
+/** A token that may not purge a whole site may still purge another site, a part of this one, or tags. */
+function verdictOfLimits(sites: readonly string[], problem: Problem): TokenVerdict {
+  const errors = Array.isArray(problem.errors) ? problem.errors : [];
+  const outside = sites.filter((_, index) => errors.some((error) => error?.pointer === `/prefixes/${index}`));
+  const limits = errors[0]?.detail ?? problem.detail;
+  if (outside.length === sites.length && ONLY_HOSTS.test(limits)) {
+    const advice = "Correct --site, or give a token for that host";
+    return { kind: "refused", text: `the token may purge nothing on ${sites.join(", ")}: ${limits}. ${advice}` };
+  }
+  const effect = "Other purges are refused, including the one that replaces a full queue";
+  return { kind: "limited", text: `The token may not purge all of ${outside.join(", ")}: ${limits}. ${effect}.` };
+}
