@@ -97,6 +97,12 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
       expect([view, await page.evaluate(wider)]).toEqual([view, []]);
       expect([view, await page.evaluate(MISPLACED_DOTS)]).toEqual([view, []]);
       expect([view, await violations()]).toEqual([view, []]);
+      if (view === "purges") {
+        const [form, list] = await Promise.all([".purge", ".purges"].map((panel) => page.locator(panel).boundingBox()));
+        const isFirst = (form?.y ?? 0) < (list?.y ?? 0);
+        const isRight = (form?.x ?? 0) > (list?.x ?? 0);
+        expect({ isFirst, isRight }).toEqual({ isFirst: width <= 1000, isRight: width > 1000 });
+      }
       const folder = process.env.MERIDIAN_SCREENSHOTS;
       if (folder === undefined) continue;
       mkdirSync(folder, { recursive: true });

@@ -51,7 +51,7 @@ function view(state: PageState, controls: PageControls): readonly JSX.Element[] 
     case "requests":
       return [explainPanel(state, controls), tailPanel(state, controls)];
     case "purges":
-      return [purgeListPanel(state), purgeFormPanel(state, controls)];
+      return [purgeFormPanel(state, controls), purgeListPanel(state)];
     case "config":
       return configView(state);
     case "access":
