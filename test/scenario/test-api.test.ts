@@ -8,7 +8,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { type Cdn, startCdn } from "../../control-plane/tools/testing/cdn.node.ts";
 
 const LONG = "A page that is long enough to be compressed. ".repeat(100);
@@ -21,6 +21,7 @@ const site = createServer(async (request, response) => {
     const cookie = `session=${new URLSearchParams(await text(request)).get("user")}; Path=/; HttpOnly`;
     response.writeHead(303, { location: "/account", "set-cookie": cookie }).end();
   } else if (url === "/account") response.writeHead(200, { "cache-control": "private" }).end(headers.cookie ?? "guest");
+  else if (url === "/missing") response.writeHead(404, page).end();
   else if (url === "/behind")
     response.writeHead(200, { "cache-status": "other;hit", "cache-control": "no-store" }).end();
   else response.writeHead(200, page).end(url === "/long" ? LONG : `${url} ${edition}`);
@@ -91,7 +92,7 @@ test("each visitor keeps its own cookies, and redirects are not followed", async
 test("a URL selects the route of its host, and a purge of that URL finds it", async () => {
   const url = "https://api.shop.example/prices";
   expect((await cdn.cached(url)).cache.ttlSeconds).toBeLessThanOrEqual(60);
-  await cdn.purge({ urls: [url] });
+  await cdn.purge({ urls: url });
   expect((await cdn.fetch(url)).cache.outcome).toBe("miss");
 });
 
@@ -99,6 +100,17 @@ test("a compressed body is decoded, and the response to HEAD has none", async ()
   const response = await cdn.cached("/long");
   expect([response.headers.get("content-encoding"), await response.text()]).toEqual(["br", LONG]);
   expect((await cdn.fetch("/long", { method: "HEAD" })).body).toBeNull();
+});
+
+test("a cached error passes with a warning, unless the test names the status that it expects", async () => {
+  const warn = vi.spyOn(console, "warn").mockImplementation(() => undefined);
+  onTestFinished(() => warn.mockRestore());
+  await cdn.cached("/found");
+  await cdn.visitor().cached("/missing", { status: 404 });
+  await expect(cdn.cached("/missing", { status: 200 })).rejects.toThrow("/missing is cached with status 404, not 200.");
+  expect(warn.mock.calls).toEqual([]);
+  expect((await cdn.cached("/missing")).status).toBe(404);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining("/missing is cached, but with status 404")]]);
 });
 
 test.each([

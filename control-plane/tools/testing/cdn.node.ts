@@ -4,14 +4,15 @@
 import { explainCause } from "../../../config/runtime/causes.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { MeridianClient } from "../../client/client.web.ts";
-import type { PurgeRequest, Receipt } from "../../client/messages.ts";
+import type { Receipt } from "../../client/messages.ts";
 import { CookieJar } from "../cookie-jar.ts";
 import { type CacheReport, cacheReportOf } from "./cache-report.ts";
 import { LauncherProcess } from "./launcher-process.node.ts";
 import type { CdnOptions, OriginRequest, RunAddresses } from "./messages.ts";
 import { send } from "./send.node.ts";
+import { requestOf, type TestPurge } from "./test-purge.ts";
 
-export type { CacheReport, CdnOptions, OriginRequest };
+export type { CacheReport, CdnOptions, OriginRequest, TestPurge };
 
 /** How long a request waits for what earlier ones have started. A test may hold its origin's response on purpose. */
 const BEFORE_REQUEST_MILLIS = 2_000;
@@ -27,6 +28,11 @@ export interface VisitorOptions {
 
 export interface VisitInit extends RequestInit, VisitorOptions {}
 
+export interface CachedInit extends VisitInit {
+  /** The status that the cached response must have. Without it, a cached error such as 404 passes with a warning. */
+  readonly status?: number | undefined;
+}
+
 export interface CdnResponse extends Response {
   /** What Meridian did with the request. */
   readonly cache: CacheReport;
@@ -37,7 +43,7 @@ export interface Visitor {
   /** Like `fetch`, but it follows no redirect. */
   fetch(url: string | URL, init?: VisitInit): Promise<CdnResponse>;
   /** Requests a page until it is a hit, and returns that response. Throws with the reason if it is not cached. */
-  cached(url: string | URL, init?: VisitInit): Promise<CdnResponse>;
+  cached(url: string | URL, init?: CachedInit): Promise<CdnResponse>;
 }
 
 /** A running CDN. Its own requests keep no cookies. */
@@ -49,7 +55,7 @@ export interface Cdn extends Visitor, AsyncDisposable {
   /** A new visitor, who keeps its cookies. */
   visitor(options?: VisitorOptions): Visitor;
   /** Purges, and waits until no old response is left. `urls` and `prefixes` may be paths. */
-  purge(request: Omit<PurgeRequest, "dryRun">): Promise<Receipt>;
+  purge(request: TestPurge): Promise<Receipt>;
   /** What the origins have received, oldest first, once none is under way. A path without a query matches any query. */
   originRequests(path?: string): Promise<OriginRequest[]>;
   /** Stops all its processes, and deletes its state. */
@@ -65,6 +71,18 @@ export async function startCdn(options: CdnOptions = {}): Promise<Cdn> {
     await launcher.stop();
     throw error;
   }
+}
+
+/** A cached error is mostly a misspelled path. Without `expected` it only warns, because a test may be about that error. */
+async function withStatus(url: string | URL, hit: CdnResponse, expected: number | undefined): Promise<CdnResponse> {
+  const { status } = hit;
+  if (expected === undefined && status >= 400) {
+    const advice = `Check the path. Give { status: 200 } to fail on this, or { status: ${status} } if you expect it.`;
+    console.warn(`meridian/test: ${url} is cached, but with status ${status}. ${advice}`);
+  }
+  if (expected === undefined || status === expected) return hit;
+  await hit.body?.cancel();
+  throw new Error(`${url} is cached with status ${status}, not ${JSON.stringify(expected)}.`);
 }
 
 class RunningCdn implements Cdn {
@@ -96,12 +114,10 @@ class RunningCdn implements Cdn {
     };
   }
 
-  async purge({ urls, prefixes, ...others }: Omit<PurgeRequest, "dryRun">): Promise<Receipt> {
-    // Without TLS, every page is cached under its http URL.
-    const local = (url: string): string => (/^\/(?!\/)/.test(url) ? this.url + url : url.replace(/^https:/i, "http:"));
-    const scopes = { ...(urls && { urls: urls.map(local) }), ...(prefixes && { prefixes: prefixes.map(local) }) };
+  async purge(purge: TestPurge): Promise<Receipt> {
+    const request = requestOf(purge, this.url);
     await this.#awaitEarlier();
-    return new MeridianClient(this.control).purge({ wait: "complete", ...others, ...scopes });
+    return new MeridianClient(this.control).purge({ wait: "complete", ...request });
   }
 
   async originRequests(path?: string): Promise<OriginRequest[]> {
@@ -127,11 +143,11 @@ class RunningCdn implements Cdn {
     return Object.assign(response, { cache: cacheReportOf(response.headers) });
   }
 
-  async #cached(url: string | URL, init: VisitInit, jar?: CookieJar): Promise<CdnResponse> {
+  async #cached(url: string | URL, { status, ...init }: CachedInit, jar?: CookieJar): Promise<CdnResponse> {
     for (let sent = 1; ; sent += 1) {
       const response = await this.#fetch(url, init, jar);
       const { outcome, reason = outcome } = response.cache;
-      if (outcome === "hit") return response;
+      if (outcome === "hit") return withStatus(url, response, status);
       if (outcome === "none")
         throw new Error(
           `${url} is not cached: Meridian answers ${response.status} itself. ${await response.text()}`.trim(),
