@@ -195,7 +195,7 @@ export class Negotiation {
     const selecting = expected.filter((name) => request.fields.has(name));
     const id = flightKeyOf({ ...wanted, request: inForm(request, "") }, selecting);
     const known = this.#inFlight.find(id);
-    if (known === undefined) return this.#lead(wanted, id);
+    if (known === undefined || this.#isTooOld(known)) return this.#lead(wanted, id);
     known.followers += 1;
     const shared = await known.head;
     if (shared === undefined || shared.spool?.joinable === false) {
@@ -220,14 +220,18 @@ export class Negotiation {
     return { ...this.#inCoding(wanted, joined(shared)), facts, madeOf: "under-way" };
   }
 
+  /** Checked against all purges known now; the tags are known once the response has arrived. */
+  #mayJoin({ url, tags, vector }: CodingInFlight): boolean {
+    return this.#ports.knowledge.purges.verdict(purgeTarget(url, tags), vector) === "alive";
+  }
+
   /**
-   * Checked against all purges known now; the tags are known once the response has arrived. Without a lease, a fetch is
-   * joinable only for the length of a lease.
+   * Without a lease, a fetch is joinable only for the length of a lease. A request that has joined stays: a quiet shard's
+   * lease ends during every slow fetch, and is renewed before the response is released.
    */
-  #mayJoin({ url, tags, vector, requestedAt }: CodingInFlight): boolean {
+  #isTooOld({ requestedAt }: CodingInFlight): boolean {
     const { knowledge, now } = this.#ports;
-    if (knowledge.leaseLeftFor(undefined) === 0 && now() - requestedAt > LIMITS.leaseMillis) return false;
-    return knowledge.purges.verdict(purgeTarget(url, tags), vector) === "alive";
+    return knowledge.leaseLeftFor(undefined) === 0 && now() - requestedAt > LIMITS.leaseMillis;
   }
 
   /** Asks the origin. Returns its response as it is, or a plain body that will be stored and can be encoded. */

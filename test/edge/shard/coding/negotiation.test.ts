@@ -175,6 +175,17 @@ describe("one plain object in several codings", () => {
     expect(world.asked).toEqual([]);
   });
 
+  test.each(["text/html", "application/pdf"])("costs one request if the lease ends meanwhile (%s)", async (type) => {
+    const world = new World();
+    const all = ["br, gzip", "gzip", ""].map((accepts) => world.get(accepts));
+    const asked = await world.only();
+    await world.pass(LIMITS.leaseMillis + 1);
+    asked.answer(200, { ...PAGE, "content-type": type, "content-length": `${TEXT.length}` }, TEXT);
+    await world.settle();
+    expect(world.asked).toEqual([]);
+    for (const response of all) expect(await textOf(await response)).toContain(TEXT);
+  });
+
   test("costs the origin one request if clients arrive while the body does", async () => {
     const world = new World();
     const first = world.get("br, gzip");
@@ -326,6 +337,28 @@ describe("responses that must not be shared", () => {
     old.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
     await world.answer(200, { ...PAGE, etag: '"v3"' });
     expect((await first).fields.get("etag")).toBe('W/"v3"');
+  });
+
+  test("a request that has joined a slow fetch does not get it without a lease", async () => {
+    const world = new World({ ...CONFIG, routes: [{ ...ROUTE, whenCutOff: "revalidate" }] });
+    const both = [world.get("br, gzip"), world.get("gzip")];
+    const old = await world.only();
+    world.hubReachable = false;
+    await world.pass(LIMITS.leaseMillis + 1);
+    old.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    for (const response of both) expect((await response).fields.get("etag")).toBe('W/"v2"');
+  });
+
+  test("a request that has joined a slow fetch does not get it after a purge that comes with the next lease", async () => {
+    const world = new World();
+    const both = [world.get("br, gzip"), world.get("gzip")];
+    const old = await world.only();
+    await world.pass(LIMITS.leaseMillis + 1);
+    world.purge({ kind: "url", url: "http://site.test/page" });
+    old.answer(200, { ...PAGE, "content-length": `${TEXT.length}` }, TEXT);
+    await world.answer(200, { ...PAGE, etag: '"v2"' });
+    for (const response of both) expect((await response).fields.get("etag")).toBe('W/"v2"');
   });
 
   test("a response made from another fetch has that fetch's stamp: a later purge invalidates it", async () => {
