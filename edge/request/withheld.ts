@@ -70,6 +70,18 @@ export function learnable(route: Route, vary: readonly string[]): string[] {
   return names.filter((name) => STANDARD.has(name) || detected.includes(name));
 }
 
+/**
+ * The fields in `vary` for whose values an origin may have other content, and other uses for a cookie. So each value is
+ * compared by itself. Codings have the same content, and User-Agent has too many values to learn anything about one.
+ */
+export function contentFields(route: Route, vary: readonly string[]): string[] {
+  if (route.forward !== "all") return learnable(route, vary);
+  const others = ["accept-encoding", "user-agent", ...clientFieldsOf(route)];
+  const names = vary.filter((name) => !others.includes(name) && !isCredential(route, name));
+  const detected = names.filter((name) => !STANDARD.has(name)).slice(0, DETECTED_FIELDS);
+  return names.filter((name) => STANDARD.has(name) || detected.includes(name));
+}
+
 /** Whether no shared fill may send a field, even if a response varies by it. */
 export const isNeverSent = (route: Route, name: string): boolean =>
   !isSentByRoute(route, name) &&

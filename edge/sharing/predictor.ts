@@ -12,7 +12,7 @@ import type { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import { ownNames, variantKey } from "../http/vary.ts";
-import { learnable } from "../request/withheld.ts";
+import { contentFields } from "../request/withheld.ts";
 import type { CacheKey, TierRequest } from "../tier/tier.ts";
 import { expectedOf, type Known, NOTHING_KNOWN } from "./known.ts";
 import { learn, type Observation } from "./learn.ts";
@@ -129,9 +129,9 @@ export class Predictor {
     // mutant: markers-for-ever, with kept.value
     const known = isPurged(kept, request, present) ? learn(kept.value, { kind: "purged" }, present.now) : kept.value;
     if (own !== undefined) return known;
-    // Other variants need no scouts of their own.
+    // Other variants need no scouts of their own, unless they redirect: each language may have its own target.
     const other = known.fills.kind === "shared" || known.fills.kind === "scouted" ? expectedOf(known) : undefined;
-    if (other === undefined) return NOTHING_KNOWN;
+    if (other === undefined || other.location !== undefined) return NOTHING_KNOWN;
     return { ...NOTHING_KNOWN, fills: { kind: "scouted", scout: withoutContent(other) }, isFillDue: true };
   }
 
@@ -175,5 +175,5 @@ function withVary(earlier: Item | undefined, route: Route, named?: readonly stri
   const item: Item = earlier ?? { ...NO_FIELDS, records: new Map() };
   if (named === undefined || named.join() === item.vary.join()) return item;
   const vary = named.map(ownCopy);
-  return { ...item, vary, selecting: learnable(route, [...new Set([...item.selecting, ...vary])]) };
+  return { ...item, vary, selecting: contentFields(route, [...new Set([...item.selecting, ...vary])]) };
 }

@@ -60,6 +60,44 @@ test("each currency keeps its own prices, however many there are", async () => {
   expect(texts).toEqual(currencies);
 });
 
+describe.each([{}, { forward: "all" }])("the variants of a URL, on the route %j", (route) => {
+  const inLanguage = (language: string, cookie?: string) => ({ ...visitor(cookie), "accept-language": language });
+  const fields = { ...PUBLIC, vary: "Accept-Language" };
+
+  test("do not clear a cookie for each other", async () => {
+    const world = new TwoTiers(route, (seen) => {
+      const isGerman = seen.fields.get("accept-language") === "de";
+      return { fields, body: isGerman ? `Hallo ${cookieOf(seen, "who") ?? "Gast"}` : "Hello" };
+    });
+    for (const language of ["de", "en"]) await world.get("/a", inLanguage(language));
+    for (const number of numbers(AGREEING_VALUES)) await world.get("/a", inLanguage("en", `who=${number}`));
+    expect((await world.get("/a", inLanguage("de", "who=ada"))).text).toBe("Hallo ada");
+  });
+
+  test("cost a scout and a fill each if they redirect to different pages", async () => {
+    const world = new TwoTiers(route, (seen) => ({
+      status: 302,
+      fields: { ...fields, location: `/${seen.fields.get("accept-language")}/` },
+    }));
+    const languages = ["de", "en", "fr", "it"];
+    for (const language of [...languages, ...languages, ...languages]) {
+      expect((await world.get("/", inLanguage(language))).answer.fields.get("location")).toBe(`/${language}/`);
+    }
+    expect(world.values("accept-language")).toEqual(languages.flatMap((language) => [language, language]));
+  });
+});
+
+test('with forward: "all", the variants of any other field do not clear a cookie for each other', async () => {
+  const world = new TwoTiers({ forward: "all" }, (seen) => ({
+    fields: { ...PUBLIC, vary: "X-Tenant" },
+    body: seen.fields.get("x-tenant") === "shop" ? (cookieOf(seen, "who") ?? "guest") : "blog",
+  }));
+  const at = (tenant: string, cookie?: string) => world.get("/a", { ...visitor(cookie), "x-tenant": tenant });
+  for (const tenant of ["shop", "blog"]) await at(tenant);
+  for (const number of numbers(AGREEING_VALUES)) await at("blog", `who=${number}`);
+  expect((await at("shop", "who=ada")).text).toBe("ada");
+});
+
 describe("a fill with another strong ETag than a guest's scout", () => {
   const tagged = (body: string) => ({ fields: { ...PUBLIC, etag: `"${body}"` }, body });
 
