@@ -11,7 +11,7 @@ import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
-import { lengthOf } from "../../body/body-parts.ts";
+import { lengthOf, sourceOf } from "../../body/body-parts.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import { InFlight } from "../../body/in-flight.ts";
 import { pump } from "../../body/pump.ts";
@@ -175,13 +175,16 @@ export class Negotiation {
       return this.#inCoding(wanted, answer);
     }
     const spool = new Spool("whole", this.#ports.hold);
-    const reader = watched(spool.read(), () => {
+    const reader = spool.read();
+    land({ ...shared, spool });
+    void pump(this.#ports.after, body.open(), spool, body.length);
+    const coded = this.#inCoding(wanted, { ...answer, body: { ...body, open: () => reader } });
+    // An encoder ends some tasks after its input. Until then nothing is stored, so requests must still find this body.
+    const encoded = watched(sourceOf(coded.body), () => {
       endSoon();
       this.#ports.after(millis(0), () => spool.release());
     });
-    land({ ...shared, spool });
-    void pump(this.#ports.after, body.open(), spool, body.length);
-    return this.#inCoding(wanted, { ...answer, body: { kind: "stream", length: body.length, open: () => reader } });
+    return { ...coded, body: { kind: "stream", length: lengthOf(coded.body), open: () => encoded } };
   }
 
   /**

@@ -22,6 +22,8 @@ const ROUTE = { name: "pages", origin: "shop" } as const;
 class World extends ShardWorld {
   readonly worked: string[] = [];
   encoders = 16;
+  /** Encoders write their last bytes only after this. */
+  encodersEnd: Promise<void> | undefined;
   readonly negotiation: Negotiation;
 
   constructor(config: ConfigInput = CONFIG) {
@@ -35,7 +37,7 @@ class World extends ShardWorld {
       after: (delay, act) => this.after(delay, act),
       hold: flightMemory.hold,
       isReported: () => this.areChangesReported,
-      encode: (plain, coding) => this.#work(`${coding}`, encodedBody(plain, coding)),
+      encode: (plain, coding) => this.#work(`${coding}`, encodedBody(plain, coding, this.encodersEnd)),
       decode: (encoded, coding) => this.#work(`un${coding}`, unwrapped(encoded, coding)),
     });
     this.upstream = (request) => this.negotiation.ask(request, routeOf(this.config, request.context.route));
@@ -64,12 +66,12 @@ class World extends ShardWorld {
 const routeOf = (config: Config, name: string) => routeNamed(config, name) ?? expect.unreachable();
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 
-function encodedBody(plain: Body, coding: Coding): Body {
-  if (plain.kind !== "bytes") return unsized(wrapped(sourceOf(plain), coding));
+function encodedBody(plain: Body, coding: Coding, mayEnd?: Promise<void>): Body {
+  if (plain.kind !== "bytes") return unsized(wrapped(sourceOf(plain), coding, mayEnd));
   return { kind: "bytes", bytes: bytesOf(`<${coding}>${new TextDecoder().decode(plain.bytes)}</${coding}>`) };
 }
 
-function wrapped(plain: ByteSource, coding: Coding): ByteSource {
+function wrapped(plain: ByteSource, coding: Coding, mayEnd?: Promise<void>): ByteSource {
   const before = [bytesOf(`<${coding}>`)];
   let ended = false;
   return {
@@ -77,6 +79,7 @@ function wrapped(plain: ByteSource, coding: Coding): ByteSource {
       const chunk = before.shift() ?? (ended ? undefined : await plain.read());
       if (chunk !== undefined || ended) return chunk;
       ended = true;
+      await mayEnd;
       return bytesOf(`</${coding}>`);
     },
     cancel: () => plain.cancel(),
@@ -197,6 +200,23 @@ describe("one plain object in several codings", () => {
     pipe.end();
     expect([await textOf(await first), await textOf(await second)]).toEqual([IN.br, IN.gzip]);
     expect(world.asked).toEqual([]);
+  });
+
+  test("costs the origin one request if a client arrives after the body, while its encoder still works", async () => {
+    const world = new World();
+    const encoder = Promise.withResolvers<void>();
+    world.encodersEnd = encoder.promise;
+    const first = world.get("br, gzip");
+    const pipe = (await world.only()).stream(200, PAGE);
+    pipe.write(TEXT);
+    pipe.end();
+    await world.settle();
+    await world.pass(1);
+    const second = world.get("gzip");
+    await world.settle();
+    expect(world.asked.length).toBe(0);
+    encoder.resolve();
+    expect([await textOf(await first), await textOf(await second)]).toEqual([IN.br, IN.gzip]);
   });
 
   test("is a hit if it was made from a stored response, and collapsed if it was made from another fetch", async () => {
