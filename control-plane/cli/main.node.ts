@@ -6,10 +6,12 @@ import { enableCompileCache } from "node:module";
 import { CommanderError } from "commander";
 import { printable } from "../../config/runtime/printable.ts";
 import { endWithReader } from "../tools/cli/closed-output.node.ts";
+import { printFailureAsJson } from "../tools/cli/json-failure.node.ts";
 import { buildProgram } from "../tools/cli/program.node.ts";
 import { COMPILE_CACHE } from "../tools/package/locations.node.ts";
 
 endWithReader();
+const failure = printFailureAsJson(process.argv.slice(2));
 // Compiling the commands takes a quarter of the time that `--help` needs.
 if (COMPILE_CACHE !== undefined) enableCompileCache(COMPILE_CACHE);
 try {
@@ -17,6 +19,7 @@ try {
 } catch (error) {
   if (error instanceof CommanderError) {
     process.exitCode = error.exitCode === 0 ? 0 : 2;
+    if (!error.code.startsWith("commander.")) failure.code = error.code;
   } else {
     console.error(printable(`meridian: ${error instanceof Error ? error.message : String(error)}`));
     process.exitCode = 1;

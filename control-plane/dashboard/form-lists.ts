@@ -2,7 +2,7 @@
 // the same in both. Invariant: if one text is refused, the form has no scopes at all.
 
 import { readList } from "../lists/read-list.ts";
-import type { Listed, ListRefusal } from "../lists/scopes.ts";
+import type { Listed, ListRefusal, ListWarning } from "../lists/scopes.ts";
 
 /** The kind of scope that each text is for. */
 export const USUAL = { urls: "url", prefixes: "prefix", tags: "tag", hosts: "host" } as const;
@@ -15,6 +15,7 @@ export interface FormLists {
   /** Each with the text that has it. */
   readonly scopes: readonly (Listed & { readonly field: ListKind })[];
   readonly refusals: readonly (ListRefusal & { readonly field: ListKind })[];
+  readonly warnings: readonly (ListWarning & { readonly field: ListKind })[];
 }
 
 /** The page is drawn every two seconds, and a long list is read only once for each edit. */
@@ -32,6 +33,9 @@ export function listsOf(texts: FormTexts): FormLists {
   const scopes = read.flatMap(({ field, list }) =>
     list.kind === "list" && refusals.length === 0 ? list.scopes.map((scope) => ({ ...scope, field })) : [],
   );
-  READ.set(texts, { scopes, refusals });
-  return { scopes, refusals };
+  const warnings = read.flatMap(({ field, list }) =>
+    list.kind === "list" ? list.warnings.map((warning) => ({ ...warning, field })) : [],
+  );
+  READ.set(texts, { scopes, refusals, warnings });
+  return { scopes, refusals, warnings };
 }

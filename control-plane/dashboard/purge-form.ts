@@ -93,6 +93,10 @@ const NOUNS: Readonly<Record<ListKind, readonly [one: string, many: string]>> = 
   hosts: ["host", "hosts"],
 };
 
+/** What the form's lists have that looks like an item and will not be purged. It shows before the form is sent. */
+export const listWarnings = (form: PurgeForm): string[] =>
+  listsOf(form.text).warnings.map(({ field, detail }) => `In the ${NOUNS[field][1]}, ${detail}.`);
+
 /** The button's text: `2 URLs and 1 tag`, `everything`, or empty. */
 export function summaryOf(form: PurgeForm): string {
   if (form.kind === "everything") return "everything";

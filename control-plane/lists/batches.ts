@@ -3,12 +3,15 @@
 
 import { LIMITS } from "../../config/limits.ts";
 import { KiB } from "../../config/runtime/units.ts";
-import type { Listed } from "./scopes.ts";
+import { type Listed, type ListWarning, leftOut, siteOf } from "./scopes.ts";
 
 /** Scopes of one purge of a longer list: five seconds of the API's rate, so progress shows. */
 const BATCH_SCOPES = 2_500;
 /** Characters of their values, which leaves room for the rest of a request's body of 1 MiB. */
 const BATCH_CHARACTERS = 1_000 * KiB;
+
+/** So many sites among a refusal's errors are not a few hosts of images, but links to anywhere. */
+const FOREIGN_SITES = 5;
 
 /** Scopes as the API's body takes them. */
 export interface ScopeFields {
@@ -51,4 +54,30 @@ export function fieldsOf(scopes: readonly Listed[]): ScopeFields {
 export function scopeAt(batch: readonly Listed[], pointer: string): Listed | undefined {
   const [, field, index] = pointer.split("/");
   return batch.filter(({ kind }) => FIELDS[kind] === field)[Number(index)];
+}
+
+/** As much of a problem of the API as tells which scopes it is about. */
+interface BatchProblem {
+  readonly code: string;
+  readonly errors?: readonly { readonly pointer: string }[] | undefined;
+}
+
+/**
+ * The scopes without the other hosts that a batch was refused for, if a table has those only beside its own URLs, as
+ * it may have referrers. Only a token's limits tell which hosts are the site's. Undefined for any other problem.
+ */
+export function withoutForeignHosts(
+  scopes: readonly Listed[],
+  batch: readonly Listed[],
+  { code, errors = [] }: BatchProblem,
+): { readonly scopes: readonly Listed[]; readonly warnings: readonly ListWarning[] } | undefined {
+  const mayBeForeign = (scope: Listed | undefined): scope is Listed => scope?.kind === "url" && scope.isAside === true;
+  const refused = errors.map(({ pointer }) => scopeAt(batch, pointer));
+  if (code !== "host-not-allowed" || refused.length === 0 || !refused.every(mayBeForeign)) return undefined;
+  const sites = new Set(refused.map(({ value }) => siteOf(value)));
+  // The API names only its first errors. Asking again for each further host would take too long.
+  const hasAll = errors.length < LIMITS.problemErrors || sites.size < FOREIGN_SITES;
+  const isForeign = (scope: Listed): boolean => mayBeForeign(scope) && (!hasAll || sites.has(siteOf(scope.value)));
+  const warnings = leftOut(scopes.filter(isForeign), "it is not purged, because the token is not for its host");
+  return { scopes: scopes.filter((scope) => !isForeign(scope)), warnings };
 }

@@ -1,70 +1,188 @@
-// Chooses the one column of a table, or the one member of JSON records, that holds the list. The cells are the evidence,
-// so a heading may be in any language. Names decide only between columns that all have URLs. Invariant: no cell of
-// another column becomes a scope.
+// Takes the items from the cells of a table, or from the members of JSON records. Every cell that is a URL is taken,
+// because one too many costs only a fetch. A tag, a host or a prefix counts only in a column that has nothing else,
+// because a page's author may have written the text. Invariant: a cell that looks like an item is taken, refuses the
+// list, or gets a warning.
 
-import { seemsUrl } from "./items.ts";
-import { quoted } from "./scopes.ts";
+import { type Item, type ItemKind, isPlain, isScope, itemsOfValue, seemsUrl, urlsInText } from "./items.ts";
+import {
+  type ListOptions,
+  type ListPlace,
+  type ListRefusal,
+  ListScopes,
+  quoted,
+  type ReadList,
+  refusal,
+  siteOf,
+} from "./scopes.ts";
 
-/** Rows by which the column is chosen. */
+/** Rows by which a table is recognised. */
 export const SAMPLED_ROWS = 200;
 
-/** Names of a column of URLs, from the most certain ones to words within a longer name. */
-const NAMES = [
-  /^\W*(?:ur[li]s?|loc|address(?:es)?|adresses?)\W*$/i,
-  /^\W*(?:(?:page|full)[ _-]?ur[li]s?|links?|paths?|pages?|href|permalink)\W*$/i,
-  /(?:\b|_)(?:ur[li]s?|links?|address(?:es)?|adresses?|paths?|pages?|loc(?:ation)?|href|permalink)(?:\b|_)/i,
-] as const;
+export const SCOPE_AS_TEXT =
+  "what looks like a scope may be a title, so it is not taken; if it is meant, give it a line of its own";
+export const URL_IN_TEXT = "it is not taken, because it is no whole URL; if it is meant, give it a line of its own";
+const ONLY_URLS = "a column is read as URLs; for other scopes, begin each line with prefix:, tag: or host:";
+
+const NAME_OF_URLS =
+  /(?:\b|_)(?:ur[li]s?|links?|address(?:es)?|adresses?|paths?|pages?|loc(?:ation)?|href|permalink)(?:\b|_)/i;
+const NAME_OF_TEXT = /title|description|note|comment/i;
+
+/** A cell of a row. */
+export interface Cell {
+  readonly text: string;
+  readonly column: number;
+  readonly line: number;
+}
+
+type Rows = readonly (readonly Cell[])[];
 
 /** Whether a line has no part of a URL, and names a column of them. A column of prefixes is not taken for one. */
 export const namesUrls = (line: string): boolean =>
-  !/\/|\w[.:]\S|(?:url|tag|host):|prefix/i.test(line) && NAMES[2].test(line);
+  !/\/|\w[.:]\S|(?:url|tag|host):|prefix/i.test(line) && NAME_OF_URLS.test(line);
+
+const withoutMarks = (cell: string): string => cell.replace(/^[\s"'`<*•\p{Cf}-]*(?:\[[^\]]*\]\()?/u, "");
 
 /** Whether a cell begins as a URL or a path does, rightly or not. */
 export function hasUrl(cell: string): boolean {
-  const text = cell.replace(/^[\s"'`<*•\p{Cf}-]*(?:\[[^\]]*\]\()?/u, "");
+  const text = withoutMarks(cell);
   return /^\/(?! )|^(?:url|prefix):\s*(?:https?:)?\//i.test(text) || seemsUrl(text);
 }
 
-export type ChosenColumn =
-  | { readonly kind: "column"; readonly index: number }
-  | { readonly kind: "unclear"; readonly why: string };
+const hasScope = (cell: string): boolean => /^(?:prefix|tag|host):/i.test(withoutMarks(cell));
 
-/** The column of URLs in these rows; undefined if they have none. `names` is empty without a heading. */
-export function chooseColumn(names: readonly string[], rows: readonly (readonly string[])[]): ChosenColumn | undefined {
-  const columns: string[][] = [];
-  for (const row of rows) {
-    for (const [index, cell] of row.entries()) {
-      columns[index] ??= [];
-      columns[index].push(cell.trim());
-    }
-  }
-  const counted = columns.map((cells, index) => ({
-    index,
-    name: names[index] ?? "",
-    urls: cells.filter(hasUrl).length,
-  }));
-  const most = counted.reduce((count, { urls }) => Math.max(count, urls), 0);
-  const full = counted.filter(({ urls }) => urls > most / 2);
-  // A column that is named for certain stays the list's, even if some of its cells are wrong.
-  const certain = counted.filter(({ name, urls }) => urls > 0 && NAMES[0].test(name));
-  const named = NAMES.map((pattern) => full.filter(({ name }) => pattern.test(name)));
-  const [first, second] = [certain, ...named, full].find((found) => found.length > 0) ?? [];
-  if (first === undefined) return undefined;
-  const shown = ({ index, name }: typeof first): string => (name.trim() === "" ? `${index + 1}` : quoted(name.trim()));
-  if (second !== undefined) {
-    const why = `the columns ${shown(first)} and ${shown(second)} both have URLs; name the one that is meant "url"`;
-    return { kind: "unclear", why };
-  }
-  if (/prefix/i.test(first.name) || columns.some(isOfKinds)) {
-    return {
-      kind: "unclear",
-      why: "a column is read as URLs; for other scopes, begin each line with prefix:, tag: or host:",
-    };
-  }
-  return { kind: "column", index: first.index };
+/**
+ * The columns that a table is about: `url` rather than `image_url`, and without such a heading the fullest ones. Their
+ * hosts are the site's, and a wrong URL in them refuses the list.
+ */
+export function ownColumns(names: readonly string[], rows: Rows): number[] {
+  const cells = rows.flat();
+  const urls = cells.filter(({ text }) => hasUrl(text));
+  const columns = [...Map.groupBy(urls.length > 0 ? urls : cells.filter(({ text }) => hasScope(text)), columnOf)];
+  const nameOf = (column: number): string => names[column]?.trim() ?? "";
+  const named = columns.filter(([column]) => NAME_OF_URLS.test(nameOf(column)));
+  const scores = named.length > 0 ? named.map(([one]) => -nameOf(one).length) : columns.map(([, all]) => all.length);
+  const best = scores.reduce((most, score) => Math.max(most, score), -Infinity);
+  return (named.length > 0 ? named : columns).filter((_, index) => scores[index] === best).map(([column]) => column);
 }
 
+const columnOf = ({ column }: Cell): number => column;
+
+/** The scopes of one table. Its methods return a refusal if they meet one. */
+export class TableScopes {
+  /** Why the table's URLs may be meant as prefixes; undefined if they are not. */
+  readonly whyUnclear: string | undefined;
+  readonly #names: readonly string[];
+  readonly #usual: ItemKind;
+  readonly #scopes: ListScopes;
+  readonly #own: ReadonlySet<number>;
+  readonly #hosts = new Set<string | undefined>([undefined]);
+  readonly #columnsWithText = new Set<number>();
+  /** Scopes that count only if their column has nothing else. */
+  readonly #doubtful: { readonly cell: Cell; readonly items: readonly Item[] }[] = [];
+
+  /** `names` is empty without a heading. `sample`: the first rows. */
+  constructor(names: readonly string[], sample: Rows, options: ListOptions, scopes = new ListScopes(options)) {
+    this.#names = names;
+    this.#usual = options.usual ?? "url";
+    this.#scopes = scopes;
+    this.#own = new Set(ownColumns(names, sample));
+    this.#hosts.add(hostOf(scopes.site ?? ""));
+    for (const row of sample) this.#learnHosts(row);
+    const columns = [...Map.groupBy(sample.flat(), columnOf).values()];
+    const isOfPrefixes = [...this.#own].some((column) => this.#namesPrefixes(column)) || columns.some(isOfKinds);
+    this.whyUnclear = isOfPrefixes ? ONLY_URLS : undefined;
+  }
+
+  warn(place: ListPlace, why: string): void {
+    this.#scopes.warn(place, why);
+  }
+
+  add(row: ListPlace, cells: readonly Cell[]): ListRefusal | undefined {
+    this.#learnHosts(cells);
+    const hasUrls = cells.some(({ text }) => hasUrl(text));
+    let [beside, isEmpty]: [string | undefined, boolean] = [undefined, true];
+    for (const cell of cells.filter(({ text }) => text.trim() !== "")) {
+      const isOwn = this.#own.has(cell.column);
+      const items = this.#itemsOf(cell);
+      if (items === undefined) {
+        if (isOwn && seemsItem(cell.text)) return refusal(this.#placeOf(cell), NO_URL);
+        this.#passOver(cell);
+      } else if (items.some(isScope) && (hasUrls || !isOwn) && !(isOwn && hasUrl(cell.text))) {
+        if (!items.every(isPlain)) this.#passOver(cell);
+        else this.#doubtful.push({ cell, items });
+        isEmpty &&= !items.every(isPlain);
+      } else {
+        const refused = this.#addUrls(cell, items, beside);
+        if (refused !== undefined) return refused;
+        isEmpty = false;
+        // A path may follow its site, but not a referrer.
+        const site = siteOf(items[0]?.text ?? "");
+        if (this.#hosts.has(hostOf(cell.text)) || site === cell.text.trim()) beside ??= site;
+      }
+    }
+    return isEmpty ? refusal(row, "it has no URL; if it is a total or a note, delete it") : undefined;
+  }
+
+  finish(): ReadList {
+    for (const { cell, items } of this.#doubtful) {
+      const isText = this.#columnsWithText.has(cell.column) || NAME_OF_TEXT.test(this.#names[cell.column] ?? "");
+      if (isText) this.warn(this.#placeOf(cell), SCOPE_AS_TEXT);
+      const refused = isText ? undefined : this.#scopes.add(this.#placeOf(cell), items, { isAside: true });
+      if (refused !== undefined) return refused;
+    }
+    return this.#scopes.list;
+  }
+
+  /** Only the table's own columns have the kind that the caller names, which may cover more than a URL. */
+  #itemsOf({ text, column }: Cell): Item[] | undefined {
+    if (this.#own.has(column)) return itemsOfValue(text, this.#usual) ?? urlsInText(text);
+    return hasUrl(text) || hasScope(text) ? itemsOfValue(text, "url") : undefined;
+  }
+
+  #addUrls(cell: Cell, items: readonly Item[], beside: string | undefined): ListRefusal | undefined {
+    const place = this.#placeOf(cell);
+    if (this.#own.has(cell.column)) return this.#scopes.add(place, items, { beside });
+    if (this.#namesPrefixes(cell.column) || this.#usual !== "url") this.warn(place, ONLY_URLS);
+    const refused = this.#scopes.add(place, items, {
+      beside,
+      isFurther: true,
+      isAside: !this.#hosts.has(hostOf(cell.text)),
+    });
+    if (refused === undefined || this.#scopes.isFull) return refused;
+    this.warn(place, `it is not taken: ${refused.why}`);
+    return undefined;
+  }
+
+  #passOver(cell: Cell): void {
+    this.#columnsWithText.add(cell.column);
+    if (hasScope(cell.text)) this.warn(this.#placeOf(cell), SCOPE_AS_TEXT);
+    else if (seemsItem(cell.text) || this.#own.has(cell.column)) this.warn(this.#placeOf(cell), URL_IN_TEXT);
+  }
+
+  #learnHosts(cells: Rows[number]): void {
+    for (const { text, column } of cells) if (this.#own.has(column)) this.#hosts.add(hostOf(text));
+  }
+
+  #namesPrefixes(column: number): boolean {
+    return this.#usual === "url" && /prefix/i.test(this.#names[column] ?? "");
+  }
+
+  #placeOf({ line, text, column }: Cell): ListPlace {
+    const name = this.#names[column]?.trim();
+    return { line, written: text, column: name ? quoted(name) : `${column + 1}` };
+  }
+}
+
+const NO_URL = "it is not a whole URL, which begins with https:// or http://, or a path, which begins with /";
+
+/** Undefined for a path. */
+const hostOf = (cell: string): string | undefined => /\/\/([^/?#:\s]+)/.exec(cell)?.[1]?.toLowerCase();
+
+/** Whether a text has a URL in it, or is the path of a file without its first slash. */
+const seemsItem = (text: string): boolean =>
+  hasUrl(text) || /https?:\/\//i.test(text) || /^\s*[\w.-]+\/\S*\.[a-z]\w{1,3}\s*$/i.test(text) || hasScope(text);
+
 /** Whether a column says what kind of scope each row has. */
-const isOfKinds = (cells: readonly string[]): boolean =>
-  cells.every((cell) => /^(?:url|file|prefix|tag|host|)(?:e?s)?:?$/i.test(cell)) &&
-  cells.some((cell) => /^prefix/i.test(cell));
+const isOfKinds = (cells: Rows[number]): boolean =>
+  cells.every(({ text }) => /^\s*(?:url|file|prefix|tag|host|)(?:e?s)?:?\s*$/i.test(text)) &&
+  cells.some(({ text }) => /^\s*prefix/i.test(text));

@@ -1,6 +1,6 @@
-// The grammar of a list's line: a bullet, then items between quotes and separators, then a note. It never searches a
-// line: one that does not begin with an item has none. What an item's text means is decided in readings.ts.
-// Invariant: text beside a URL never becomes a tag, a host or a prefix, because a page's author may have written it.
+// Divides a line into items and the text between them, and takes an argument, a cell or a JSON string as one item. What
+// an item's text means is decided in readings.ts, and whether a scope beside a URL counts in lines.ts and columns.ts.
+// Invariant: a delimited value that begins as a URL is kept whole, and no part of it becomes a tag, a host or a prefix.
 
 /** Quotes within quotes that are removed, as of code in a spreadsheet's cell. */
 const NESTED_QUOTES = 4;
@@ -14,13 +14,16 @@ export type ItemKind = "url" | "prefix" | "tag" | "host";
 export interface Item {
   readonly kind: ItemKind;
   readonly text: string;
-  /** It begins with its kind, as in `tag: news`. */
-  readonly isNamed?: boolean;
+  /** Its kind as it is written before it, such as `tag: `. */
+  readonly label?: string | undefined;
   /** A format has delimited it, so separators in it are its own. */
   readonly isDelimited?: boolean;
   /** Other texts that may be meant, such as a longer one, if what seems to be the next item may belong to it. */
   readonly rivals?: readonly string[];
 }
+
+/** A part of a line, with the separators and quotes before it. */
+export type LinePart = (Item | { readonly kind: "text"; readonly text: string }) & { readonly gap: string };
 
 /** Opening quotes and brackets, with what closes them. */
 const CLOSERS: ReadonlyMap<string, string> = new Map(
@@ -39,72 +42,94 @@ const END =
 /** Where tags and hosts end. They have no separators in them, so several may follow one `tag:`. */
 const END_OF_NAMES = /\t(?=\/)|\s#(?:\s|$)|[\s,;|](?=["']?(?:https?:\/\/|(?:url|prefix|tag|host):))/gi;
 
-/**
- * The items of a line; undefined if it is no list's line. `usual`: the kind of an item that does not name its own.
- */
-export function itemsOf(line: string, usual: ItemKind): Item[] | undefined {
-  if (usual === "tag" || usual === "host") return [{ kind: usual, text: line }];
-  const items = itemsIn(withoutLinks(withoutGitQuotes(line.trim().replace(BULLETS, ""))), usual, 0);
-  const scopes = items?.filter(({ kind }) => kind !== "url") ?? [];
-  const isMixed = scopes.some(({ isNamed }) => isNamed) && items?.some(({ isNamed }) => !isNamed);
-  return isMixed ? undefined : items;
+/** Where the next URL begins in a value that has several. */
+const NEXT_URL = /[\s,;|]["'<]?(?=https?:\/\/|\/[^\s/])/gi;
+
+/** The parts of a line. `usual`: the kind of an item that does not name its own. */
+export function partsOf(line: string, usual: ItemKind): LinePart[] {
+  if (usual === "tag" || usual === "host") return [{ kind: usual, text: line, gap: "" }];
+  return partsIn(withoutLinks(withoutGitQuotes(line.trim().replace(BULLETS, ""))), usual, 0);
 }
 
-/** The items of a table's cell or a JSON string. */
+/** The items of an argument, a cell or a JSON string; undefined if it is text. Each of its lines is a value. */
 export function itemsOfValue(value: string, usual: ItemKind): Item[] | undefined {
-  const items = value.split("\n").flatMap((line) => (line.trim() === "" ? [] : itemsOf(line, usual)));
+  const lines = value.split("\n").filter((line) => line.trim() !== "");
+  const items = lines.flatMap((line) => itemsOfOne(withoutGitQuotes(line.trim()), usual));
   if (items.length === 0 || items.includes(undefined)) return undefined;
-  const all = items.map((item) => ({ ...(item as Item), isDelimited: true }));
-  const [first] = all;
-  // A query that seems to end before another URL more likely has that URL in it.
-  if (all.length === 1 || !first?.text.includes("?") || !value.startsWith(first.text) || /\s/.test(value)) return all;
-  return [{ ...first, text: value, rivals: all.map(({ text }) => text) }];
+  return items.map((item) => ({ ...(item as Item), isDelimited: true }));
 }
 
-function itemsIn(text: string, usual: ItemKind, depth: number): Item[] | undefined {
-  const items: Item[] = [];
+/** The URLs in a text such as `updated URL`; undefined if it has none, or other items too. */
+export function urlsInText(text: string): Item[] | undefined {
+  const parts = partsOf(text, "url");
+  const urls = parts.filter((part) => part.kind !== "text").filter((part) => /^https?:/i.test(part.text));
+  return urls.length === 0 || parts.some((part) => isScope(part) || isUnclear(part)) ? undefined : urls;
+}
+
+function itemsOfOne(value: string, usual: ItemKind): Item[] | undefined {
+  if (BEGINNING.test(value) && (usual === "url" || usual === "prefix")) return urlsOfValue(value, usual);
+  // It has quotes or a bullet around its item, or names its kind.
+  const parts = partsOf(value, usual);
+  const items = parts.filter((part) => part.kind !== "text");
+  const isMixed = items.some(isScope) && parts.some((part) => part.kind === "text" || part.label === undefined);
+  return parts[0] !== items[0] || items.length === 0 || isMixed || parts.some(isUnclear) ? undefined : items;
+}
+
+/** One URL, or several if nothing else is likely, as from `"$(cat list)"`. A query may have a list of URLs in it. */
+function urlsOfValue(value: string, kind: ItemKind): Item[] | undefined {
+  const [path = ""] = value.split("?", 1);
+  if (/\s(?:prefix|tag|host):/.test(path) || isUnclear({ kind, text: path })) return undefined;
+  const [first = "", ...rest] = value.split(NEXT_URL);
+  const isSeveral = first.includes("?")
+    ? /\s["'<]?https?:\/\//i.test(value)
+    : rest.every((next) => next.startsWith("/") === first.startsWith("/"));
+  // A shorter prefix would cover more.
+  const rivals = (texts: readonly string[]): readonly string[] => (kind === "url" ? texts : []);
+  if (rest.length > 0 && isSeveral) {
+    const texts = value.split(first.startsWith("/") ? NEXT_URL : /[\s,;|]["'<]?(?=https?:\/\/)/i);
+    return texts.map((text, index) => ({ kind, text, rivals: index === 0 && !/\s/.test(value) ? [value] : [] }));
+  }
+  return [{ kind, text: value, rivals: rivals(rest.length > 0 ? [first, ...rest] : []) }];
+}
+
+function partsIn(text: string, usual: ItemKind, depth: number): LinePart[] {
+  const parts: LinePart[] = [];
   /** The end of the word that the last URL began. */
   let wordEnd = 0;
-  for (let at = skip(BETWEEN, text, 0); at < text.length; at = skip(BETWEEN, text, at)) {
-    if (text[at] === "#" && items.length > 0) break;
+  for (let [before, at] = [0, skip(BETWEEN, text, 0)]; at < text.length; [before, at] = [at, skip(BETWEEN, text, at)]) {
+    const gap = text.slice(before, at);
+    // In a table, a cell such as `#12` is no comment.
+    if (text[at] === "#" && parts.length > 0 && !/^[\t,;|]#\S/.test(text.slice(at - 1, at + 2))) break;
     KIND.lastIndex = at;
-    const named = KIND.exec(text);
-    const kind = (named?.[1]?.toLowerCase() as ItemKind | undefined) ?? usual;
-    const [start, isNamed] = [at + (named?.[0].length ?? 0), named !== null];
+    const [label, name] = KIND.exec(text) ?? [];
+    const kind = (name?.toLowerCase() as ItemKind | undefined) ?? usual;
+    const start = at + (label?.length ?? 0);
     if (kind === "tag" || kind === "host") {
       at = next(END_OF_NAMES, text, start);
-      items.push({ kind, text: text.slice(start, at), isNamed });
+      parts.push({ kind, text: text.slice(start, at), label, gap });
       continue;
     }
     const quoted = depth < NESTED_QUOTES ? quotedAt(text, start) : undefined;
-    const inner = quoted?.inner === undefined ? undefined : itemsIn(quoted.inner, kind, depth + 1);
-    if (quoted !== undefined && inner !== undefined) {
+    if (quoted !== undefined) {
+      const inner = quoted.inner === undefined ? undefined : partsIn(quoted.inner, kind, depth + 1);
+      for (const [index, part] of (inner ?? [{ kind: "text", text: text.slice(at, quoted.end), gap }]).entries()) {
+        parts.push({
+          ...part,
+          ...(index === 0 && { gap: text.slice(before, start + 1) }),
+          ...(label !== undefined && { label }),
+        });
+      }
       at = quoted.end;
-      for (const item of inner) items.push(isNamed ? { ...item, isNamed } : item);
       continue;
     }
-    const end = next(END, text, start + 1);
+    const end = endOfItem(text, start, depth);
     // A quote without its partner is from a cell of several lines.
     const url = text.slice(start, end).replace(/^["'`“‘„«<]+/, "");
-    if (quoted !== undefined || !(isNamed || BEGINNING.test(url))) {
-      const last = items.pop();
-      if (last === undefined || !isNote(text.slice(at))) return undefined;
-      // A file's name may have words in quotes.
-      const whole = /\.[a-z]\w{1,4}$/i.test(text) && text.startsWith(`${last.text} `) ? [text] : [];
-      return [...items, { ...last, rivals: [...(last.rivals ?? []), ...whole] }];
+    at = end;
+    if (label === undefined && !BEGINNING.test(url)) {
+      parts.push({ kind: "text", text: text.slice(start, end), gap });
+      continue;
     }
-    if (!isOneUrl(url)) return undefined;
-    // After words, a slash is theirs.
-    if (
-      /\s/.test(
-        items
-          .at(-1)
-          ?.text.replace(/[\s,;|]$/, "")
-          .trim() ?? "",
-      ) &&
-      url.startsWith("/")
-    )
-      return undefined;
     const ends: number[] = [];
     if (start >= wordEnd) {
       wordEnd = next(/\s/g, text, start);
@@ -112,36 +137,54 @@ function itemsIn(text: string, usual: ItemKind, depth: number): Item[] | undefin
     }
     // A query may have a list of URLs in it.
     if (url.includes("?")) ends.push(Math.min(wordEnd, next(END, text, end + 1)));
-    items.push({
-      kind,
-      text: url,
-      isNamed,
-      rivals: ends.filter((one) => one > end).map((one) => text.slice(start, one)),
-    });
-    at = end;
+    // A query or a file's name may have words in quotes.
+    const hasWords = parts.length === 0 && /^ [([]?["'`“‘„«](?!https?:|\/)/i.test(text.slice(end, end + 9));
+    if (hasWords && (url.includes("?") || /\.[a-z]\w{1,4}$/i.test(text))) ends.push(text.length);
+    const rivals = ends.filter((one) => one > end).map((one) => text.slice(start, one));
+    parts.push({ kind, text: url, label, rivals, gap });
   }
-  return items.length > 0 ? items : undefined;
+  return parts;
 }
+
+/** Where a URL or some text ends. A query may have JSON or a filter in it, such as `?facets=size:9,tag:sale`. */
+function endOfItem(text: string, start: number, depth: number): number {
+  let end = next(END, text, start + 1);
+  if (!/^(?:https?:\/)?\/\S*\?/i.test(text.slice(start, end))) return end;
+  for (let passed = 0; end < text.length && passed < INNER_QUOTES; passed += 1) {
+    const isInBrackets = /[{[(]/.test(text.slice(start, end).replace(/\{[^{}]*\}|\[[^[\]]*\]|\([^()]*\)/g, ""));
+    const following = text.slice(end, end + 12);
+    const isFilter = /^[,;|](?:prefix|tag|host):/i.test(following) || (depth > 0 && /^ (?:tag|host):/i.test(following));
+    if (!isFilter && !(isInBrackets && /^[,;|](?!["']?https?:)/i.test(following))) break;
+    end = next(END, text, end + 1);
+  }
+  return end;
+}
+
+/** Whether a part names its kind, and covers more than one URL. */
+export const isScope = (part: Item | LinePart): part is Item & { readonly label: string } =>
+  part.kind !== "text" && part.kind !== "url" && part.label !== undefined;
+
+/** Whether a scope is written as operators do, and not as a title such as "Host: example" or "tag: news - My Blog". */
+export const isPlain = ({ label = "", text }: Item): boolean =>
+  label === "tag:" || (/^(?:[a-z]+|[A-Z]+):|:$/.test(label) && !/[^\s,]\s+[^\s,]/.test(text));
 
 const HOST_AND_PATH = /^(?:[a-z0-9-]+\.)+[a-z]{2,}\//i;
 
 /** Whether a word is a URL, or one with a wrong or missing beginning. */
 export const seemsUrl = (word: string): boolean => /^\w*:\/\/|^www\./i.test(word) || HOST_AND_PATH.test(word);
 
-const wordsOf = (text: string): string[] => text.split(/[\s,;|"'`<([]+/);
+export const wordsOf = (text: string): string[] => text.split(/[\s,;|"'`<([]+/).filter((word) => word !== "");
 
-/** Whether the rest of a line can be passed over: it names no scope, and does not continue on the next line. */
-const isNote = (text: string): boolean =>
-  text.split('"').length % 2 === 1 &&
-  !wordsOf(text).some((word) => seemsUrl(word) || /^\/\S|^prefix(?:es)?$|^(?:url|prefix|tag|host):/i.test(word));
-
-/** Whether no mistyped URL follows the first. A name in a URL's own path or query is none. */
-function isOneUrl(text: string): boolean {
-  if (!/[\s,;|]/.test(text)) return true;
+/** Whether a part has a word that may change what is meant: a mistyped URL, or a kind without its colon. */
+export function isUnclear({ kind, text }: Pick<LinePart, "kind" | "text">): boolean {
+  const isKind = (word: string): boolean => /^-*prefix(?:es)?$/i.test(word);
+  if (kind === "text") return wordsOf(text).some((word) => seemsUrl(word) || isKind(word));
+  if (kind === "tag" || kind === "host" || !/[\s,;|]/.test(text)) return false;
+  // A name in a URL's own path or query is none.
   const host = /^https?:\/\/([^/]+\/)/i.exec(text)?.[1];
-  return wordsOf(text)
-    .slice(1)
-    .every((word) => !/^prefix(?:es)?$|^\w*:\/\/|^www\./i.test(word) && !(host && word.startsWith(host)));
+  const isMistyped = (word: string): boolean => /^\w*:\/\/|^www\./i.test(word) && !BEGINNING.test(word);
+  const [, ...words] = wordsOf(text.replace(/\?\S*/, ""));
+  return words.some((word) => isKind(word) || isMistyped(word) || (host !== undefined && word.startsWith(host)));
 }
 
 /** What is between the quote at `start` and its partner, if that ends an item. No `inner` if it cannot be decoded. */
@@ -177,9 +220,9 @@ function withoutEscapes(text: string): string | undefined {
   }
 }
 
-/** `[text](url)` of Markdown. */
+/** `[text](url)` of Markdown. Its text is dropped, unless that is a URL too. */
 const withoutLinks = (line: string): string =>
-  line.replace(/\[[^[\]]*\]\(((?:https?:\/)?\/(?:[^\s()]|\([^\s()]*\))*)\)/gi, "$1\t");
+  line.replace(/\[(?:(https?:\/\/[^\s[\]]+)|[^[\]]*)\]\(((?:https?:\/)?\/(?:[^\s()]|\([^\s()]*\))*)\)/gi, "$2\t$1\t");
 
 /**
  * Git puts a name with unusual characters in quotes, and writes their bytes in octal (`core.quotePath`). A script may

@@ -1,10 +1,10 @@
-// Reads a list that is JSON (RFC 8259), or has an object on each line: an array of strings, records with a member of
-// URLs, or the body of a purge. Invariant: a member that may name scopes is read or refuses the list, never passed over.
+// Reads a list that is JSON (RFC 8259), or has an object on each line: an array of strings, records, which are
+// like a table's rows, or a purge's body. Invariant: a member that may name scopes is read or refuses the list, never passed over.
 
 import { jsonFault } from "../../config/runtime/json-fault.ts";
-import { chooseColumn, hasUrl, SAMPLED_ROWS } from "./columns.ts";
-import { type ItemKind, itemsOfValue } from "./items.ts";
-import { type ListOptions, type ListRefusal, ListScopes, quoted, type ReadList, refusal } from "./scopes.ts";
+import { type Cell, hasUrl, SAMPLED_ROWS, TableScopes, URL_IN_TEXT } from "./columns.ts";
+import { type ItemKind, itemsOfValue, urlsInText } from "./items.ts";
+import { type ListOptions, type ListPlace, type ListRefusal, ListScopes, type ReadList, refusal } from "./scopes.ts";
 
 /** The lists in the body of a purge: the API's, and Cloudflare's and Fastly's. */
 const MEMBERS: ReadonlyMap<string, ItemKind> = new Map([
@@ -17,6 +17,9 @@ const MEMBERS: ReadonlyMap<string, ItemKind> = new Map([
 ]);
 
 const SHAPES = 'JSON is an array of URLs, an array of records, or an object with "urls", "prefixes", "tags" or "hosts"';
+
+/** Objects and arrays within each other in a record. Exports have a few. */
+const NESTED_MEMBERS = 32;
 
 type JsonRecord = Readonly<Record<string, unknown>>;
 
@@ -87,6 +90,9 @@ class JsonList {
       if (kind === undefined && (mayBeMeant || lists.length === 0)) {
         return this.#refusal(name, `it is unclear what this member means. ${SHAPES}`);
       }
+      if (kind === undefined && name !== "reason" && JSON.stringify(value).includes("://")) {
+        this.#scopes.warn({ line: this.#lineOf(name), written: name }, URL_IN_TEXT);
+      }
       const refused = kind && this.#array(Array.isArray(value) ? value : [value], kind);
       if (refused !== undefined) return refused;
     }
@@ -94,34 +100,41 @@ class JsonList {
   }
 
   #array(array: readonly unknown[], kind: ItemKind): ListRefusal | undefined {
-    // A row is a record whose names are numbers.
-    const values = array.map((value) => (Array.isArray(value) ? { ...value } : value));
-    const records = values.slice(0, SAMPLED_ROWS).filter(isRecord);
-    const names = [...new Set(records.flatMap((record) => Object.keys(record)))].slice(0, SAMPLED_ROWS);
-    const column = chooseColumn(
-      names,
-      records.map((record) => names.map((name) => textOf(record[name]))),
-    );
-    if (column?.kind === "unclear") return this.#refusal(records[0], column.why);
-    const name = column && names[column.index];
-    for (const value of values) {
-      const text = isRecord(value) && name !== undefined ? value[name] : value;
-      const items = typeof text === "string" ? itemsOfValue(text, kind) : undefined;
-      if (typeof text !== "string" || items === undefined) {
-        const lacking = isRecord(value) && name !== undefined ? `its ${quoted(name)}` : "it";
-        return this.#refusal(value, `${lacking} is not a URL or a path. ${SHAPES}`);
-      }
-      const refused = this.#scopes.add({ line: this.#lineOf(text), written: text }, items);
+    const columns = new Map<string, number>();
+    const names: string[] = [];
+    const cellsOf = (record: unknown): Cell[] =>
+      [...stringsOf(record)].map(([name, text]) => {
+        const column = columns.get(name) ?? names.push(name) - 1;
+        columns.set(name, column);
+        return { text, column, line: this.#lineOf(text) };
+      });
+    const isRow = (value: unknown): boolean => typeof value === "object" && value !== null;
+    const sample = array.slice(0, SAMPLED_ROWS).filter(isRow);
+    const table = new TableScopes(names, sample.map(cellsOf), { usual: kind }, this.#scopes);
+    if (table.whyUnclear !== undefined) return this.#refusal(sample[0], table.whyUnclear);
+    for (const value of array) {
+      const refused = isRow(value) ? table.add(this.#placeOf(value), cellsOf(value)) : this.#string(value, kind);
       if (refused !== undefined) return refused;
     }
-    return undefined;
+    const list = table.finish();
+    return list.kind === "invalid" ? list : undefined;
+  }
+
+  #string(value: unknown, kind: ItemKind): ListRefusal | undefined {
+    const items = typeof value === "string" ? (itemsOfValue(value, kind) ?? urlsInText(value)) : undefined;
+    if (items === undefined) return this.#refusal(value, `it is not a URL or a path. ${SHAPES}`);
+    return this.#scopes.add(this.#placeOf(value), items);
   }
 
   #refusal(value: unknown, why: string): ListRefusal {
+    return refusal(this.#placeOf(value), why);
+  }
+
+  #placeOf(value: unknown): ListPlace {
     const own = isRecord(value) || Array.isArray(value) ? Object.values(value) : [value];
     const line = own.reduce<number>((last, one) => Math.max(last, this.#lineOf(textOf(one))), 1);
     const shown = own.map((one) => (typeof one === "object" && one !== null ? "..." : `${one}`));
-    return refusal({ line, written: shown.join(", ") }, why);
+    return { line, written: shown.join(", ") };
   }
 
   #lineOf(text: string): number {
@@ -130,3 +143,15 @@ class JsonList {
 }
 
 const textOf = (value: unknown): string => (typeof value === "string" ? value : "");
+
+/** The strings of a record, each with the path of its member. A row is a record whose names are numbers. */
+function* stringsOf(value: unknown, path = "", depth = 0): Iterable<readonly [path: string, text: string]> {
+  if (typeof value === "string") yield [path, value];
+  if (typeof value !== "object" || value === null || depth > NESTED_MEMBERS) return;
+  for (const [name, member] of Object.entries(value)) {
+    // In Cloudflare's purges, these select a variant of the record's URL.
+    if (name === "headers") continue;
+    const own = Array.isArray(value) ? path || `${Number(name) + 1}` : `${path && `${path}.`}${name}`;
+    yield* stringsOf(member, own, depth + 1);
+  }
+}

@@ -1,23 +1,33 @@
-// Reads a list that is JSON or has its items on lines, which needs no library. Invariant: a line is read, or the whole
-// list is refused with its number and what it seems to be. Only empty lines, comments and a heading are passed over.
+// Reads a list that is JSON or has its items on lines, which needs no library, and hands a table to its reader. Invariant:
+// a line is read, or the whole list is refused with its number and what it seems to be. Only empty lines, comments and
+// a heading are passed over. A page's author may have written the text beside a URL, so that never widens a purge.
 
-import { namesUrls } from "./columns.ts";
-import { itemsOf, seemsUrl } from "./items.ts";
+import { namesUrls, SCOPE_AS_TEXT } from "./columns.ts";
+import { type Item, isPlain, isScope, isUnclear, type LinePart, partsOf, seemsUrl, wordsOf } from "./items.ts";
 import { readJsonList } from "./json-list.ts";
-import { CONTROL_CHARACTERS, type ListOptions, type ListPlace, ListScopes, type ReadList, refusal } from "./scopes.ts";
+import {
+  CONTROL_CHARACTERS,
+  type ListOptions,
+  type ListPlace,
+  type ListRefusal,
+  ListScopes,
+  leftOut,
+  type ReadList,
+  refusal,
+} from "./scopes.ts";
 
 /** Characters of a line by which its format is recognised. */
 const RECOGNISED_CHARACTERS = 4_096;
 
-/** Formats whose lines have URLs, but not only those that are meant. */
+/** Formats that are no lists. In logs and redirects, a path is not on the site of the URL beside it. */
 const OTHER_FORMATS: readonly (readonly [sign: RegExp, why: string])[] = [
   [/[^\P{Cc}\t]/u, CONTROL_CHARACTERS],
   [
-    /(?:^|[\s"])(?:GET|HEAD|POST)[ \t]\S*\/|\sHTTP\/[123]\b/,
+    /(?:^|[\s"])(?:GET|HEAD|POST)[ \t](?:[\w.-]+\t)?\/\S*\s(?:HTTP\/[123]\b|.*https?:\/\/)/,
     "it seems to be from an access log; cut out the URLs first, for example with awk '{print $7}'",
   ],
   [
-    /^(?:\/|https?:)\S*\s+(?:\/|https?:)\S*\s+(?:30\d!?|200!?)(?:\s|$)|^(?:Redirect\w*|Rewrite\w+|rewrite) /,
+    /^\/\S*\s+https?:\S*\s+(?:30\d!?|200!?)(?:\s|$)|^Redirect (?:\w+ )?\/\S* +https?:|^(?:RedirectMatch|Rewrite\w+|rewrite) /,
     "it seems to be a rule for redirects; list only the URLs that are meant",
   ],
   [/^<(?:[?!]|\/?[a-z][\w-]*(?::\w+)?[\s>])/i, "it seems to be XML or HTML; to warm a sitemap, use prefetch --sitemap"],
@@ -26,48 +36,148 @@ const OTHER_FORMATS: readonly (readonly [sign: RegExp, why: string])[] = [
 const SEPARATOR = /[\t,;|]/;
 const FORMS = "A line is a URL, a path that begins with /, or url:, prefix:, tag: or host: and a value";
 
-/** The distinct scopes of a text that is no table. Its lines end with line feeds. */
-export function readLines(text: string, options: ListOptions = {}): ReadList {
+const SCOPE_IN_QUERY = "what looks like a scope is read as a part of the query; if it is one, put a space before it";
+
+/** Reads a text as a table; undefined if it is none. */
+export type TableReader = (text: string, options: ListOptions) => ReadList | undefined;
+
+/** The distinct scopes of a text whose lines end with line feeds. `readTable` is called only if it may be a table. */
+export function readLines(text: string, options: ListOptions, readTable: TableReader): ReadList {
   const json = readJsonList(text, options);
   if (json !== undefined) return json;
   const { usual = "url" } = options;
-  const scopes = new ListScopes(options);
-  let heading: string | undefined;
+  const lines = new LineScopes(options);
+  let tried: { readonly table: ReadList | undefined } | undefined;
+  const asTable = (): ReadList | undefined => {
+    tried ??= { table: SEPARATOR.test(text) ? readTable(text, options) : undefined };
+    return tried.table;
+  };
+  let [heading, hasRows]: [string | undefined, boolean] = [undefined, false];
   for (const place of linesOf(text)) {
     const { written } = place;
     if (usual !== "tag") {
-      if (written.startsWith("#") || written === heading) continue;
-      if (usual !== "host" && scopes.isEmpty && namesUrls(written)) {
+      if (isComment(written) || written === heading) continue;
+      if (usual !== "host" && lines.isEmpty && namesUrls(written)) {
         heading = written;
+        const table = written.split(SEPARATOR).filter((cell) => cell.trim() !== "").length > 1 ? asTable() : undefined;
+        if (table !== undefined) return table;
         continue;
       }
     }
     const start = written.slice(0, RECOGNISED_CHARACTERS);
     const other = OTHER_FORMATS.find(([sign]) => sign.test(start))?.[1];
-    const isRow = heading !== undefined && heading.split(SEPARATOR).filter((cell) => cell.trim() !== "").length > 1;
-    // Below a table's heading, the other columns may hold anything.
-    if (other !== undefined) return { ...refusal(place, other), mayBeTable: isRow };
-    const items = isRow ? undefined : itemsOf(written, usual);
-    if (items === undefined) {
-      const hint = scopes.isEmpty && heading === undefined ? ". If it is a heading or a title, delete it" : "";
-      const why = `${isRow ? "it does not fit the heading above it" : whyNoItems(start)}${hint}. ${FORMS}`;
-      return { ...refusal(place, why), mayBeTable: SEPARATOR.test(text) };
+    if (other !== undefined) return refusal(place, other);
+    const parts = partsOf(written, usual);
+    if (!isReadable(parts)) {
+      const hint = lines.isEmpty && heading === undefined ? ". If it is a heading or a title, delete it" : "";
+      return asTable() ?? refusal(place, `${whyNoItems(start)}${hint}. ${FORMS}`);
     }
-    const refused = scopes.add(place, items);
-    if (refused !== undefined) return refused;
+    hasRows ||= seemsRow(parts) && asTable()?.kind === "list";
+    const refused = lines.add(place, parts);
+    if (refused !== undefined) return (hasRows && asTable()) || refused;
   }
-  return scopes.list;
+  return hasRows ? withUrlsOf(asTable() as ReadList, lines.finish()) : lines.finish();
 }
 
-/** What a line without items seems to be. */
+/** A table without a heading, and its URLs as they are on its lines: a separator may be a URL's own. */
+function withUrlsOf(table: ReadList, lines: ReadList): ReadList {
+  if (table.kind === "invalid" || lines.kind === "invalid") return table;
+  const known = new Set(table.scopes.map(({ value }) => value));
+  const others = lines.scopes.filter(({ value, isAlternative }) => !isAlternative && !known.has(value));
+  const urls = others.filter(({ kind }) => kind === "url").map((url) => ({ ...url, isAlternative: true }));
+  const scopes = others.filter(({ kind }) => kind !== "url");
+  const warnings = table.warnings.length > 0 ? table.warnings : leftOut(scopes, SCOPE_AS_TEXT);
+  return { kind: "list", scopes: [...table.scopes, ...urls], warnings };
+}
+
+/** Whether a line has an item that cannot be a title, and no text that may change what it means. */
+function isReadable(parts: readonly LinePart[]): boolean {
+  const hasText = parts.some(({ kind }) => kind === "text");
+  const isUnclearText = ({ text }: LinePart, index: number): boolean =>
+    // A cell of several lines, or a mistyped kind.
+    /^"[^"]*$/.test(text) || (/^[a-z]+:$/i.test(text.trim()) && /^ +$/.test(parts[index + 1]?.gap ?? ""));
+  return (
+    parts.some((part) => part.kind !== "text" && (!hasText || !isScope(part) || isPlain(part))) &&
+    !parts.some((part, index) => isUnclear(part) || (part.kind === "text" && isUnclearText(part, index)))
+  );
+}
+
+/** Whether a line has cells, of which a table's reader knows more: text before an item, or a scope beside a URL. */
+function seemsRow(parts: readonly LinePart[]): boolean {
+  return parts.slice(1).some((part, index) => {
+    const before = parts[index] as LinePart;
+    if (isScope(part) === isScope(before)) return SEPARATOR.test(part.gap) && before.kind === "text";
+    // A cell's query may have a space in it.
+    const following = before.text.includes("?") ? part.text + (parts[index + 2]?.gap ?? "") : "";
+    return SEPARATOR.test(part.gap + following);
+  });
+}
+
+/** Whether a part is text with a word, or a URL with one after it. */
+function hasWords(part: LinePart | undefined): boolean {
+  if (part === undefined || isScope(part)) return false;
+  return (part.kind === "text" ? /\p{L}/u : /\s\P{L}?\p{L}|[,;|]\p{Lu}/u).test(part.text);
+}
+
+type Side = "before" | "after";
+
+/** The scopes of a list's lines. What stands on one side of their URLs is like a column, which may hold titles. */
+class LineScopes {
+  readonly #scopes: ListScopes;
+  readonly #sidesWithWords = new Set<Side>();
+  /** Scopes that count only if their side has nothing else. */
+  readonly #doubtful: { readonly place: ListPlace; readonly item: Item; readonly side: Side }[] = [];
+
+  constructor(options: ListOptions) {
+    this.#scopes = new ListScopes(options);
+  }
+
+  get isEmpty(): boolean {
+    return this.#scopes.isEmpty;
+  }
+
+  add(place: ListPlace, parts: readonly LinePart[]): ListRefusal | undefined {
+    const url = parts.findIndex((part) => part.kind !== "text" && part.label === undefined);
+    const hasScope = parts.some(isScope);
+    const items: Item[] = [];
+    for (const [index, part] of parts.entries()) {
+      const side = index < url ? "before" : "after";
+      if (url >= 0 && !hasScope && (hasWords(part) || /[,;|]\p{L}+$/u.test(part.text))) this.#sidesWithWords.add(side);
+      if (part.kind === "text") continue;
+      if (part.kind === "url" && /^[^?]*\?.*[,;|](?:prefix|tag|host):[^&,;|]*$/.test(part.text)) {
+        this.#scopes.warn(place, SCOPE_IN_QUERY);
+      }
+      if (!isScope(part) || url < 0) items.push(part);
+      else if (hasWords(parts[index - 1]) && index > url && !SEPARATOR.test(part.gap)) {
+        this.#scopes.warn(place, SCOPE_AS_TEXT);
+      } else if (/^ *[a-z]+:$/i.test(part.gap + part.label)) items.push(part);
+      else if (isPlain(part)) this.#doubtful.push({ place, item: part, side });
+      else this.#scopes.warn(place, SCOPE_AS_TEXT);
+    }
+    return this.#scopes.add(place, items);
+  }
+
+  finish(): ReadList {
+    for (const { place, item, side } of this.#doubtful) {
+      if (this.#sidesWithWords.has(side)) this.#scopes.warn(place, SCOPE_AS_TEXT);
+      else {
+        const refused = this.#scopes.add(place, [item]);
+        if (refused !== undefined) return refused;
+      }
+    }
+    return this.#scopes.list;
+  }
+}
+
+/** What a line or a value seems to be that cannot be read. */
 export function whyNoItems(line: string): string {
-  const words = line.split(/[\s,;|"'`<([]+/).filter((word) => word !== "");
+  const words = wordsOf(line);
   if (words.some((word) => seemsUrl(word) && !/^https?:/i.test(word))) {
     return "it seems to have a URL that does not begin with https:// or http://";
   }
   if (line.includes("\\")) return "it seems to be a Windows path, or to have escapes that are not JSON's";
   if (words.some((word) => /^(?:https?:\/)?\/\S/i.test(word))) {
-    return "it seems to be text with a URL in it; give each item a line of its own, or a table a heading";
+    return "it is unclear what the text beside its URL means; give each item by itself";
   }
   if (words.length === 1 && /\w[./]\w/.test(line)) return "it is not a scope, but seems to be a file's name or a host";
   return "it is not a scope";
@@ -88,3 +198,7 @@ function* linesOf(text: string): Iterable<ListPlace> {
 
 /** Whether a line has only separators, a spreadsheet's note of its separator, or a fence or rule of Markdown. */
 export const isBlank = (line: string): boolean => /^[\s,;|"'[\]\p{Cf}]*$|^sep=.$|^(?:```\w*|[-|: ]{3,})$/u.test(line);
+
+/** Whether a line is a comment, and not a row whose first cell is a number or a title such as `#12`. */
+export const isComment = (line: string): boolean =>
+  line.startsWith("#") && !/^#[^/]*[\t,;|]"?(?:https?:\/\/|\/\w)/i.test(line);

@@ -14,11 +14,19 @@ const INVISIBLE = /\p{Cf}/gu;
 const ORDINARY = /^[\w\-.~%/:?=+@]*[\w/=]$/;
 
 /** The readings of a URL or a path. */
-export function urlReadings({ text, rivals = [], isDelimited = false }: Item): Readings {
-  if (rivals.length === 0 && ORDINARY.test(text)) return [text];
-  const separators = isDelimited ? [/\s/] : [/\s/, /,/, /;/, /\|/];
+export function urlReadings({ kind, text, rivals = [], isDelimited = false }: Item): Readings {
+  const others = kind === "url" ? [...rivals, ...joinedUrls(text)] : rivals;
+  if (others.length === 0 && ORDINARY.test(text)) return [text];
+  // A shorter prefix would cover more.
+  const separators = !isDelimited ? [/\s/, /,/, /;/, /\|/] : kind === "url" ? [/\s/] : [/\s#(?:\s|$)/];
   const likeliest = isDelimited ? text : withoutNote(text);
-  return distinct([likeliest, text, ...rivals].flatMap((one) => beginningsOf(one, separators)).flatMap(spellings));
+  return distinct([likeliest, text, ...others].flatMap((one) => beginningsOf(one, separators)).flatMap(spellings));
+}
+
+/** The parts of a text that looks like several items without a line end between them, as `cat` joins two files. */
+export function joinedUrls(text: string): readonly string[] {
+  const parts = text.split(/(?<=[\p{L}\d/])(?=https?:\/\/)/iu);
+  return parts.length > 1 ? parts : [];
 }
 
 /** A URL without the words or the columns of numbers after it. A file's name may have spaces, but has an extension. */
@@ -26,8 +34,8 @@ function withoutNote(text: string): string {
   if (/^\S+ .*\.[a-z]\w{1,4}$/i.test(text)) return text;
   const word = text.split(/\s/, 1)[0] ?? "";
   const separator = word.search(/[,;|]/);
-  // A separator between digits, or before `_` or a later slash, is likely the URL's own.
-  if (separator < 0 || /^\d.\d|^.._/.test(word.slice(separator - 1)) || word.includes("/", separator)) return word;
+  // A separator between digits, or before `_`, a later slash or the query, is likely the URL's own.
+  if (separator < 0 || /^\d.\d|^.._|^..[^/?]*[/?]/.test(word.slice(separator - 1))) return word;
   return word !== text || /[,;|]\d[\d.%]{0,20}$/.test(word) ? word.slice(0, separator) : word;
 }
 

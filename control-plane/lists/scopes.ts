@@ -6,10 +6,12 @@ import type { Scope } from "../purge/event.ts";
 import { type ParsedScope, parseHostScope, parsePrefixScope, parseTagScope, parseUrlScope } from "../purge/scope.ts";
 import type { Item, ItemKind } from "./items.ts";
 import { LIST_LIMITS } from "./limits.ts";
-import { nameReadings, type Readings, urlReadings } from "./readings.ts";
+import { joinedUrls, nameReadings, type Readings, urlReadings } from "./readings.ts";
 
 /** Characters of a line that a message quotes. */
 const QUOTED_CHARACTERS = 120;
+/** Warnings that name their own column. Beyond them, those with one reason are counted together. */
+const WARNINGS = 20;
 
 /** A scope of a list, in its normal form. */
 export interface Listed {
@@ -19,6 +21,17 @@ export interface Listed {
   readonly line?: number;
   /** It is a less likely reading of its line (readings.ts). */
   readonly isAlternative?: boolean;
+  /** It stands beside a table's own URLs, and is on another host or no URL. Only a purge takes it. */
+  readonly isAside?: boolean;
+}
+
+/** Something that looks like an item and is not taken as one, and how often the list has the like. */
+export interface ListWarning {
+  /** The first line that has it. */
+  readonly line: number;
+  readonly why: string;
+  /** All of this, and the text. It begins with "line N". */
+  readonly detail: string;
 }
 
 /** Why a whole list is refused. */
@@ -28,11 +41,11 @@ export interface ListRefusal {
   readonly why: string;
   /** Both, and the line's text. It begins with "line N". */
   readonly detail: string;
-  /** The line is not a list's, but may be a table's row. */
-  readonly mayBeTable?: boolean;
 }
 
-export type ReadList = { readonly kind: "list"; readonly scopes: readonly Listed[] } | ListRefusal;
+export type ReadList =
+  | { readonly kind: "list"; readonly scopes: readonly Listed[]; readonly warnings: readonly ListWarning[] }
+  | ListRefusal;
 
 export interface ListOptions {
   /** What an item is that does not say; by default a URL. */
@@ -45,18 +58,32 @@ export interface ListOptions {
 export interface ListPlace {
   readonly line: number;
   readonly written: string;
+  /** Its heading in quotes, or its number. */
+  readonly column?: string;
+}
+
+/** How the items of one place are added. */
+export interface Placing {
+  /** The site of a whole URL before them in their row, which their paths may be on. */
+  readonly beside?: string | undefined;
+  readonly isAside?: boolean;
+  /** They are from a further column, so they do not count towards the list's limit. */
+  readonly isFurther?: boolean;
 }
 
 /** A user's text as a message shows it. */
 export const quoted = (text: string): string =>
   printable(JSON.stringify(text.length > QUOTED_CHARACTERS ? `${text.slice(0, QUOTED_CHARACTERS)}...` : text));
 
-export const refusal = ({ line, written }: ListPlace, why: string): ListRefusal => ({
+export const refusal = ({ line, written, column }: ListPlace, why: string): ListRefusal => ({
   kind: "invalid",
   line,
   why,
-  detail: `line ${line} (${quoted(written)}): ${why}`,
+  detail: `line ${line}${column === undefined ? "" : `, column ${column}`} (${quoted(written)}): ${why}`,
 });
+
+/** Scheme, host and port of a whole URL; undefined for other text. */
+export const siteOf = (text: string): string | undefined => /^https?:\/\/[^/?#\s,;|]+/i.exec(text)?.[0].toLowerCase();
 
 /** Whether a text may need a site. Finding that of the local run can fail, so it is looked for only then. */
 export const mayHavePaths = (text: string): boolean => /(?:^|[^\w/:]|(?:url|prefix):)\/(?!\/)/im.test(text);
@@ -64,62 +91,103 @@ export const mayHavePaths = (text: string): boolean => /(?:^|[^\w/:]|(?:url|pref
 /** Why a path is refused without a site. */
 const NO_SITE = "a path is for commands in the local run; here, or for a deployment, write the whole URL";
 
-/** The distinct scopes of one list. */
+const JOINED = "it looks like two items without a line end between them; if so, give each a line of its own";
+
+/** The distinct scopes of one list, and its warnings. */
 export class ListScopes {
-  readonly #site: string | undefined;
+  readonly site: string | undefined;
   readonly #scopes = new Map<string, Listed>();
+  readonly #warnings = new Map<string, { readonly first: ListRefusal; more: number }>();
   #items = 0;
 
   constructor({ site }: ListOptions) {
-    this.#site = site;
+    this.site = site;
   }
 
   get list(): ReadList {
-    return { kind: "list", scopes: [...this.#scopes.values()] };
+    const warnings = [...this.#warnings.values()].map(({ first, more }) => warningOf(first, more));
+    return { kind: "list", scopes: [...this.#scopes.values()], warnings };
   }
 
   get isEmpty(): boolean {
-    return this.#items === 0;
+    return this.#scopes.size === 0;
+  }
+
+  get isFull(): boolean {
+    return this.#items > LIST_LIMITS.listItems || this.#scopes.size > LIST_LIMITS.listScopes;
   }
 
   /** Adds the items of one place. Returns a refusal if one is invalid, or if the list becomes too long. */
-  add(place: ListPlace, items: readonly Item[]): ListRefusal | undefined {
+  add(place: ListPlace, items: readonly Item[], placing: Placing = {}): ListRefusal | undefined {
+    let { beside } = placing;
     for (const item of items) {
       const { kind, text } = item;
       if (/[^\P{Cc}\t]/u.test(text)) return refusal(place, CONTROL_CHARACTERS);
       const all = kind === "tag" || kind === "host" ? nameReadings(text) : [urlReadings(item)];
       if (all.length === 0) return refusal(place, `${kind}: has no value`);
       for (const readings of all) {
-        const why = this.#addReadings(kind, readings, place.line);
+        const why = this.#addReadings(kind, readings, place.line, { ...placing, beside });
         if (why !== undefined) return refusal(place, why);
       }
+      if (joinedUrls(text).length > 0) this.warn(place, JOINED);
+      beside ??= siteOf(text);
     }
     return undefined;
   }
 
-  /** Adds the valid readings of an item. Returns why its likeliest one is invalid, if it is. */
-  #addReadings(kind: ItemKind, readings: Readings, line: number): string | undefined {
-    const isUrl = kind === "url" || kind === "prefix";
-    for (const [index, reading] of readings.entries()) {
-      const site = isUrl && /^\/(?!\/)/.test(reading) ? this.#site : "";
-      if (site === undefined && index === 0) return NO_SITE;
-      if (site === undefined) continue;
-      const pattern = isUrl ? whyPattern(site + reading) : undefined;
-      const parsed: ParsedScope = pattern ? { kind: "invalid", detail: pattern } : PARSERS[kind](site + reading);
-      if (parsed.kind === "scope") this.#keep({ kind, value: textOf(parsed.scope), line, isAlternative: index > 0 });
-      else if (index === 0) return parsed.detail;
-    }
-    if (this.#items <= LIST_LIMITS.listItems) return undefined;
-    return `a list may have at most ${LIST_LIMITS.listItems} items; split it, or purge a prefix or a tag`;
+  /** Records that something at this place is not taken as it may be meant. */
+  warn(place: ListPlace, why: string): void {
+    const own = `${place.column} ${why}`;
+    const key = this.#warnings.size < WARNINGS || this.#warnings.has(own) ? own : "";
+    const known = this.#warnings.get(key);
+    if (known === undefined) this.#warnings.set(key, { first: refusal(place, why), more: 0 });
+    else known.more += 1;
   }
 
-  #keep(scope: Listed): void {
+  /** Adds the valid readings of an item. Returns why its likeliest one is invalid, if it is. */
+  #addReadings(kind: ItemKind, readings: Readings, line: number, placing: Placing): string | undefined {
+    const { beside, isAside = false, isFurther = false } = placing;
+    const isUrl = kind === "url" || kind === "prefix";
+    const sites = isFurther && beside !== undefined ? [beside] : [this.site ?? [], beside ?? []].flat();
+    const texts = readings.flatMap((one) => (isUrl && isPath(one) ? sites.map((site) => site + one) : [one]));
+    if (isUrl && isPath(readings[0]) && sites.length === 0) return NO_SITE;
+    for (const [index, text] of texts.entries()) {
+      const pattern = isUrl ? whyPattern(text) : undefined;
+      const parsed: ParsedScope = pattern ? { kind: "invalid", detail: pattern } : PARSERS[kind](text);
+      if (parsed.kind === "invalid" && index === 0) return parsed.detail;
+      if (parsed.kind === "invalid") continue;
+      const scope = { kind, value: textOf(parsed.scope), line, isAlternative: index > 0, ...(isAside && { isAside }) };
+      if (this.#keep(scope) && index === 0 && !isFurther) this.#items += 1;
+    }
+    if (!this.isFull) return undefined;
+    const most = `${LIST_LIMITS.listItems} items, or ${LIST_LIMITS.listScopes} in all its columns`;
+    return `a list may have at most ${most}; split it, or purge a prefix or a tag`;
+  }
+
+  /** Whether the scope is new, or more surely meant than where it stood before. */
+  #keep(scope: Listed): boolean {
     const key = `${scope.kind} ${scope.value}`;
     const before = this.#scopes.get(key);
-    if (before !== undefined && (scope.isAlternative || !before.isAlternative)) return;
+    if (before !== undefined && doubtOf(before) <= doubtOf(scope)) return false;
     this.#scopes.set(key, scope);
-    if (!scope.isAlternative) this.#items += 1;
+    return true;
   }
+}
+
+const isPath = (text: string): boolean => /^\/(?!\/)/.test(text);
+const doubtOf = ({ isAside, isAlternative }: Listed): number => (isAside ? 2 : 0) + (isAlternative ? 1 : 0);
+
+const warningOf = ({ line, why, detail }: ListRefusal, more: number): ListWarning => ({
+  line,
+  why,
+  detail: more === 0 ? detail : `${detail}. The list has ${more} more like it`,
+});
+
+/** The warning that these scopes, which stand beside a table's own URLs, are left out. None if there are none. */
+export function leftOut(scopes: readonly Listed[], why: string): ListWarning[] {
+  const [first, ...more] = scopes.filter(({ isAlternative }) => !isAlternative);
+  if (first === undefined) return [];
+  return [warningOf(refusal({ line: first.line ?? 1, written: first.value }, why), more.length)];
 }
 
 export const CONTROL_CHARACTERS =
@@ -128,9 +196,11 @@ export const CONTROL_CHARACTERS =
 /** The URLs of a list, each in its likeliest reading: for what requests them. */
 export function urlsOf(list: ReadList): ReadList {
   if (list.kind === "invalid") return list;
-  const scopes = list.scopes.filter(({ isAlternative }) => !isAlternative);
+  const scopes = list.scopes.filter(({ isAlternative, isAside }) => !isAlternative && !isAside);
   const other = scopes.find(({ kind, value }) => kind !== "url" || value.startsWith("//"));
-  if (other === undefined) return { kind: "list", scopes };
+  const asides = list.scopes.filter(({ isAside }) => isAside);
+  const warnings = [...list.warnings, ...leftOut(asides, "it is not requested, because it is no URL of the site")];
+  if (other === undefined) return { kind: "list", scopes, warnings };
   const [line, why] = [other.line ?? 1, "only URLs that begin with https:// or http:// can be requested"];
   return { kind: "invalid", line, why, detail: `line ${line}: ${why}` };
 }

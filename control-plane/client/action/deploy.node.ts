@@ -6,7 +6,7 @@ import { randomUUID } from "node:crypto";
 import { appendFileSync } from "node:fs";
 import { decodeText } from "../../../config/runtime/decode-text.web.ts";
 import { printable } from "../../../config/runtime/printable.ts";
-import { batchesOf, fieldsOf } from "../../lists/batches.ts";
+import { batchesOf, fieldsOf, withoutForeignHosts } from "../../lists/batches.ts";
 import { type Listed, type ReadList, urlsOf } from "../../lists/scopes.ts";
 import { maySpare } from "../../purge/sparing.ts";
 import { MeridianClient, MeridianError, type PurgeRequest, type Receipt } from "../client.web.ts";
@@ -21,6 +21,7 @@ function listed(name: string, read: (text: string) => ReadList): readonly Listed
   if (decoded.kind === "undecodable") throw new Error(`${name}, line ${decoded.line} ${decoded.detail}`);
   const list = read(decoded.text);
   if (list.kind === "invalid") throw new Error(`${name}, ${list.detail}`);
+  for (const { detail } of list.warnings) annotate("warning", `${name}, ${detail}`);
   return list.scopes;
 }
 
@@ -84,7 +85,14 @@ async function purgeAll(client: MeridianClient, scopes: readonly Listed[]): Prom
   let receipt: Receipt | undefined;
   const keepImmutable = keepsImmutable(scopes);
   for (const batch of scopes.length === 0 ? [] : batchesOf(scopes)) {
-    receipt = await purge(client, { ...fieldsOf(batch), keepImmutable });
+    try {
+      receipt = await purge(client, { ...fieldsOf(batch), keepImmutable });
+    } catch (error) {
+      const own = error instanceof MeridianError && error.problem && withoutForeignHosts(scopes, batch, error.problem);
+      if (!own) throw error;
+      for (const { detail } of own.warnings) annotate("warning", `urls, ${detail}`);
+      return purgeAll(client, own.scopes);
+    }
     ids.push(receipt.id);
   }
   if (receipt === undefined) annotate("warning", "Nothing was purged: urls, prefixes and tags are empty");

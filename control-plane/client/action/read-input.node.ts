@@ -5,7 +5,7 @@ import { spawnSync } from "node:child_process";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import { readLines } from "../../lists/lines.ts";
-import type { ListOptions, ReadList } from "../../lists/scopes.ts";
+import { type ListOptions, type ReadList, refusal } from "../../lists/scopes.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const INSTALL = "npm ci --omit=dev --omit=optional --ignore-scripts --no-audit --no-fund";
@@ -15,13 +15,12 @@ const INSTALL_MILLIS = 300_000;
 const require = createRequire(import.meta.url);
 
 /** What `readList` returns for this text. If it needs a package that cannot be installed, the list is refused. */
-export function readInput(text: string, options: ListOptions = {}): ReadList {
-  const list = readLines(text, options);
-  if (list.kind === "list" || !list.mayBeTable) return list;
-  if (!hasPackages())
-    return { ...list, detail: `${list.detail}. It was not read as a table, because this failed: ${INSTALL}` };
-  const { readList } = require("../../lists/read-list.ts") as typeof import("../../lists/read-list.ts");
-  return readList(text, options);
+export const readInput = (text: string, options: ListOptions = {}): ReadList => readLines(text, options, readTable);
+
+function readTable(text: string, options: ListOptions): ReadList | undefined {
+  const first = { line: 1, written: text.split("\n", 1)[0] ?? "" };
+  if (!hasPackages()) return refusal(first, `the list was not read as a table, because this failed: ${INSTALL}`);
+  return (require("../../lists/table.ts") as typeof import("../../lists/table.ts")).readTable(text, options);
 }
 
 function hasPackages(): boolean {

@@ -17,18 +17,27 @@ interface ListUse {
   readonly api: string;
 }
 
-/** The scopes in a file, or on standard input for `-`. A file that cannot be read whole is a usage error. */
+/** The scopes of a list, and its warnings, each of which names the file and the line. */
+export interface ListFile {
+  readonly scopes: readonly Listed[];
+  readonly warnings: readonly string[];
+}
+
+/** Reads a file, or standard input for `-`, and prints its warnings. A list that is refused is a usage error. */
 export async function readListFile(
   file: string,
   read: (text: string, options: ListOptions) => ReadList,
   { command, terminal, api }: ListUse,
-): Promise<readonly Listed[]> {
+): Promise<ListFile> {
   const name = file === "-" ? "standard input" : file;
   const found = file === "-" ? await readTextFrom(terminal.input(), name) : readText(file);
   if (found.kind === "unreadable") return command.error(`error: ${found.detail}`);
   const site = mayHavePaths(found.text) ? localSite(api, terminal.folder) : undefined;
   const list = read(found.text, { site });
-  return list.kind === "list" ? list.scopes : command.error(`error: ${name}, ${list.detail}`);
+  if (list.kind === "invalid") return command.error(`error: ${name}, ${list.detail}`);
+  const warnings = list.warnings.map(({ detail }) => `${name}, ${detail}`);
+  for (const warning of warnings) terminal.err(`warning: ${warning}`);
+  return { scopes: list.scopes, warnings };
 }
 
 /** The lines of a list that a failure of this batch is about. */

@@ -120,7 +120,7 @@ test("keep-immutable goes with prefixes, and anything else purges nothing", asyn
 test("a table has the packages installed, without the token, and purges nothing if that fails", async () => {
   const done = () => ({ status: 200, body: RECEIPT });
   const urls = 'Title,URL\n"Host: h",https://h/a';
-  expect(await deploy(done, { urls })).toMatchObject({ exit: 1, said: expect.stringMatching(/line 2 .*npm ci/) });
+  expect(await deploy(done, { urls })).toMatchObject({ exit: 1, said: expect.stringMatching(/line 1 .*npm ci/) });
   expect(api.asked).toEqual([]);
   api.stop();
   onTestFinished(() => rmSync(join(folder, "node_modules"), { recursive: true, force: true }));

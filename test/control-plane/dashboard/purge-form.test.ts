@@ -8,6 +8,7 @@ import {
   EMPTY_FORM,
   fieldErrors,
   listProblem,
+  listWarnings,
   outcomeOf,
   type PurgeForm,
   summaryOf,
@@ -130,4 +131,9 @@ describe("errors", () => {
       ["urls", undefined],
     ]);
   });
+});
+
+it("names what a pasted table has that will not be purged", () => {
+  const text = { ...EMPTY_FORM.text, urls: "url,image\nhttps://h/a,img/a.jpg" };
+  expect(listWarnings(form({ text }))).toEqual([expect.stringMatching(/^In the URLs, line 2, column "image"/)]);
 });

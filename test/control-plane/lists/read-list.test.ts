@@ -50,6 +50,10 @@ test.each([
   [`R100\t${H}/a\t${H}/b`, ["/a", "/b"]],
   [`- [x] [/text](${H}/a)`, ["/a"]],
   [`urls:\n  - ${H}/a\n  - url: /b`, ["/a", "/b"]],
+  [`updated ${H}/a`, ["/a"]],
+  [`${H}/a tag:x,y`, ["/a", "tag x", "tag y"]],
+  [`${H}/a\t#12\t${H}/b`, ["/a", "/b"]],
+  [`${H}/a "moved to" ${H}/b`, ["/a", "/b"]],
   ["/a https://other.test/b", ["/a", "https://other.test/b"]],
   ["/ /a / /b", ["/", "/a", "/b"]],
   [`| page | note |\n|---|---|\n| /a | old |`, ["/a"]],
@@ -66,6 +70,10 @@ describe("a line with several readings is purged under all, and prefetched under
     [`${H}/2\u200b`, ["/2", "/2%E2%80%8B"]],
     [`${H}/my file.pdf`, ["/my%20file.pdf", "/my"]],
     [`${H}/a (updated today)`, ["/a"]],
+    [`PURGE ${H}/a HTTP/1.1`, ["/a"]],
+    [`${H}/a?b={"c":1,"d":["e","f"]}`, ["/a?b=%7B%22c%22:1,%22d%22:[%22e%22,%22f%22]%7D"]],
+    [`Shoes,${H}/a,200\nHats,${H}/w_1,h_2/a.jpg`, ["/a", "/w_1,h_2/a.jpg"]],
+    [`Shoes,${H}/w_1,h_2/a.jpg`, ["/w_1", "/w_1,h_2/a.jpg"]],
     [`${H}/a,12,300`, ["/a", "/a,12,300"]],
     [`${H}/a;Shoes;1,5`, ["/a"]],
     [`${H}/a,New shoes`, ["/a"]],
@@ -98,15 +106,14 @@ test.each([
   ["tag: café", "visible ASCII"],
   [`${H}/g/*.css`, `Purge the prefix ${H}/g/`],
   [`${H}/search?*`, `Purge the prefix ${H}/search`],
-  [`prefx: ${H}/blog`, "text with a URL in it"],
-  [`prefix,${H}/blog`, "text with a URL in it"],
-  [`Do not purge ${H}/b.`, "text with a URL in it"],
-  [`${H}/b Tag: news - My Blog`, "text with a URL in it"],
-  [`${H}/b Shoes /men`, "text with a URL in it"],
+  [`prefx: ${H}/blog`, "unclear what the text beside its URL means"],
+  [`prefix,${H}/blog`, "unclear what the text beside its URL means"],
+  [`purge --prefix ${H}/blog`, "unclear what the text beside its URL means"],
+  ["About Host: example", "not a scope"],
   [`${H}/b,h.test/c`, "does not begin with https://"],
   [`${H}/b htps://h.test/c`, "does not begin with https://"],
   ['192.0.2.1 - - [01/Dec/2026:10:00:00 +0000] "GET /b HTTP/1.1" 200 5 "https://search.test/" "a; b"', "access log"],
-  [`2026-12-01\t10:00:00\tGET\t${H}/b\t200`, "access log"],
+  [`2026-12-01\t10:00:00\tGET\t/b\t200\thttps://search.test/`, "access log"],
   ["/b https://other.test/b 301", "redirects"],
   [`Redirect permanent /b ${H}/c`, "redirects"],
   [`<url><loc>${H}/b</loc></url>`, "--sitemap"],
@@ -132,7 +139,7 @@ const refused = (text: string, options: ListOptions = { site: H }): string => {
   return list.kind === "invalid" ? list.detail : `read as ${shown(list).join(" ")}`;
 };
 
-describe("of a table, only the column of URLs counts", () => {
+describe("of a table, the URLs count", () => {
   const TITLES = [
     "Tag: news - My Blog",
     "Host: h.test",
@@ -141,7 +148,6 @@ describe("of a table, only the column of URLs counts", () => {
     "Shoes / Men",
     "Shoes | www.h.test",
     "Prefix and suffix rules",
-    `${H}/other`,
     "GET /x HTTP/1.1",
     "One; two, three\tfour",
     'A 5" nail\nhost: h.test\n',
@@ -161,9 +167,10 @@ describe("of a table, only the column of URLs counts", () => {
     }
   });
 
-  test.each(TITLES)("and without a heading, the title %j names no tag, host or prefix either", (title) => {
+  test.each(TITLES)("and without a heading, the title %j among others names no scope either", (title) => {
     for (const written of [cell(title), ...(/["\n,]/.test(title) ? [] : [title])]) {
-      for (const text of [`${H}/a,${written}`, `${written},${H}/a`, `${written}\t${H}/a\t200`]) {
+      for (const row of [`${H}/a,TITLE`, `TITLE,${H}/a`, `TITLE\t${H}/a\t200`]) {
+        const text = `${row.replace("TITLE", written)}\n${row.replace("TITLE", "Hats")}`;
         const list = readList(text, { site: H });
         expect(list.kind === "list" ? list.scopes.filter(({ kind }) => kind !== "url") : [], text).toEqual([]);
       }
@@ -177,8 +184,10 @@ describe("of a table, only the column of URLs counts", () => {
     ["comments, also a row's", `# ---\n# Pages, by views\nPage path,Views\n/a,3\n#/c,1\n/b,2`],
     ["a numbered heading", `#,URL\n1,${H}/a\n2,${H}/b`],
     ["its heading twice", `url,n\n${H}/a,1\nurl,n\n${H}/b,1`],
-    ["a column of canonical URLs", `Canonical Link,Address\n${H}/x,${H}/a\n${H}/y,${H}/b`],
-    ["a few redirect targets", `Seite;Ziel\n${H}/a;\n${H}/b;${H}/x\n${H}/a;`],
+    ["two columns of them", `id,url,image_url\n1,${H}/a,${H}/b`],
+    ["a few redirect targets", `Seite;Ziel\n${H}/a;\n${H}/a;${H}/b\n${H}/a;`],
+    ["a row that has only the second", `url,de\n${H}/a,\n,${H}/b`],
+    ["a row that begins with a number", `id,url\n#1,${H}/a\n#2,${H}/b`],
     ["no heading", `Shoes,${H}/a,200\n"Hats, new",${H}/b,200`],
     ["no heading, and a title of two lines", `${H}/a,"one\ntwo"\n${H}/b,three`],
     ["tabs, and quotes that are text", `URL\tTitle\n${H}/a\t"Best" shoes\n${H}/b\thats`],
@@ -188,20 +197,79 @@ describe("of a table, only the column of URLs counts", () => {
   });
 
   test.each([
-    [`from,to\n/a,https://other.test/b`, /^line 1 .*"from" and "to" both have URLs/],
     [`type,value\nprefix,${H}/a\nurl,${H}/b`, /^line 1 .*begin each line with prefix:/],
     [`prefix,note\n${H}/a,old`, /^line 1 .*begin each line with prefix:/],
-    [`url,n\n${H}/a,"1\n2"\nTotal,3`, /^line 4 .*"Total"; if it is a total/],
+    [`url,n\n${H}/a,"1\n2"\nTotal,3`, /^line 4 .*"Total,3".*if it is a total/],
     [`url,n\n${H}/a,1\n,2`, /^line 3 /],
     [`url,n\n${H}/a,"1\n${H}/b,2`, /^line 2 .*does not end/],
-    [`url,referrer\nh.test/a,https://other.test/`, /^line 2 /],
+    [`url,referrer\nh.test/a,https://other.test/`, /^line 2, column "url" /],
+    [`url,image\n${H}/*.css,${H}/a`, /^line 2, column "url" .*no pattern/],
     [`a.html,200\n${H}/b,200`, /^line 1 /],
     [`news,200\n${H}/b,200`, /^line 1 /],
-    [`${H}/a,tag:news`, /^line 1 .*give the table a heading/],
     [`Seiten\n${H}/a`, /^line 1 .*If it is a heading or a title, delete it/],
   ])("and %j is refused", (text, why) => {
     expect(refused(text)).toMatch(why);
   });
+});
+
+describe("what looks like an item and is not taken gets a warning with its place:", () => {
+  const warned = (list: ReadList): string =>
+    (list.kind === "list" ? list.warnings : []).map((one) => one.detail).join("\n");
+
+  test.each([
+    [`url,h1\n${H}/a,Host: example`, /^line 2, column "h1" \("Host: example"\): .*may be a title/],
+    [`url,more\n${H}/a,tag:x\n${H}/a,Hats\n${H}/a,tag:y`, /^line 2, column "more" .*The list has 1 more like it$/],
+    [`url,note\n${H}/a,see ${H}/b`, /^line 2, column "note" .*no whole URL/],
+    [`url,image\n${H}/a,img/a.jpg`, /^line 2, column "image" .*no whole URL/],
+    [`url,image\n${H}/a,h.test/a.jpg`, /^line 2, column "image" .*no whole URL/],
+    [`url,image\n${H}/a,${H}/*.jpg`, /^line 2, column "image" .*no pattern/],
+    [`url,de\n${H}/a,\nb.html,${H}/a`, /^line 3, column "url" /],
+    [`Pages of ${H}/b\nurl,n\n${H}/a,1`, /^line 1 .*no whole URL/],
+    [`${H}/a Tag: news - My Blog`, /^line 1 .*may be a title/],
+    [`${H}/a "Hats"\n${H}/a host: example`, /^line 2 .*may be a title/],
+    [`{"urls": ["/a"],\n"image": "${H}/b"}`, /^line 2 \("image"\)/],
+    [`[{"url": "/a",\n"h1": "Host: example"}]`, /^line 2, column "h1" /],
+  ])("%j", (text, warning) => {
+    const list = readList(text, { site: H });
+    expect(shown(list)).toEqual(["/a"]);
+    expect(warned(list)).toMatch(warning);
+  });
+
+  test("two URLs without a line end between them, which a purge takes both", () => {
+    const list = readList(`${H}/0\n${H}/a${H}/b/${H}/c`);
+    expect(shown(list)).toEqual(expect.arrayContaining(["/a", "/b/", "/c"]));
+    expect(warned(list)).toMatch(/^line 2 .*without a line end/);
+    expect(warned(readList(`${H}/a?next=${H}/b`))).toBe("");
+  });
+
+  test("a scope at the end of a query", () => {
+    expect(warned(readList(`${H}/a?b=1,tag:c`))).toMatch(/^line 1 .*part of the query/);
+  });
+
+  test("another host's URL or a tag beside the URLs that are requested", () => {
+    const text = `referrer,url,image,more\nhttps://search.test/,${H}/a,${H}/a.jpg,tag:x`;
+    expect(read(text)).toEqual(["https://search.test/", "/a", "/a.jpg", "tag x"]);
+    expect(shown(readUrls(text))).toEqual(["/a", "/a.jpg"]);
+    expect(warned(readUrls(text))).toMatch(/^line 2 \("https:..search.test."\): it is not requested.* 1 more/);
+  });
+
+  test("a further column in a list of prefixes, whose cells are only URLs", () => {
+    const list = readList(`url,home\n${H}/a,${H}/`, { usual: "prefix" });
+    expect(shown(list)).toEqual([`prefix ${H}/a`, "/"]);
+    expect(warned(list)).toMatch(/^line 2, column "home" /);
+  });
+
+  test("and the warnings of many columns have a limit", () => {
+    const list = readList(`url${",c".repeat(100).replace(/c/g, (_, at) => `c${at}`)}\n${H}/a${",a/b.jpg".repeat(100)}`);
+    expect(list.kind === "list" && list.warnings.length).toBe(21);
+  });
+});
+
+test("a path is on the site before it in its row, but never on a referrer's", () => {
+  expect(read(`url,image\n${H}/a,/a.jpg`, {})).toEqual(["/a", "/a.jpg"]);
+  expect(read(`site,path\n${H},/a`, {})).toContain("/a");
+  expect(read(`${H}/a /b`, {})).toEqual(["/a", "/b"]);
+  expect(refused("referrer,path\nhttps://search.test/,/a", {})).toMatch(/write the whole URL/);
 });
 
 describe("JSON", () => {
@@ -213,7 +281,7 @@ describe("JSON", () => {
       ["/a", `prefix ${H}/b`, "tag c", "host h.test"],
     ],
     [`{"files":[{"url":"${H}/a","headers":{"Origin":"https://other.test"}}]}`, ["/a"]],
-    [`[{"title":"Host: h.test","url":"${H}/a","image":"${H}/a.png","tags":["x"]}]`, ["/a"]],
+    [`[{"title":"Host: h.test","url":"${H}/a","image":"${H}/a.png","tags":["x"]}]`, ["/a", "/a.png"]],
     [`{"count":1,"results":[{"path":"/a"}]}`, ["/a"]],
     [`{"url":"${H}/a","tags":["x"]}`, ["/a"]],
     [`{"url":"${H}/a"}\n\n{"url":"${H}/b"}\n`, ["/a", "/b"]],
@@ -240,7 +308,7 @@ describe("JSON", () => {
     [`{"urls": ["/a"],\n"urls": ["/b"]}`, /^line 2 .*twice/],
     [`{"urls": ["/a",]}`, /^line 1 .*not valid JSON/],
     [`{"url": "/a"}\n{"url": "/b"`, /^line 2 .*not valid JSON/],
-    [`[{"url": "/a"},\n{"title": "b"}]`, /^line 2 .*"url"/],
+    [`[{"url": "/a"},\n{"title": "b"}]`, /^line 2 .*no URL/],
     ["[7]", /not a URL/],
   ])("%j is refused", (text, why) => {
     expect(refused(text)).toMatch(why);
@@ -271,6 +339,11 @@ test("a list that is too long is refused at the first line beyond the limit", ()
   const lines = Array.from({ length: LIST_LIMITS.listItems + 10 }, (_, index) => `tag:t${index}`);
   expect(readList(lines.join("\n"))).toMatchObject({ detail: expect.stringMatching(/^line 100001 .*at most 100000/) });
 });
+
+test("a table's further columns do not count towards that limit", () => {
+  const rows = Array.from({ length: LIST_LIMITS.listItems / 2 + 1 }, (_, index) => `${H}/${index},${H}/de/${index}`);
+  expect(read(`url,de\n${rows.join("\n")}`)).toHaveLength(LIST_LIMITS.listItems + 2);
+}, 60_000);
 
 describe("a list in any form", () => {
   const word = fc.constantFrom(

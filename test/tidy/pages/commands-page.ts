@@ -78,6 +78,8 @@ export function commandsPage(program: Command): string {
     table(["option", "meaning"], COMMON.map(optionRow)),
     "## Exit codes",
     table(["code", "meaning"], exitCodes),
+    'With `--json`, a command that fails without a result prints `{"error":{"code":"usage","detail":"..."}}`. The `code` is ' +
+      "[the API's](api.md#errors) or the command's own, such as `unreachable`. Otherwise it is `usage` with exit code 2, and `failed` with others.",
     "## Environment variables",
     table(["variable", "meaning"], variables),
     "The local run also takes the secrets that your configuration names from variables of the same names.",

@@ -14,6 +14,7 @@ import {
   type FormRefill,
   fieldErrors,
   listProblem,
+  listWarnings,
   type PurgeForm,
   progressOf,
   refillText,
@@ -207,6 +208,11 @@ function scopeField(form: PurgeForm, errors: readonly FieldError[], controls: Pa
       <p class="hint" id={`${kind}-hint`}>
         {hint}
       </p>
+      {listWarnings(form).map((detail) => (
+        <p key={detail} class="error">
+          {detail}
+        </p>
+      ))}
       {errorList(kind, own)}
     </div>
   );

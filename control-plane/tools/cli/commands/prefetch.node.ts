@@ -74,12 +74,13 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
   const bar = terminal.watched && options.wait ? progressBar("warming") : undefined;
   try {
     const given = scopesOfArguments(urls, "url", whole);
-    if (given.kind === "invalid") return command.error(`error: ${given.detail}`);
+    if (given.kind === "invalid") return command.error(`error: ${given.detail}`, { code: given.code });
+    for (const warning of given.warnings) terminal.err(`warning: ${warning}`);
     let listed = given.scopes.filter(({ isAlternative }) => !isAlternative);
     const other = listed.find(({ kind }) => kind !== "url");
     if (other !== undefined) command.error(`error: only URLs can be requested, not the ${other.kind} ${other.value}`);
     for (const file of options.file ?? []) {
-      listed = [...listed, ...(await readListFile(file, readUrls, { command, terminal, api: client.api }))];
+      listed = [...listed, ...(await readListFile(file, readUrls, { command, terminal, api: client.api })).scopes];
     }
     const parts = partsOf(listed, options.sitemap?.map(whole) ?? []);
     if (parts.length === 0) command.error("error: give URLs, a list with some in --file, or a sitemap with --sitemap");

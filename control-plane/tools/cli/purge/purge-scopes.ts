@@ -1,8 +1,9 @@
-// Collects a purge's scopes from its options and its list. URLs and prefixes are read as in a list.
+// Collects a purge's scopes from its options and its list. An argument is one item, like a table's cell.
 
 import type { ScopeFields } from "../../../lists/batches.ts";
-import { type Listed, readArgument } from "../../../lists/read-list.ts";
-import { mayHavePaths, quoted } from "../../../lists/scopes.ts";
+import { type Item, itemsOfValue } from "../../../lists/items.ts";
+import { whyNoItems } from "../../../lists/lines.ts";
+import { type Listed, ListScopes, mayHavePaths, quoted, refusal } from "../../../lists/scopes.ts";
 
 /** The scope options of `meridian purge`. */
 export interface ScopeOptions {
@@ -14,10 +15,11 @@ export interface ScopeOptions {
 }
 
 export type GatheredScopes =
-  | { readonly kind: "scopes"; readonly scopes: readonly Listed[] }
-  | { readonly kind: "invalid"; readonly detail: string };
+  | { readonly kind: "scopes"; readonly scopes: readonly Listed[]; readonly warnings: readonly string[] }
+  /** `code`: the API's, if it would refuse the same. */
+  | { readonly kind: "invalid"; readonly detail: string; readonly code: "usage" | "invalid-body" };
 
-const invalid = (detail: string): GatheredScopes => ({ kind: "invalid", detail });
+const invalid = (detail: string): GatheredScopes => ({ kind: "invalid", detail, code: "usage" });
 
 /** The scopes of a command's arguments, with all their readings. `whole` completes a path. */
 export function scopesOfArguments(
@@ -25,14 +27,23 @@ export function scopesOfArguments(
   usual: "url" | "prefix",
   whole: (text: string) => string,
 ): GatheredScopes {
-  const scopes: Listed[] = [];
+  const [scopes, warnings]: [Listed[], string[]] = [[], []];
   for (const text of texts) {
-    const site = (mayHavePaths(text) && whole("/").slice(0, -1)) || undefined;
-    const read = readArgument(text, { usual, site });
-    if (read.kind === "invalid") return invalid(`${quoted(text)}: ${read.why}`);
+    const place = { line: 1, written: text };
+    const own = new ListScopes({ site: (mayHavePaths(text) && whole("/").slice(0, -1)) || undefined });
+    const items = itemsOfValue(text, usual)?.map(withRowsUrl);
+    const read = items === undefined ? refusal(place, whyNoItems(text)) : (own.add(place, items) ?? own.list);
+    if (read.kind === "invalid") return { ...read, detail: `${quoted(text)}: ${read.why}`, code: "invalid-body" };
     for (const { line: _, ...scope } of read.scopes) scopes.push(scope);
+    for (const { why } of read.warnings) warnings.push(`${quoted(text)}: ${why}`);
   }
-  return { kind: "scopes", scopes };
+  return { kind: "scopes", scopes, warnings };
+}
+
+/** `xargs` may pass a report's whole row, so a purge also takes the URL before its numbers. */
+function withRowsUrl(item: Item): Item {
+  const urls = (item.kind === "url" && /^[^{[]*?(?=[,;|]\d)/.exec(item.text)) || [];
+  return { ...item, rivals: [...(item.rivals ?? []), ...urls] };
 }
 
 /** Merges options and list; there are no scopes with `--everything`. `whole` completes a path. */
@@ -51,7 +62,8 @@ export function gatherScopes(
     ...(listed ?? []),
   ];
   if (everything && scopes.length > 0) return invalid("--everything includes all other scopes: use it alone");
-  if (everything || scopes.length > 0) return { kind: "scopes", scopes };
+  const warnings = [...urls.warnings, ...prefixes.warnings];
+  if (everything || scopes.length > 0) return { kind: "scopes", scopes, warnings };
   if (listed !== undefined) return invalid("the list is empty, so nothing was purged");
   return invalid(
     "give URLs, --prefix, --tag, --host or --everything, or a list with --file FILE (- is standard input)",

@@ -112,3 +112,30 @@ test.each([
   const run = await purge((asked) => receipt(asked), input);
   expect([run.exit, run.err, api.asked]).toEqual([2, expect.stringContaining(message), []]);
 });
+
+/** An API whose token is only for the host `h`. */
+const limited = (asked: Asked) => {
+  const errors = urlsOf(asked).flatMap((url, index) =>
+    url.startsWith("https://h/") ? [] : [{ pointer: `/urls/${index}`, detail: "the token is limited" }],
+  );
+  return errors.length > 0 ? problemReply("host-not-allowed", "outside", errors) : receipt(asked);
+};
+
+test("a limited token purges a table's own URLs, and the command names the other hosts that it left out", async () => {
+  const run = await purge(limited, "url,referrer\nhttps://h/a,https://search.test/\nhttps://h/b,https://h/c", "--json");
+  expect(urlsOf(api.asked.at(-1) as Asked)).toEqual(["https://h/a", "https://h/b", "https://h/c"]);
+  const warning = expect.stringMatching(/line 2 \("https:..search.test."\): it is not purged/);
+  expect([run.exit, run.err, JSON.parse(run.out).listWarnings]).toEqual([0, warning, [warning]]);
+});
+
+test("referrers from many hosts in a later batch cost one repetition, under new keys", async () => {
+  const rows = URLS.map((url, index) => `${url},${index < 3_000 ? "" : `https://site-${index}.test/`}`);
+  const run = await purge(limited, `url,referrer\n${rows.join("\n")}`, "--idempotency-key", "k");
+  expect([run.exit, keysSent()]).toEqual([0, ["k.1", "k.2", "k+.1", "k+.2", "k+.3"]]);
+  expect(api.asked.slice(2).flatMap(urlsOf)).toEqual(URLS);
+});
+
+test("a table's own URL that the token may not purge fails the command", async () => {
+  const run = await purge(limited, "url,referrer\nhttps://other.test/a,https://search.test/");
+  expect([run.exit, api.asked.length]).toEqual([1, 1]);
+});

@@ -15,13 +15,22 @@ it.each([
   ["https://h/a,https://h/b", ["https://h/a", "https://h/a,https://h/b", "https://h/b"]],
   ["https://h/a,12,300", ["https://h/a,12,300", "https://h/a"]],
   ["https://h/w_1,h_2/a.jpg", ["https://h/w_1,h_2/a.jpg"]],
-])("reads the argument %s as a list would", (text, values) => {
-  expect(gathered(text)).toEqual({ kind: "scopes", scopes: values.map((value) => ({ kind: "url", value })) });
+  ["https://h/a?b=1 https://h/c\nhttps://h/d", ["https://h/a?b=1", "https://h/c", "https://h/d"]],
+  ["'https://h/a'", ["https://h/a"]],
+  ["https://h/a?b=size:9,tag:sale", ["https://h/a?b=size:9,tag:sale"]],
+  ['https://h/a?b={"c":[1,2]}', ["https://h/a?b=%7B%22c%22:[1,2]%7D"]],
+])("takes all that the argument %j may mean", (text, values) => {
+  const scopes = values.map((value) => ({ kind: "url", value }));
+  expect(gathered(text)).toEqual({ kind: "scopes", scopes, warnings: [] });
+});
+
+it.each(["see https://h/a", "https://h/a tag:b", "https://h/a h/b"])("refuses %j instead of cutting it", (text) => {
+  expect(gathered(text)).toMatchObject({ kind: "invalid", code: "invalid-body" });
 });
 
 it("never shortens a prefix, which would cover more", () => {
-  expect(gatherScopes({ prefix: ["/a,1"] }, undefined, (path) => `https://h${path}`)).toMatchObject({
-    scopes: [{ kind: "prefix", value: "https://h/a,1" }],
+  expect(gatherScopes({ prefix: ["/a,1", "/my files"] }, undefined, (path) => `https://h${path}`)).toMatchObject({
+    scopes: [{ value: "https://h/a,1" }, { value: "https://h/my%20files" }],
   });
 });
 
