@@ -3,7 +3,7 @@
 // because a page's author may have written the text. Invariant: a cell that looks like an item is taken, refuses the
 // list, or gets a warning.
 
-import { type Item, type ItemKind, isPlain, isScope, itemsOfValue, seemsUrl, urlsInText } from "./items.ts";
+import { type Item, type ItemKind, isPlain, isScope, seemsUrl } from "./items.ts";
 import {
   type ListOptions,
   type ListPlace,
@@ -14,13 +14,16 @@ import {
   refusal,
   siteOf,
 } from "./scopes.ts";
+import { itemsOfValue, urlsInText } from "./values.ts";
 
 /** Rows by which a table is recognised. */
 export const SAMPLED_ROWS = 200;
 
+/** Why something that looks like an item is passed over. */
 export const SCOPE_AS_TEXT =
   "what looks like a scope may be a title, so it is not taken; if it is meant, give it a line of its own";
 export const URL_IN_TEXT = "it is not taken, because it is no whole URL; if it is meant, give it a line of its own";
+const NO_URL = "it is not a whole URL, which begins with https:// or http://, or a path, which begins with /";
 const ONLY_URLS = "a column is read as URLs; for other scopes, begin each line with prefix:, tag: or host:";
 
 const NAME_OF_URLS =
@@ -104,21 +107,20 @@ export class TableScopes {
     for (const cell of cells.filter(({ text }) => text.trim() !== "")) {
       const isOwn = this.#own.has(cell.column);
       const items = this.#itemsOf(cell);
-      if (items === undefined) {
-        if (isOwn && seemsItem(cell.text)) return refusal(this.#placeOf(cell), NO_URL);
+      if (items === undefined && isOwn && seemsItem(cell.text)) return refusal(this.#placeOf(cell), NO_URL);
+      // In the place of the row's URL, a scope is no title.
+      const isDoubtful = items?.some(isScope) === true && !(isOwn && (!hasUrls || hasUrl(cell.text)));
+      if (items === undefined || (isDoubtful && !items.every(isPlain))) {
         this.#passOver(cell);
-      } else if (items.some(isScope) && (hasUrls || !isOwn) && !(isOwn && hasUrl(cell.text))) {
-        if (!items.every(isPlain)) this.#passOver(cell);
-        else this.#doubtful.push({ cell, items });
-        isEmpty &&= !items.every(isPlain);
-      } else {
-        const refused = this.#addUrls(cell, items, beside);
-        if (refused !== undefined) return refused;
-        isEmpty = false;
-        // A path may follow its site, but not a referrer.
-        const site = siteOf(items[0]?.text ?? "");
-        if (this.#hosts.has(hostOf(cell.text)) || site === cell.text.trim()) beside ??= site;
+        continue;
       }
+      isEmpty = false;
+      if (isDoubtful) this.#doubtful.push({ cell, items });
+      const refused = isDoubtful ? undefined : this.#take(cell, items, beside);
+      if (refused !== undefined) return refused;
+      // A path may follow its site, but not a referrer.
+      const site = siteOf(cell.text.trim());
+      if (this.#hosts.has(hostOf(cell.text)) || site === cell.text.trim()) beside ??= site;
     }
     return isEmpty ? refusal(row, "it has no URL; if it is a total or a note, delete it") : undefined;
   }
@@ -139,7 +141,7 @@ export class TableScopes {
     return hasUrl(text) || hasScope(text) ? itemsOfValue(text, "url") : undefined;
   }
 
-  #addUrls(cell: Cell, items: readonly Item[], beside: string | undefined): ListRefusal | undefined {
+  #take(cell: Cell, items: readonly Item[], beside: string | undefined): ListRefusal | undefined {
     const place = this.#placeOf(cell);
     if (this.#own.has(cell.column)) return this.#scopes.add(place, items, { beside });
     if (this.#namesPrefixes(cell.column) || this.#usual !== "url") this.warn(place, ONLY_URLS);
@@ -172,8 +174,6 @@ export class TableScopes {
     return { line, written: text, column: name ? quoted(name) : `${column + 1}` };
   }
 }
-
-const NO_URL = "it is not a whole URL, which begins with https:// or http://, or a path, which begins with /";
 
 /** Undefined for a path. */
 const hostOf = (cell: string): string | undefined => /\/\/([^/?#:\s]+)/.exec(cell)?.[1]?.toLowerCase();

@@ -1,6 +1,6 @@
-// Divides a line into items and the text between them, and takes an argument, a cell or a JSON string as one item. What
-// an item's text means is decided in readings.ts, and whether a scope beside a URL counts in lines.ts and columns.ts.
-// Invariant: a delimited value that begins as a URL is kept whole, and no part of it becomes a tag, a host or a prefix.
+// The grammar of a list's line: items and text between bullets, quotes and separators, as spreadsheets, code, git and chat
+// programs write them. It drops nothing but a comment. What an item's text means is decided in readings.ts, and whether a
+// scope beside a URL counts in line-scopes.ts and columns.ts.
 
 /** Quotes within quotes that are removed, as of code in a spreadsheet's cell. */
 const NESTED_QUOTES = 4;
@@ -32,7 +32,8 @@ const CLOSERS: ReadonlyMap<string, string> = new Map(
 
 /** Bullets, numbers, dates and check boxes, git's letter for a change, or the variable that a list in code is for. */
 const BULLETS = /^(?:(?:[-*+•◦>]|\[?\d[\d.:-]*[)\]]?|\[[ x]\]|[ACDMRT]\d*)\s+){1,3}|^(?:\w+ )?urls ?= ?(?=\[)/i;
-const BEGINNING = /^(?:https?:\/\/|\/)/i;
+/** How a URL or a path begins. */
+export const BEGINNING = /^(?:https?:\/\/|\/)/i;
 const KIND = /(url|prefix|tag|host):\s*/iy;
 /** Separators, brackets of a list in code, and characters that take no space. */
 const BETWEEN = /[\s,;|[\](){}\p{Cf}]*/uy;
@@ -42,54 +43,10 @@ const END =
 /** Where tags and hosts end. They have no separators in them, so several may follow one `tag:`. */
 const END_OF_NAMES = /\t(?=\/)|\s#(?:\s|$)|[\s,;|](?=["']?(?:https?:\/\/|(?:url|prefix|tag|host):))/gi;
 
-/** Where the next URL begins in a value that has several. */
-const NEXT_URL = /[\s,;|]["'<]?(?=https?:\/\/|\/[^\s/])/gi;
-
 /** The parts of a line. `usual`: the kind of an item that does not name its own. */
 export function partsOf(line: string, usual: ItemKind): LinePart[] {
   if (usual === "tag" || usual === "host") return [{ kind: usual, text: line, gap: "" }];
   return partsIn(withoutLinks(withoutGitQuotes(line.trim().replace(BULLETS, ""))), usual, 0);
-}
-
-/** The items of an argument, a cell or a JSON string; undefined if it is text. Each of its lines is a value. */
-export function itemsOfValue(value: string, usual: ItemKind): Item[] | undefined {
-  const lines = value.split("\n").filter((line) => line.trim() !== "");
-  const items = lines.flatMap((line) => itemsOfOne(withoutGitQuotes(line.trim()), usual));
-  if (items.length === 0 || items.includes(undefined)) return undefined;
-  return items.map((item) => ({ ...(item as Item), isDelimited: true }));
-}
-
-/** The URLs in a text such as `updated URL`; undefined if it has none, or other items too. */
-export function urlsInText(text: string): Item[] | undefined {
-  const parts = partsOf(text, "url");
-  const urls = parts.filter((part) => part.kind !== "text").filter((part) => /^https?:/i.test(part.text));
-  return urls.length === 0 || parts.some((part) => isScope(part) || isUnclear(part)) ? undefined : urls;
-}
-
-function itemsOfOne(value: string, usual: ItemKind): Item[] | undefined {
-  if (BEGINNING.test(value) && (usual === "url" || usual === "prefix")) return urlsOfValue(value, usual);
-  // It has quotes or a bullet around its item, or names its kind.
-  const parts = partsOf(value, usual);
-  const items = parts.filter((part) => part.kind !== "text");
-  const isMixed = items.some(isScope) && parts.some((part) => part.kind === "text" || part.label === undefined);
-  return parts[0] !== items[0] || items.length === 0 || isMixed || parts.some(isUnclear) ? undefined : items;
-}
-
-/** One URL, or several if nothing else is likely, as from `"$(cat list)"`. A query may have a list of URLs in it. */
-function urlsOfValue(value: string, kind: ItemKind): Item[] | undefined {
-  const [path = ""] = value.split("?", 1);
-  if (/\s(?:prefix|tag|host):/.test(path) || isUnclear({ kind, text: path })) return undefined;
-  const [first = "", ...rest] = value.split(NEXT_URL);
-  const isSeveral = first.includes("?")
-    ? /\s["'<]?https?:\/\//i.test(value)
-    : rest.every((next) => next.startsWith("/") === first.startsWith("/"));
-  // A shorter prefix would cover more.
-  const rivals = (texts: readonly string[]): readonly string[] => (kind === "url" ? texts : []);
-  if (rest.length > 0 && isSeveral) {
-    const texts = value.split(first.startsWith("/") ? NEXT_URL : /[\s,;|]["'<]?(?=https?:\/\/)/i);
-    return texts.map((text, index) => ({ kind, text, rivals: index === 0 && !/\s/.test(value) ? [value] : [] }));
-  }
-  return [{ kind, text: value, rivals: rivals(rest.length > 0 ? [first, ...rest] : []) }];
 }
 
 function partsIn(text: string, usual: ItemKind, depth: number): LinePart[] {
@@ -111,15 +68,16 @@ function partsIn(text: string, usual: ItemKind, depth: number): LinePart[] {
     }
     const quoted = depth < NESTED_QUOTES ? quotedAt(text, start) : undefined;
     if (quoted !== undefined) {
-      const inner = quoted.inner === undefined ? undefined : partsIn(quoted.inner, kind, depth + 1);
-      for (const [index, part] of (inner ?? [{ kind: "text", text: text.slice(at, quoted.end), gap }]).entries()) {
-        parts.push({
-          ...part,
-          ...(index === 0 && { gap: text.slice(before, start + 1) }),
-          ...(label !== undefined && { label }),
-        });
+      const { inner, end } = quoted;
+      const own =
+        inner === undefined
+          ? [{ kind: "text", text: text.slice(at, end), gap } as const]
+          : partsInQuotes(inner, kind, depth);
+      for (const [index, part] of own.entries()) {
+        const outer = { gap: index === 0 ? text.slice(before, start + 1) : part.gap, ...(label && { label }) };
+        parts.push({ ...part, ...outer });
       }
-      at = quoted.end;
+      at = end;
       continue;
     }
     const end = endOfItem(text, start, depth);
@@ -144,6 +102,13 @@ function partsIn(text: string, usual: ItemKind, depth: number): LinePart[] {
     parts.push({ kind, text: url, label, rivals, gap });
   }
   return parts;
+}
+
+/** The quotes may be those of a cell, whose whole text is one URL with a query. */
+function partsInQuotes(text: string, usual: ItemKind, depth: number): LinePart[] {
+  const [first, ...rest] = partsIn(text, usual, depth + 1);
+  if (first?.kind !== "url" || rest.length === 0 || !first.text.includes("?")) return first ? [first, ...rest] : [];
+  return [{ ...first, rivals: [...(first.rivals ?? []), text] }, ...rest];
 }
 
 /** Where a URL or some text ends. A query may have JSON or a filter in it, such as `?facets=size:9,tag:sale`. */
@@ -173,6 +138,7 @@ const HOST_AND_PATH = /^(?:[a-z0-9-]+\.)+[a-z]{2,}\//i;
 /** Whether a word is a URL, or one with a wrong or missing beginning. */
 export const seemsUrl = (word: string): boolean => /^\w*:\/\/|^www\./i.test(word) || HOST_AND_PATH.test(word);
 
+/** The words of a text, without the quotes and brackets before them. */
 export const wordsOf = (text: string): string[] => text.split(/[\s,;|"'`<([]+/).filter((word) => word !== "");
 
 /** Whether a part has a word that may change what is meant: a mistyped URL, or a kind without its colon. */
@@ -228,7 +194,7 @@ const withoutLinks = (line: string): string =>
  * Git puts a name with unusual characters in quotes, and writes their bytes in octal (`core.quotePath`). A script may
  * have put the site's address before that.
  */
-function withoutGitQuotes(line: string): string {
+export function withoutGitQuotes(line: string): string {
   const [, before, name] = /^([^"]*)"((?:[^"\\]|\\[0-7]{3}|\\["\\])*)"$/.exec(line) ?? [];
   if (name === undefined || !name.includes("\\")) return line;
   const byteOf = (written: string): number =>

@@ -3,8 +3,9 @@
 
 import { jsonFault } from "../../config/runtime/json-fault.ts";
 import { type Cell, hasUrl, SAMPLED_ROWS, TableScopes, URL_IN_TEXT } from "./columns.ts";
-import { type ItemKind, itemsOfValue, urlsInText } from "./items.ts";
+import type { ItemKind } from "./items.ts";
 import { type ListOptions, type ListPlace, type ListRefusal, ListScopes, type ReadList, refusal } from "./scopes.ts";
+import { itemsOfValue, urlsInText } from "./values.ts";
 
 /** The lists in the body of a purge: the API's, and Cloudflare's and Fastly's. */
 const MEMBERS: ReadonlyMap<string, ItemKind> = new Map([

@@ -1,20 +1,12 @@
 // Reads a list that is JSON or has its items on lines, which needs no library, and hands a table to its reader. Invariant:
 // a line is read, or the whole list is refused with its number and what it seems to be. Only empty lines, comments and
-// a heading are passed over. A page's author may have written the text beside a URL, so that never widens a purge.
+// a heading are passed over.
 
 import { namesUrls, SCOPE_AS_TEXT } from "./columns.ts";
-import { type Item, isPlain, isScope, isUnclear, type LinePart, partsOf, seemsUrl, wordsOf } from "./items.ts";
+import { isPlain, isScope, isUnclear, type LinePart, partsOf, seemsUrl, wordsOf } from "./items.ts";
 import { readJsonList } from "./json-list.ts";
-import {
-  CONTROL_CHARACTERS,
-  type ListOptions,
-  type ListPlace,
-  type ListRefusal,
-  ListScopes,
-  leftOut,
-  type ReadList,
-  refusal,
-} from "./scopes.ts";
+import { LineScopes } from "./line-scopes.ts";
+import { CONTROL_CHARACTERS, type ListOptions, type ListPlace, leftOut, type ReadList, refusal } from "./scopes.ts";
 
 /** Characters of a line by which its format is recognised. */
 const RECOGNISED_CHARACTERS = 4_096;
@@ -35,8 +27,6 @@ const OTHER_FORMATS: readonly (readonly [sign: RegExp, why: string])[] = [
 
 const SEPARATOR = /[\t,;|]/;
 const FORMS = "A line is a URL, a path that begins with /, or url:, prefix:, tag: or host: and a value";
-
-const SCOPE_IN_QUERY = "what looks like a scope is read as a part of the query; if it is one, put a space before it";
 
 /** Reads a text as a table; undefined if it is none. */
 export type TableReader = (text: string, options: ListOptions) => ReadList | undefined;
@@ -72,7 +62,7 @@ export function readLines(text: string, options: ListOptions, readTable: TableRe
       const hint = lines.isEmpty && heading === undefined ? ". If it is a heading or a title, delete it" : "";
       return asTable() ?? refusal(place, `${whyNoItems(start)}${hint}. ${FORMS}`);
     }
-    hasRows ||= seemsRow(parts) && asTable()?.kind === "list";
+    hasRows ||= seemsRow(parts, written) && asTable()?.kind === "list";
     const refused = lines.add(place, parts);
     if (refused !== undefined) return (hasRows && asTable()) || refused;
   }
@@ -95,7 +85,8 @@ function isReadable(parts: readonly LinePart[]): boolean {
   const hasText = parts.some(({ kind }) => kind === "text");
   const isUnclearText = ({ text }: LinePart, index: number): boolean =>
     // A cell of several lines, or a mistyped kind.
-    /^"[^"]*$/.test(text) || (/^[a-z]+:$/i.test(text.trim()) && /^ +$/.test(parts[index + 1]?.gap ?? ""));
+    (text.startsWith('"') && !/^".*\\.*"$/.test(text)) ||
+    (/^[a-z]+:$/i.test(text.trim()) && /^ +$/.test(parts[index + 1]?.gap ?? ""));
   return (
     parts.some((part) => part.kind !== "text" && (!hasText || !isScope(part) || isPlain(part))) &&
     !parts.some((part, index) => isUnclear(part) || (part.kind === "text" && isUnclearText(part, index)))
@@ -103,70 +94,14 @@ function isReadable(parts: readonly LinePart[]): boolean {
 }
 
 /** Whether a line has cells, of which a table's reader knows more: text before an item, or a scope beside a URL. */
-function seemsRow(parts: readonly LinePart[]): boolean {
+function seemsRow(parts: readonly LinePart[], line: string): boolean {
   return parts.slice(1).some((part, index) => {
     const before = parts[index] as LinePart;
     if (isScope(part) === isScope(before)) return SEPARATOR.test(part.gap) && before.kind === "text";
-    // A cell's query may have a space in it.
+    // What seems to be a scope may be the end of a cell: of a title, or of a query with a space in it.
     const following = before.text.includes("?") ? part.text + (parts[index + 2]?.gap ?? "") : "";
-    return SEPARATOR.test(part.gap + following);
+    return SEPARATOR.test(part.gap + following) || /[,;|]\p{Lu}/u.test(before.text) || line.includes("\t");
   });
-}
-
-/** Whether a part is text with a word, or a URL with one after it. */
-function hasWords(part: LinePart | undefined): boolean {
-  if (part === undefined || isScope(part)) return false;
-  return (part.kind === "text" ? /\p{L}/u : /\s\P{L}?\p{L}|[,;|]\p{Lu}/u).test(part.text);
-}
-
-type Side = "before" | "after";
-
-/** The scopes of a list's lines. What stands on one side of their URLs is like a column, which may hold titles. */
-class LineScopes {
-  readonly #scopes: ListScopes;
-  readonly #sidesWithWords = new Set<Side>();
-  /** Scopes that count only if their side has nothing else. */
-  readonly #doubtful: { readonly place: ListPlace; readonly item: Item; readonly side: Side }[] = [];
-
-  constructor(options: ListOptions) {
-    this.#scopes = new ListScopes(options);
-  }
-
-  get isEmpty(): boolean {
-    return this.#scopes.isEmpty;
-  }
-
-  add(place: ListPlace, parts: readonly LinePart[]): ListRefusal | undefined {
-    const url = parts.findIndex((part) => part.kind !== "text" && part.label === undefined);
-    const hasScope = parts.some(isScope);
-    const items: Item[] = [];
-    for (const [index, part] of parts.entries()) {
-      const side = index < url ? "before" : "after";
-      if (url >= 0 && !hasScope && (hasWords(part) || /[,;|]\p{L}+$/u.test(part.text))) this.#sidesWithWords.add(side);
-      if (part.kind === "text") continue;
-      if (part.kind === "url" && /^[^?]*\?.*[,;|](?:prefix|tag|host):[^&,;|]*$/.test(part.text)) {
-        this.#scopes.warn(place, SCOPE_IN_QUERY);
-      }
-      if (!isScope(part) || url < 0) items.push(part);
-      else if (hasWords(parts[index - 1]) && index > url && !SEPARATOR.test(part.gap)) {
-        this.#scopes.warn(place, SCOPE_AS_TEXT);
-      } else if (/^ *[a-z]+:$/i.test(part.gap + part.label)) items.push(part);
-      else if (isPlain(part)) this.#doubtful.push({ place, item: part, side });
-      else this.#scopes.warn(place, SCOPE_AS_TEXT);
-    }
-    return this.#scopes.add(place, items);
-  }
-
-  finish(): ReadList {
-    for (const { place, item, side } of this.#doubtful) {
-      if (this.#sidesWithWords.has(side)) this.#scopes.warn(place, SCOPE_AS_TEXT);
-      else {
-        const refused = this.#scopes.add(place, [item]);
-        if (refused !== undefined) return refused;
-      }
-    }
-    return this.#scopes.list;
-  }
 }
 
 /** What a line or a value seems to be that cannot be read. */

@@ -18,7 +18,7 @@ export function urlReadings({ kind, text, rivals = [], isDelimited = false }: It
   const others = kind === "url" ? [...rivals, ...joinedUrls(text)] : rivals;
   if (others.length === 0 && ORDINARY.test(text)) return [text];
   // A shorter prefix would cover more.
-  const separators = !isDelimited ? [/\s/, /,/, /;/, /\|/] : kind === "url" ? [/\s/] : [/\s#(?:\s|$)/];
+  const separators = !isDelimited ? [/\s/, /,/, /;/, /\|/] : kind === "url" ? [/\s/] : [];
   const likeliest = isDelimited ? text : withoutNote(text);
   return distinct([likeliest, text, ...others].flatMap((one) => beginningsOf(one, separators)).flatMap(spellings));
 }

@@ -41,6 +41,7 @@ export function readTable(text: string, options: ListOptions): ReadList | undefi
     (a, b) =>
       startOf(a) - startOf(b) ||
       Number(b.hasHeading) - Number(a.hasHeading) ||
+      urlsOf(b) - urlsOf(a) ||
       b.first.cells.length - a.first.cells.length,
   );
   if (layout === undefined) return undefined;
@@ -106,6 +107,7 @@ function layoutOf(text: string, dialect: Dialect): TableLayout | undefined {
 
 /** The first line with an item. A wrong separator finds it later, and takes rows for a heading. */
 const startOf = ({ sample }: TableLayout): number => sample[0]?.line ?? 0;
+const urlsOf = ({ sample }: TableLayout): number => sample.flatMap(({ cells }) => cells.filter(hasUrl)).length;
 const isFilled = (cell: string): boolean => cell.trim() !== "";
 const widthOf = ({ cells }: TableRow): number => cells.filter(isFilled).length;
 const isScope = (cell: string): boolean => hasUrl(cell) || NAMED_SCOPE.test(cell);

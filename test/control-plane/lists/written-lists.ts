@@ -2,12 +2,13 @@
 
 import fc from "fast-check";
 
-export const SITE = "https://h.test";
+const SITE = "https://h.test";
 
 const word = fc.constantFrom("a", "shoes", "7", "café", "w_1,h_2", "a;b", "it's", "(b)", "a.html", "a%20b", "x|y");
 const query = fc.constantFrom(
   ...["", "", "", "/", "?a=1&b=2", "?ids=1,2", `?to=a,${SITE}/b`, `?next=${SITE}/b`],
   ...['?input={"id":1,"lang":"de"}', "?facets=brand:acme,tag:sale", "?$filter=Name in ('a','b')", "?q=red tag:sale"],
+  `?input={"to": "${SITE}/b"}`,
 );
 const url = fc
   .tuple(fc.array(word, { minLength: 1, maxLength: 2 }), query)

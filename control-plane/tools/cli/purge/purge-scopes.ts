@@ -1,9 +1,10 @@
 // Collects a purge's scopes from its options and its list. An argument is one item, like a table's cell.
 
 import type { ScopeFields } from "../../../lists/batches.ts";
-import { type Item, itemsOfValue } from "../../../lists/items.ts";
+import type { Item } from "../../../lists/items.ts";
 import { whyNoItems } from "../../../lists/lines.ts";
 import { type Listed, ListScopes, mayHavePaths, quoted, refusal } from "../../../lists/scopes.ts";
+import { itemsOfValue } from "../../../lists/values.ts";
 
 /** The scope options of `meridian purge`. */
 export interface ScopeOptions {

@@ -15,7 +15,7 @@ it.each([
   ["https://h/a,https://h/b", ["https://h/a", "https://h/a,https://h/b", "https://h/b"]],
   ["https://h/a,12,300", ["https://h/a,12,300", "https://h/a"]],
   ["https://h/w_1,h_2/a.jpg", ["https://h/w_1,h_2/a.jpg"]],
-  ["https://h/a?b=1 https://h/c\nhttps://h/d", ["https://h/a?b=1", "https://h/c", "https://h/d"]],
+  ["https://h/a https://h/c\nhttps://h/d", ["https://h/a", "https://h/c", "https://h/d"]],
   ["'https://h/a'", ["https://h/a"]],
   ["https://h/a?b=size:9,tag:sale", ["https://h/a?b=size:9,tag:sale"]],
   ['https://h/a?b={"c":[1,2]}', ["https://h/a?b=%7B%22c%22:[1,2]%7D"]],

@@ -1,0 +1,70 @@
+// Takes the items from a list's lines. What stands on one side of their URLs is like a table's column, and may hold
+// titles, which a page's author has written. Invariant: a title never widens a purge, and a scope that is taken for a
+// title gets a warning.
+
+import { SCOPE_AS_TEXT } from "./columns.ts";
+import { type Item, isPlain, isScope, type LinePart } from "./items.ts";
+import { type ListOptions, type ListPlace, type ListRefusal, ListScopes, type ReadList } from "./scopes.ts";
+
+const SCOPE_IN_QUERY = "what looks like a scope is read as a part of the query; if it is one, put a space before it";
+const ENDS_IN_SCOPE = /^[^?]*\?.*[,;|](?:prefix|tag|host):[^&,;|]*$/;
+
+type Side = "before" | "after";
+
+/** The scopes of a list's lines. Its methods return a refusal if they meet one. */
+export class LineScopes {
+  readonly #scopes: ListScopes;
+  readonly #sidesWithWords = new Set<Side>();
+  /** Scopes that count only if their side has nothing else. */
+  readonly #doubtful: { readonly place: ListPlace; readonly item: Item; readonly side: Side }[] = [];
+
+  constructor(options: ListOptions) {
+    this.#scopes = new ListScopes(options);
+  }
+
+  get isEmpty(): boolean {
+    return this.#scopes.isEmpty;
+  }
+
+  add(place: ListPlace, parts: readonly LinePart[]): ListRefusal | undefined {
+    const url = parts.findIndex((part) => part.kind !== "text" && part.label === undefined);
+    const [hasScope, hasText] = [parts.some(isScope), parts.some(({ kind }) => kind === "text")];
+    const items: Item[] = [];
+    for (const [index, part] of parts.entries()) {
+      const side = index < url ? "before" : "after";
+      if (url >= 0 && !hasScope && (hasWords(part) || /[,;|]\p{L}+$/u.test(part.text))) this.#sidesWithWords.add(side);
+      if (part.kind === "text") continue;
+      if (part.kind === "url" && ENDS_IN_SCOPE.test(part.text)) this.#scopes.warn(place, SCOPE_IN_QUERY);
+      const isAmongScopes = url < 0 && (!hasText || isPlain(part));
+      const use =
+        !isScope(part) || isAmongScopes ? "item" : useOf(part, side === "after" ? parts[index - 1] : undefined);
+      if (use === "item") items.push(part);
+      else if (use === "doubtful") this.#doubtful.push({ place, item: part, side });
+      else this.#scopes.warn(place, SCOPE_AS_TEXT);
+    }
+    return this.#scopes.add(place, items);
+  }
+
+  finish(): ReadList {
+    for (const { place, item, side } of this.#doubtful) {
+      const isText = this.#sidesWithWords.has(side);
+      if (isText) this.#scopes.warn(place, SCOPE_AS_TEXT);
+      const refused = isText ? undefined : this.#scopes.add(place, [item]);
+      if (refused !== undefined) return refused;
+    }
+    return this.#scopes.list;
+  }
+}
+
+/** What a scope beside a URL is. `before`: the part before it, if it stands after the URL. */
+function useOf(scope: Item & LinePart, before: LinePart | undefined): "item" | "doubtful" | "text" {
+  // As in `URL All about tag:news`.
+  if (before !== undefined && hasWords(before) && !/[\t,;|]/.test(scope.gap)) return "text";
+  // As in `URL tag:news`.
+  if (/^ *[a-z]+:$/i.test(scope.gap + scope.label)) return "item";
+  return isPlain(scope) ? "doubtful" : "text";
+}
+
+/** Whether a part is text with a word, or a URL with one after it. */
+const hasWords = (part: LinePart): boolean =>
+  !isScope(part) && (part.kind === "text" ? /\p{L}/u : /\s\P{L}?\p{L}|[,;|]\p{Lu}/u).test(part.text);

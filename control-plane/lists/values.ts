@@ -1,0 +1,54 @@
+// Takes a value that something has delimited as one item: an argument, a cell or a JSON string. Invariant: a value that
+// begins as a URL is kept whole, and no part of it becomes a tag, a host or a prefix.
+
+import { BEGINNING, type Item, type ItemKind, isScope, isUnclear, partsOf, withoutGitQuotes } from "./items.ts";
+import { siteOf } from "./scopes.ts";
+
+/** Where the next URL or path begins in a value that has several. */
+const NEXT_ITEM = /[\s,;|]["'<]?(?=https?:\/\/|\/[^\s/])/i;
+const NEXT_URL = /[\s,;|]["'<]?(?=https?:\/\/)/i;
+
+/** The items of a value; undefined if it is text. Each of its lines is a value. */
+export function itemsOfValue(value: string, usual: ItemKind): Item[] | undefined {
+  const lines = value.split("\n").filter((line) => line.trim() !== "");
+  const items = lines.flatMap((line) => itemsOfOne(withoutGitQuotes(line.trim()), usual));
+  if (items.length === 0 || items.includes(undefined)) return undefined;
+  return items.map((item) => ({ ...(item as Item), isDelimited: true }));
+}
+
+/** The URLs in a text such as `updated URL`; undefined if it has none, or other items too. */
+export function urlsInText(text: string): Item[] | undefined {
+  const parts = partsOf(text, "url");
+  const urls = parts.filter((part) => part.kind !== "text").filter((part) => /^https?:/i.test(part.text));
+  return urls.length === 0 || parts.some((part) => isScope(part) || isUnclear(part)) ? undefined : urls;
+}
+
+function itemsOfOne(value: string, usual: ItemKind): Item[] | undefined {
+  const isUrl = (usual === "url" || usual === "prefix") && BEGINNING.test(value) && !/\t|\s#(?:\s|$)/.test(value);
+  if (isUrl) return urlsOfValue(value, usual);
+  // It names its kind, or has quotes, a bullet or a comment around its item.
+  const parts = partsOf(value, usual);
+  const items = parts.filter((part) => part.kind !== "text");
+  const isMixed = items.some(isScope) && parts.some((part) => part.kind === "text" || part.label === undefined);
+  return parts[0] !== items[0] || items.length === 0 || isMixed || parts.some(isUnclear) ? undefined : items;
+}
+
+/** One URL, or several if that is likelier, as from `"$(cat list)"`. A purge takes both readings. */
+function urlsOfValue(value: string, kind: ItemKind): Item[] | undefined {
+  const [path = ""] = value.split("?", 1);
+  if (/\s(?:prefix|tag|host):/.test(path) || isUnclear({ kind, text: path })) return undefined;
+  const [first = "", ...rest] = value.split(NEXT_ITEM);
+  const isPath = first.startsWith("/");
+  // A query may have URLs in it.
+  const isSeveral = first.includes("?")
+    ? /\shttps?:\/\//i.test(value)
+    : rest.length > 0 && rest.every((next) => next.startsWith("/") === isPath);
+  if (isSeveral) {
+    const whole = first.includes("?") || !/\s/.test(value) ? [value] : [];
+    const texts = value.split(isPath ? NEXT_ITEM : NEXT_URL);
+    return texts.map((text, index) => ({ kind, text, rivals: index === 0 ? whole : [] }));
+  }
+  const others = rest.map((next) => (next.startsWith("/") ? (siteOf(first) ?? "") + next : next));
+  // A shorter prefix would cover more.
+  return [{ kind, text: value, rivals: kind === "url" && rest.length > 0 ? [first, ...others] : [] }];
+}
