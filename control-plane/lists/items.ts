@@ -118,7 +118,8 @@ function endOfItem(text: string, start: number, depth: number): number {
   for (let passed = 0; end < text.length && passed < INNER_QUOTES; passed += 1) {
     const isInBrackets = /[{[(]/.test(text.slice(start, end).replace(/\{[^{}]*\}|\[[^[\]]*\]|\([^()]*\)/g, ""));
     const following = text.slice(end, end + 12);
-    const isFilter = /^[,;|](?:prefix|tag|host):/i.test(following) || (depth > 0 && /^ (?:tag|host):/i.test(following));
+    const isFilter =
+      /^[,;|](?:prefix|tag|host):\S/i.test(following) || (depth > 0 && /^ (?:tag|host):/i.test(following));
     if (!isFilter && !(isInBrackets && /^[,;|](?!["']?https?:)/i.test(following))) break;
     end = next(END, text, end + 1);
   }

@@ -100,7 +100,11 @@ function seemsRow(parts: readonly LinePart[], line: string): boolean {
     if (isScope(part) === isScope(before)) return SEPARATOR.test(part.gap) && before.kind === "text";
     // What seems to be a scope may be the end of a cell: of a title, or of a query with a space in it.
     const following = before.text.includes("?") ? part.text + (parts[index + 2]?.gap ?? "") : "";
-    return SEPARATOR.test(part.gap + following) || /[,;|]\p{Lu}/u.test(before.text) || line.includes("\t");
+    return (
+      SEPARATOR.test((before.kind === "text" ? before.gap : "") + part.gap + following) ||
+      /[,;|]\p{Lu}/u.test(before.text) ||
+      line.includes("\t")
+    );
   });
 }
 

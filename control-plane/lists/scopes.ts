@@ -10,6 +10,8 @@ import { joinedUrls, nameReadings, type Readings, urlReadings } from "./readings
 
 /** Characters of a line that a message quotes. */
 const QUOTED_CHARACTERS = 120;
+/** Scopes of a list, with those of a table's further columns and all readings of a line. */
+const LIST_SCOPES = 10 * LIST_LIMITS.listItems;
 /** Warnings that name their own column. Beyond them, those with one reason are counted together. */
 const WARNINGS = 20;
 
@@ -114,7 +116,7 @@ export class ListScopes {
   }
 
   get isFull(): boolean {
-    return this.#items > LIST_LIMITS.listItems || this.#scopes.size > LIST_LIMITS.listScopes;
+    return this.#items > LIST_LIMITS.listItems || this.#scopes.size > LIST_SCOPES;
   }
 
   /** Adds the items of one place. Returns a refusal if one is invalid, or if the list becomes too long. */
@@ -160,7 +162,7 @@ export class ListScopes {
       if (this.#keep(scope) && index === 0 && !isFurther) this.#items += 1;
     }
     if (!this.isFull) return undefined;
-    const most = `${LIST_LIMITS.listItems} items, or ${LIST_LIMITS.listScopes} in all its columns`;
+    const most = `${LIST_LIMITS.listItems} items, or ${LIST_SCOPES} in all its columns`;
     return `a list may have at most ${most}; split it, or purge a prefix or a tag`;
   }
 
