@@ -21,8 +21,8 @@ export const SAMPLED_ROWS = 200;
 
 /** Why something that looks like an item is passed over. */
 export const SCOPE_AS_TEXT =
-  "what looks like a scope may be a title, so it is not taken; if it is meant, give it a line of its own";
-export const URL_IN_TEXT = "it is not taken, because it is no whole URL; if it is meant, give it a line of its own";
+  "what looks like a scope may be a title, so it is not taken; if it is meant, list it by itself";
+export const URL_IN_TEXT = "it is not taken, because it is no whole URL; if it is meant, list it by itself";
 const NO_URL = "it is not a whole URL, which begins with https:// or http://, or a path, which begins with /";
 const ONLY_URLS = "a column is read as URLs; for other scopes, begin each line with prefix:, tag: or host:";
 

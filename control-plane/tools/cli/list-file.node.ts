@@ -17,27 +17,20 @@ interface ListUse {
   readonly api: string;
 }
 
-/** The scopes of a list, and its warnings, each of which names the file and the line. */
-export interface ListFile {
-  readonly scopes: readonly Listed[];
-  readonly warnings: readonly string[];
-}
-
 /** Reads a file, or standard input for `-`, and prints its warnings. A list that is refused is a usage error. */
 export async function readListFile(
   file: string,
   read: (text: string, options: ListOptions) => ReadList,
   { command, terminal, api }: ListUse,
-): Promise<ListFile> {
+): Promise<readonly Listed[]> {
   const name = file === "-" ? "standard input" : file;
   const found = file === "-" ? await readTextFrom(terminal.input(), name) : readText(file);
   if (found.kind === "unreadable") return command.error(`error: ${found.detail}`);
   const site = mayHavePaths(found.text) ? localSite(api, terminal.folder) : undefined;
   const list = read(found.text, { site });
   if (list.kind === "invalid") return command.error(`error: ${name}, ${list.detail}`);
-  const warnings = list.warnings.map(({ detail }) => `${name}, ${detail}`);
-  for (const warning of warnings) terminal.err(`warning: ${warning}`);
-  return { scopes: list.scopes, warnings };
+  for (const { detail } of list.warnings) terminal.err(`warning: ${name}, ${detail}`);
+  return list.scopes;
 }
 
 /** The lines of a list that a failure of this batch is about. */

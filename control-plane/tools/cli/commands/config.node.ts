@@ -210,7 +210,7 @@ async function apply(call: ConfigCall, file?: string): Promise<Done | FailedCall
   if (tooLarge !== undefined) return usage(`the file is too large: ${tooLarge}`);
   if (dryRun) {
     const use = { command, terminal, api: client.api };
-    const listed = urls === undefined ? undefined : fieldsOf((await readListFile(urls, readUrls, use)).scopes).urls;
+    const listed = urls === undefined ? undefined : fieldsOf(await readListFile(urls, readUrls, use)).urls;
     if (listed?.length === 0) return usage(`${urls} lists no URLs`);
     const answer = await client.ask(ROUTES.previewVersion, { body: { ...settings, urls: listed } });
     if (answer.kind === "failed") return answer;

@@ -80,7 +80,7 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
     const other = listed.find(({ kind }) => kind !== "url");
     if (other !== undefined) command.error(`error: only URLs can be requested, not the ${other.kind} ${other.value}`);
     for (const file of options.file ?? []) {
-      listed = [...listed, ...(await readListFile(file, readUrls, { command, terminal, api: client.api })).scopes];
+      listed = [...listed, ...(await readListFile(file, readUrls, { command, terminal, api: client.api }))];
     }
     const parts = partsOf(listed, options.sitemap?.map(whole) ?? []);
     if (parts.length === 0) command.error("error: give URLs, a list with some in --file, or a sitemap with --sitemap");

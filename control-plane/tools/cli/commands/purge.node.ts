@@ -5,18 +5,26 @@ import { randomUUID } from "node:crypto";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { LIMITS } from "../../../../config/limits.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../../config/runtime/world/regions.ts";
-import { batchesOf, fieldsOf, type ScopeFields, withoutForeignHosts } from "../../../lists/batches.ts";
+import { fieldsOf, type ScopeFields } from "../../../lists/batches.ts";
 import { type Listed, readList } from "../../../lists/read-list.ts";
 import { maySpare } from "../../../purge/sparing.ts";
 import { addCommonOptions, type CommonOptions, connect, fail } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { maybeSent } from "../failure.ts";
 import { CLI_LIMITS } from "../limits.ts";
-import { faultyLines, type ListFile, readListFile } from "../list-file.node.ts";
+import { faultyLines, readListFile } from "../list-file.node.ts";
 import { siteUrl } from "../local-run.node.ts";
 import { describeScopes, gatherScopes, type ScopeOptions } from "../purge/purge-scopes.ts";
 import { sendRefill, showRefill } from "../purge/refill.node.ts";
-import { type ApiDryRun, type PurgeCall, type Sent, sendDryRun, sendPurge } from "../purge/send-purge.node.ts";
+import {
+  type ApiDryRun,
+  type PurgeCall,
+  type PurgeOrder,
+  type Sent,
+  sendDryRun,
+  sendInBatches,
+  sendPurge,
+} from "../purge/send-purge.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount } from "../text/measures.ts";
 import { type ApiReceipt, dryRunText, EXCEPT_IMMUTABLE, receiptText, stateText } from "../text/receipt-text.node.ts";
@@ -128,9 +136,8 @@ async function ask(urls: readonly string[], command: Command, terminal: Terminal
   const client = connect(command, options, terminal);
   try {
     const use = { command, terminal, api: client.api };
-    const files: ListFile[] = [];
-    for (const file of options.file ?? []) files.push(await readListFile(file, readList, use));
-    const listed = options.file && files.flatMap((file) => file.scopes);
+    let listed: readonly Listed[] | undefined;
+    for (const file of options.file ?? []) listed = [...(listed ?? []), ...(await readListFile(file, readList, use))];
     const given = { ...options, url: [...urls, ...(options.url ?? [])] };
     const gathered = gatherScopes(given, listed, (url) => siteUrl(url, client.api, terminal.folder));
     if (gathered.kind === "invalid") return command.error(`error: ${gathered.detail}`, { code: gathered.code });
@@ -151,60 +158,27 @@ async function ask(urls: readonly string[], command: Command, terminal: Terminal
       reason: options.reason?.trim().replaceAll(/\s+/g, " "),
       ...settleFields(options),
     };
-    const listWarnings = [...gathered.warnings, ...files.flatMap((file) => file.warnings)];
     const key = options.idempotencyKey ?? `cli-${randomUUID()}`;
-    const order = { client, query: { via: options.via }, body, scopes, key, listWarnings };
+    const order = { client, query: { via: options.via }, body, scopes, key, say: terminal.err };
     await (options.dryRun ? dryRun(order, options, terminal) : purge(order, options, terminal));
   } finally {
     await client.close();
   }
 }
 
-/** What is to be purged, and the warnings about its list so far. */
-interface PurgeOrder extends Pick<PurgeCall, "client" | "query" | "body"> {
-  readonly scopes: readonly Listed[];
-  readonly key: string;
-  readonly listWarnings: readonly string[];
-}
-
-/** Sends the scopes in batches. If the token is not for a host that a table merely mentions, it sends the others. */
-async function send<Value>(
-  order: PurgeOrder,
-  sendBatches: (call: PurgeCall, key: string) => Promise<Sent<Value>>,
-  terminal: Terminal,
-): Promise<{ readonly call: PurgeCall; readonly sent: Sent<Value>; readonly listWarnings?: readonly string[] }> {
-  const { client, query, body, scopes, key, listWarnings } = order;
-  const batches = batchesOf(scopes);
-  const onProgress = (sent: number): void => {
-    if (batches.length > 1) terminal.err(`Sent ${formatCount(sent)} of ${formatCount(scopes.length)} scopes.`);
-  };
-  const call = { client, query, body, batches, say: terminal.err, onProgress };
-  const sent = await sendBatches(call, key);
-  const { answers, failure } = sent;
-  const own =
-    failure?.kind === "problem" && withoutForeignHosts(scopes, batches[answers.length] ?? [], failure.problem);
-  if (!own) return { call, sent, ...(listWarnings.length > 0 && { listWarnings }) };
-  const details = own.warnings.map(({ detail }) => `the list, ${detail}`);
-  for (const detail of details) terminal.err(`warning: ${detail}`);
-  // Batches that were accepted have used their keys.
-  const rest = { scopes: own.scopes, key: answers.length > 0 ? `${key}+` : key };
-  return send({ ...order, ...rest, listWarnings: [...listWarnings, ...details] }, sendBatches, terminal);
-}
-
 async function dryRun(order: PurgeOrder, options: PurgeOptions, terminal: Terminal): Promise<void> {
-  const { call, sent, listWarnings } = await send(order, sendDryRun, terminal);
+  const { call, sent } = await sendInBatches(order, sendDryRun);
   if (hasFailed(sent, call, options, terminal)) return;
   const result = dryRunOf(sent.answers.map(({ value }) => value));
-  terminal.out(options.json ? JSON.stringify({ ...result, listWarnings }) : dryRunText(result, terminal));
+  terminal.out(options.json ? JSON.stringify(result) : dryRunText(result, terminal));
   warn([result], terminal);
   terminal.exit(result.missing.length > 0 ? EXIT.partial : EXIT.done);
 }
 
 async function purge(order: PurgeOrder, options: PurgeOptions, terminal: Terminal): Promise<void> {
-  const { call, sent, listWarnings } = await send(
+  const { call, sent } = await sendInBatches(
     { ...order, body: { ...order.body, wait: options.wait } },
     (batches, key) => sendPurge(batches, key, options.timeout),
-    terminal,
   );
   const receipts = sent.answers.map(({ value }) => value);
   if (hasFailed(sent, call, options, terminal)) {
@@ -219,7 +193,7 @@ async function purge(order: PurgeOrder, options: PurgeOptions, terminal: Termina
   if (!options.json) terminal.out(only ? receiptText(only, terminal) : summaryText(summary, terminal));
   warn(receipts, terminal);
   const refill = options.refill === undefined ? undefined : await sendRefill(call.client, receipts, options.refill);
-  if (options.json) terminal.out(JSON.stringify({ ...(only ?? summary), refill, listWarnings }));
+  if (options.json) terminal.out(JSON.stringify({ ...(only ?? summary), refill }));
   if (refill !== undefined) showRefill(refill, options, terminal);
   // 202: the requested state is not reached (yet).
   const isReached = sent.answers.every(({ status }) => status === 200);

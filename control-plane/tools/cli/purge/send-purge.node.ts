@@ -7,11 +7,12 @@ import { LIMITS } from "../../../../config/limits.ts";
 import type { Given } from "../../../api/route.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { dryRunSchema, receiptSchema } from "../../../api/schemas.ts";
-import { fieldsOf, keyOfBatch } from "../../../lists/batches.ts";
+import { batchesOf, fieldsOf, keyOfBatch, withoutForeignHosts } from "../../../lists/batches.ts";
 import type { Listed } from "../../../lists/read-list.ts";
 import type { ApiAnswer, ApiClient } from "../client.node.ts";
 import { type CommandFailure, maybeSent } from "../failure.ts";
 import { CLI_LIMITS } from "../limits.ts";
+import { formatCount } from "../text/measures.ts";
 import type { ApiReceipt } from "../text/receipt-text.node.ts";
 
 /** How often in a row one batch waits for the API's rate. Beyond that, somebody else is using up the token's. */
@@ -35,6 +36,34 @@ export interface PurgeCall extends Given<typeof ROUTES.purge> {
 export interface Sent<Value> {
   readonly answers: readonly { readonly value: Value; readonly status: number }[];
   readonly failure?: CommandFailure;
+}
+
+/** What is to be purged, before it is divided into batches. */
+export interface PurgeOrder extends Pick<PurgeCall, "client" | "query" | "body" | "say"> {
+  readonly scopes: readonly Listed[];
+  /** The idempotency key. */
+  readonly key: string;
+}
+
+/** Sends an order with `send`. If the token is not for a host that a table merely mentions, it sends the other scopes. */
+export async function sendInBatches<Value>(
+  order: PurgeOrder,
+  send: (call: PurgeCall, key: string) => Promise<Sent<Value>>,
+): Promise<{ readonly call: PurgeCall; readonly sent: Sent<Value> }> {
+  const { scopes, key, say } = order;
+  const batches = batchesOf(scopes);
+  const onProgress = (sent: number): void => {
+    if (batches.length > 1) say(`Sent ${formatCount(sent)} of ${formatCount(scopes.length)} scopes.`);
+  };
+  const call = { ...order, batches, onProgress };
+  const sent = await send(call, key);
+  const { answers, failure } = sent;
+  const own =
+    failure?.kind === "problem" && withoutForeignHosts(scopes, batches[answers.length] ?? [], failure.problem);
+  if (!own) return { call, sent };
+  for (const { detail } of own.warnings) say(`warning: the list, ${detail}`);
+  // Batches that were accepted have used their keys.
+  return sendInBatches({ ...order, scopes: own.scopes, key: answers.length > 0 ? `${key}+` : key }, send);
 }
 
 export const sendDryRun = (call: PurgeCall): Promise<Sent<ApiDryRun>> =>

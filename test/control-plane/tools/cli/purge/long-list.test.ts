@@ -125,7 +125,7 @@ test("a limited token purges a table's own URLs, and the command names the other
   const run = await purge(limited, "url,referrer\nhttps://h/a,https://search.test/\nhttps://h/b,https://h/c", "--json");
   expect(urlsOf(api.asked.at(-1) as Asked)).toEqual(["https://h/a", "https://h/b", "https://h/c"]);
   const warning = expect.stringMatching(/line 2 \("https:..search.test."\): it is not purged/);
-  expect([run.exit, run.err, JSON.parse(run.out).listWarnings]).toEqual([0, warning, [warning]]);
+  expect([run.exit, run.err, JSON.parse(run.out).state]).toEqual([0, warning, RECEIPT.state]);
 });
 
 test("referrers from many hosts in a later batch cost one repetition, under new keys", async () => {
@@ -138,4 +138,10 @@ test("referrers from many hosts in a later batch cost one repetition, under new 
 test("a table's own URL that the token may not purge fails the command", async () => {
   const run = await purge(limited, "url,referrer\nhttps://other.test/a,https://search.test/");
   expect([run.exit, api.asked.length]).toEqual([1, 1]);
+});
+
+test("a list's warnings go to standard error, so the receipt stays as it was signed", async () => {
+  const run = await purge(() => ({ status: 200, body: RECEIPT }), "url,image\nhttps://h/a,img/a.jpg", "--json");
+  expect([run.exit, JSON.parse(run.out)]).toEqual([0, RECEIPT]);
+  expect(run.err).toMatch(/^warning: standard input, line 2, column "image"/);
 });
