@@ -25,7 +25,7 @@ export function urlReadings({ kind, text, rivals = [], isDelimited = false }: It
 
 /** The parts of a text that looks like several items without a line end between them, as `cat` joins two files. */
 export function joinedUrls(text: string): readonly string[] {
-  const parts = text.split(/(?<=[\p{L}\d/])(?=https?:\/\/)/iu);
+  const parts = text.split(/(?<=[\p{L}\d/_.)-])(?=https?:\/\/)/iu);
   return parts.length > 1 ? parts : [];
 }
 

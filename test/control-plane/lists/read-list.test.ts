@@ -236,8 +236,8 @@ describe("what looks like an item and is not taken gets a warning with its place
   });
 
   test("two URLs without a line end between them, which a purge takes both", () => {
-    const list = readList(`${H}/0\n${H}/a${H}/b/${H}/c`);
-    expect(shown(list)).toEqual(expect.arrayContaining(["/a", "/b/", "/c"]));
+    const list = readList(`${H}/0\n${H}/a${H}/b/${H}/(c)${H}/d`);
+    expect(shown(list)).toEqual(expect.arrayContaining(["/a", "/b/", "/(c)", "/d"]));
     expect(warned(list)).toMatch(/^line 2 .*without a line end/);
     expect(warned(readList(`${H}/a?next=${H}/b`))).toBe("");
   });
