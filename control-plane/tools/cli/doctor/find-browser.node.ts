@@ -4,7 +4,8 @@ import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 import { chromium } from "playwright-core";
 
-const NAMES = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
+/** The headless shell comes first. It has the same engine, and opens a page in a fraction of the time. */
+const NAMES = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 
 const isExecutable = (path: string): boolean => {
   try {
@@ -21,7 +22,7 @@ const isExecutable = (path: string): boolean => {
  */
 export function findBrowser(): string | undefined {
   const folders = [...(process.env.PATH ?? "").split(delimiter), "/usr/bin", "/usr/local/bin"];
-  const candidates = folders.flatMap((folder) => NAMES.map((name) => join(folder, name)));
+  const candidates = NAMES.flatMap((name) => folders.map((folder) => join(folder, name)));
   return [process.env.MERIDIAN_BROWSER ?? "", ...candidates, chromium.executablePath()].find(
     (path) => path !== "" && isExecutable(path),
   );
