@@ -13,10 +13,9 @@ import { type Program, run, start } from "./program.node.ts";
 
 const COMMAND = `${ROOT}control-plane/cli/meridian.mjs`;
 
-/** Free ports for a site and for the CDN's front door. The variable `PORT` moves them. */
+/** Free ports for a site and for the CDN's front door. */
 export async function freePorts(): Promise<{ readonly site: number; readonly cdn: number }> {
-  const cdn = await freeFrontDoor(Number(process.env.PORT ?? 25_100));
-  return { cdn, site: await freeFrontDoor(cdn + 80) };
+  return { cdn: await freeFrontDoor(), site: await freeFrontDoor() };
 }
 
 /** A running CDN. */

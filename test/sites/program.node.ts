@@ -98,7 +98,7 @@ export const run = (...call: Parameters<typeof start>): Promise<string> => start
 
 /** Starts a server, and waits until it accepts connections at this port of 127.0.0.1. */
 export async function serve(port: number, ...call: Parameters<typeof start>): Promise<Program> {
-  if (await isListening(port)) throw new Error(`port ${port} is in use: set PORT to move the tests' ports`);
+  if (await isListening(port)) throw new Error(`port ${port} is in use`);
   const program = start(...call);
   await program.until(() => isListening(port));
   return program;

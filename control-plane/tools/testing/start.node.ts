@@ -14,14 +14,9 @@ import { type LaunchOptions, launch } from "../local/launcher.node.ts";
 import { bundleAndStop } from "../local/prepare/bundle.node.ts";
 import { DEFAULT_CONFIG, invalidFile, loadConfiguration, ownOrExample } from "../local/prepare/configuration.node.ts";
 import { PortInUse } from "../local/prepare/free-ports.node.ts";
+import { TEST_BLOCKS } from "../local/prepare/ports.ts";
 import { moduleFile } from "../package/locations.node.ts";
 import type { CdnOptions } from "./messages.ts";
-
-/**
- * A run takes one of these blocks of ports. They are as many as fit into the range of the ports between regions, in which
- * a run's place follows from its front door. So runs in different blocks never want the same port.
- */
-const BLOCKS = { first: 12_001, ports: 40, count: 100 } as const;
 
 const OPTIONS = ["config", "origin", "regions"] as const satisfies readonly (keyof CdnOptions)[];
 
@@ -40,13 +35,15 @@ export async function startForTests(options: CdnOptions, stateFolder: string): P
     bundle: bundleAndStop,
     onEvent: report,
   };
-  const first = randomInt(BLOCKS.count);
+  const first = randomInt(TEST_BLOCKS.count);
   for (let tried = 1; ; tried += 1) {
     try {
-      return await launch({ ...run, frontDoor: BLOCKS.first + ((first + tried) % BLOCKS.count) * BLOCKS.ports });
+      const block = (first + tried) % TEST_BLOCKS.count;
+      return await launch({ ...run, frontDoor: TEST_BLOCKS.first + block * TEST_BLOCKS.ports });
     } catch (error) {
       if (!((error as Error).cause instanceof PortInUse)) throw error;
-      if (tried === BLOCKS.count) throw new Error(`No ports are free: are ${BLOCKS.count} CDNs running? Stop each.`);
+      if (tried === TEST_BLOCKS.count)
+        throw new Error(`No ports are free: are ${TEST_BLOCKS.count} CDNs running? Stop each.`);
     }
   }
 }

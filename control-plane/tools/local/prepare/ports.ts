@@ -8,6 +8,12 @@ export const DEFAULT_FRONT_DOOR = 8787;
 /** The range of front door ports that leaves room for every other port. */
 export const FRONT_DOOR_RANGE = { least: 1025, most: 65_535 - 14 - REGION_IDS.length } as const;
 
+/**
+ * A test's run takes one of these blocks of ports. They are as many as fit into the range of the ports between regions, in
+ * which a run's offset follows from its front door. So runs in different blocks never want the same port.
+ */
+export const TEST_BLOCKS = { first: 12_001, ports: 40, count: 100 } as const;
+
 export interface PortPlan {
   readonly frontDoor: number;
   readonly control: number;
