@@ -3,11 +3,18 @@
 
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { rm, writeFile } from "node:fs/promises";
 import { run } from "./program.node.ts";
 
-/** A package starts no service if this script exits with 101. Container images already have it. */
-const SERVICE_POLICY = "/usr/sbin/policy-rc.d";
+/** Calls apt with the script's arguments. No service starts if policy-rc.d exits with 101, as it does in containers. */
+const WITHOUT_SERVICES = `
+  policy=/usr/sbin/policy-rc.d
+  if [ ! -e $policy ]; then
+    trap 'rm $policy' EXIT
+    printf '#!/bin/sh\\nexit 101\\n' >$policy
+    chmod +x $policy
+  fi
+  apt-get update -qq
+  apt-get -y -qq -o DPkg::Lock::Timeout=120 "$@"`;
 
 const isInstalled = (name: string): boolean =>
   /^Status: \w+ ok installed$/m.test(spawnSync("dpkg-query", ["--status", name], { encoding: "utf8" }).stdout ?? "");
@@ -21,13 +28,7 @@ export async function requirePackages(names: readonly string[]): Promise<void> {
     throw new Error(`this test needs packages of Debian 12. Install them with: sudo apt-get ${install.join(" ")}`);
   }
   console.log(`Installing ${missing.join(", ")} ...`);
-  await run("apt-get", ["update", "-qq"]);
-  const hasPolicy = existsSync(SERVICE_POLICY);
-  if (!hasPolicy) await writeFile(SERVICE_POLICY, "#!/bin/sh\nexit 101\n", { mode: 0o755 });
-  try {
-    const env = { DEBIAN_FRONTEND: "noninteractive", PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
-    await run("apt-get", ["-y", "-qq", "-o", "DPkg::Lock::Timeout=120", ...install], { env });
-  } finally {
-    if (!hasPolicy) await rm(SERVICE_POLICY);
-  }
+  const env = { DEBIAN_FRONTEND: "noninteractive", PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
+  // Test files run side by side, and apt allows one program at a time.
+  await run("flock", ["/run/lock/meridian-apt", "sh", "-ec", WITHOUT_SERVICES, "sh", ...install], { env });
 }
