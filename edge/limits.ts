@@ -37,8 +37,8 @@ export const EDGE_LIMITS = {
   // --- requests of an edge that wait for each other
   /** Requests for one object that go to its shard at once if its hits are not copied. Others wait for the next. */
   leadersOfHits: 16,
-  /** A leader renews its place at this interval. */
-  placeRenewedMillis: 1_000,
+  /** A leader renews its slot at this interval. */
+  slotRenewedMillis: 1_000,
   /** How often a request leads if its responses are late while others wait. */
   leaderAttempts: 3,
   /** The longest pause between a follower's checks for vanished leaders, in a long line. */
@@ -112,13 +112,13 @@ export const EDGE_LIMITS = {
   turnTimeoutMillis: 3_000,
 } as const;
 
-/** Limits of a shard: of what it stores, of fills and their bodies, of large objects, codings and leases. */
+/** Limits of a shard: of what it stores, of fetches and their bodies, of large objects, codings and leases. */
 export const SHARD_LIMITS = {
   // --- a request on its way
-  /** A fill found dead at release is fetched again this often before the client gets a 503. */
-  fillAttempts: 3,
+  /** A response found dead at release is fetched again this often before the client gets a 503. */
+  fetchAttempts: 3,
 
-  // --- fills and large objects
+  // --- fetches and large objects
   /** How long a whole body waits for the request for its next segment: a client at 1 Mbit/s needs almost as long. */
   bodyLingersMillis: 10_000,
   /** Segments whose owners are asked, before an answer begins, whether they hold them: a region's default disks. */

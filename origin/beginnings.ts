@@ -22,11 +22,11 @@ type Begun<Body> =
 
 export class Beginnings<Body> {
   readonly #ports: Pick<OriginPorts<Body, never>, "now" | "after" | "count" | "gather">;
-  readonly #places: Slots;
+  readonly #slots: Slots;
 
   constructor(ports: Pick<OriginPorts<Body, never>, "now" | "after" | "count" | "gather">) {
     this.#ports = ports;
-    this.#places = new Slots({ maxConcurrent: UPLOAD_HEADS, maxQueued: 0, queueTimeout: millis(0) }, ports);
+    this.#slots = new Slots({ maxConcurrent: UPLOAD_HEADS, maxQueued: 0, queueTimeout: millis(0) }, ports);
   }
 
   /** The request with the beginning of its upload read, or why that failed. Immediate if there is no upload. */
@@ -34,9 +34,9 @@ export class Beginnings<Body> {
     const { body, signal, client } = request;
     if (body === undefined || body === null) return { kind: "begun", request };
     const shares = client === undefined ? [] : [{ name: client, most: UPLOAD_HEADS_OF_CLIENT, mostWaiting: 0 }];
-    const place = await this.#places.take(signal, 0, shares);
-    if (place.kind === "cancelled") return { kind: "failed", error: "cancelled" };
-    if (place.kind !== "admitted") return { kind: "failed", error: "uploads-full" };
+    const slot = await this.#slots.take(signal, 0, shares);
+    if (slot.kind === "cancelled") return { kind: "failed", error: "cancelled" };
+    if (slot.kind !== "admitted") return { kind: "failed", error: "uploads-full" };
     const gathering = this.#ports.gather(body);
     const given = Promise.withResolvers<OriginError>();
     const onAbort = () => given.resolve("cancelled");
@@ -46,7 +46,7 @@ export class Beginnings<Body> {
       gathering.body.then((whole) => (whole === undefined ? ("upload-broken" as const) : { whole })),
       given.promise,
     ]);
-    place.leave();
+    slot.leave();
     cancelTimer();
     signal?.removeEventListener("abort", onAbort);
     if (typeof result !== "string") return { kind: "begun", request: { ...request, body: result.whole } };

@@ -2,16 +2,16 @@
 // for `openFor`. Then it is half open: one request passes as a probe; its success closes the breaker, its failure opens
 // it again. It never sends anything and reads no clock. Invariants: probes are `BREAKER_PROBE_MILLIS` apart; a result
 // counts only if its request was let through since the breaker last changed, so that slow answers of the past decide
-// nothing. **Decided: one failing page never opens it.** A failure that a single page can cause names its place
-// (`Evidence`), and a run of such failures opens the breaker only once it covers several places. A client can send one
+// nothing. **Decided: one failing page never opens it.** A failure that a single page can cause names its part of the
+// site (`Evidence`), and a run of such failures opens the breaker only once it covers several. A client can send one
 // request as often as it likes, so a count alone would let anybody close the whole site. A refused connection names no
-// place: no page can cause it. **Decided: a passed check never outweighs failing pages.** A home page is often served
+// part: no page can cause it. **Decided: a passed check never outweighs failing pages.** A home page is often served
 // while everything behind it fails. So a check may end the pause, but then one more failure opens the breaker again.
 
 import { addMillis, between, type EpochMillis, epochMillis, type Millis, millis } from "../config/runtime/units.ts";
 
 /** Parts of a site that a run of failures must cover to count as the whole origin's, and the pause that ends a run. */
-const BREAKER_PLACES = 3;
+const BREAKER_PARTS = 3;
 export const BREAKER_RUN_MILLIS = 60_000;
 /** A probe of a half-open breaker may be a long poll. After this time without its answer, another one is sent. */
 const BREAKER_PROBE_MILLIS = 2_000;
@@ -22,16 +22,16 @@ export interface BreakerLimits {
   readonly openFor: Millis;
 }
 
-/** Failures in a row, and the places of them: at most as many as are needed to open. */
+/** Failures in a row, and the parts of the site that they apply to: at most as many as are needed to open. */
 interface Run {
   readonly failures: number;
-  readonly places: ReadonlySet<string>;
+  readonly parts: ReadonlySet<string>;
   /** Whether one of them can only be the whole origin's. */
   readonly certain: boolean;
   readonly lastAt: EpochMillis;
 }
 
-const NO_RUN: Run = { failures: 0, places: new Set(), certain: false, lastAt: epochMillis(0) };
+const NO_RUN: Run = { failures: 0, parts: new Set(), certain: false, lastAt: epochMillis(0) };
 
 /** What is left of a run after an answer. A check refutes failures of the connection, but not those of pages. */
 const runAfter = (result: "success" | "checked", run: Run): Run =>
@@ -74,10 +74,10 @@ export type BreakerResult = "success" | "checked" | "failure" | "abandoned";
 export type Evidence = "origin" | "section" | "path";
 
 /**
- * The place that a failure applies to; undefined for the whole origin. The query is not part of it, because clients can
- * invent any number of queries.
+ * The part of the site that a failure applies to; undefined for the whole origin. The query does not count, because
+ * clients can invent any number of queries.
  */
-export function placeOf(evidence: Evidence, path: string): string | undefined {
+export function partOf(evidence: Evidence, path: string): string | undefined {
   if (evidence === "origin") return undefined;
   const [pathname = ""] = path.split("?", 1);
   return evidence === "path" ? pathname : (pathname.split("/", 2)[1] ?? "");
@@ -138,10 +138,10 @@ export class Breaker {
   }
 
   /**
-   * Records the result of a permitted request. `place` is where it failed; without one the whole origin failed. Returns
+   * Records the result of a permitted request. `part` is where it failed; without one the whole origin failed. Returns
    * whether the breaker opened or closed.
    */
-  settle(permit: Permit, result: BreakerResult, now: EpochMillis, place?: string): "opened" | "closed" | "unchanged" {
+  settle(permit: Permit, result: BreakerResult, now: EpochMillis, part?: string): "opened" | "closed" | "unchanged" {
     if (permit.generation !== this.#generation) return "unchanged";
     switch (this.#state.kind) {
       case "half-open": {
@@ -158,9 +158,8 @@ export class Breaker {
       }
       case "closed": {
         if (result === "abandoned") return "unchanged";
-        const run =
-          result === "failure" ? this.#longer(this.#state.run, now, place) : runAfter(result, this.#state.run);
-        const wide = run.certain || run.places.size >= Math.min(BREAKER_PLACES, this.#limits.failures);
+        const run = result === "failure" ? this.#longer(this.#state.run, now, part) : runAfter(result, this.#state.run);
+        const wide = run.certain || run.parts.size >= Math.min(BREAKER_PARTS, this.#limits.failures);
         if (run.failures < this.#limits.failures || !wide) {
           this.#state = { kind: "closed", run };
           return "unchanged";
@@ -173,13 +172,13 @@ export class Breaker {
     }
   }
 
-  #longer(run: Run, now: EpochMillis, place: string | undefined): Run {
+  #longer(run: Run, now: EpochMillis, part: string | undefined): Run {
     // Occasional failures over a day are not a run: the other requests may all have been hits.
-    const { failures, places, certain } = now - run.lastAt > BREAKER_RUN_MILLIS ? NO_RUN : run;
+    const { failures, parts, certain } = now - run.lastAt > BREAKER_RUN_MILLIS ? NO_RUN : run;
     return {
       failures: failures + 1,
-      places: place === undefined || places.size >= BREAKER_PLACES ? places : new Set([...places, place]),
-      certain: certain || place === undefined,
+      parts: part === undefined || parts.size >= BREAKER_PARTS ? parts : new Set([...parts, part]),
+      certain: certain || part === undefined,
       lastAt: now,
     };
   }

@@ -26,7 +26,7 @@ export interface Share {
   readonly name: string;
   /** Slots at once, of `maxConcurrent`. */
   readonly most: number;
-  /** Places in the queue. */
+  /** The length of the queue. */
   readonly mostWaiting: number;
 }
 
@@ -78,7 +78,7 @@ export class Gate {
   /** A Map keeps the order of arrival and removes a cancelled waiter at once. */
   readonly #waiting = new Map<number, Waiting>();
   readonly #turnsHeld = new GateTally();
-  readonly #placesHeld = new GateTally();
+  readonly #waitingByShare = new GateTally();
   /** Consecutive slots that were decided by rank. */
   #byRank = 0;
   #latestDeadline = epochMillis(0);
@@ -140,7 +140,7 @@ export class Gate {
   #arrive(id: number, rank: number, shares: readonly Share[], now: EpochMillis): GateEffect[] {
     if (this.#mayRun(shares)) return [this.#admit(id, shares)];
     const refused: GateEffect = { kind: "refuse", id, reason: "queue-full" };
-    if (shares.some((share) => this.#placesHeld.of(share) >= share.mostWaiting)) return [refused];
+    if (shares.some((share) => this.#waitingByShare.of(share) >= share.mostWaiting)) return [refused];
     const effects: GateEffect[] = [];
     if (this.#waiting.size >= this.#limits.maxQueued) {
       let lowest: readonly [number, Waiting] | undefined;
@@ -154,7 +154,7 @@ export class Gate {
     const deadline = addMillis(now, this.#limits.queueTimeout);
     this.#latestDeadline = epochMillis(Math.max(deadline, this.#waiting.size === 0 ? 0 : this.#latestDeadline));
     this.#waiting.set(id, { until: this.#latestDeadline, rank, shares });
-    this.#placesHeld.add(shares, 1);
+    this.#waitingByShare.add(shares, 1);
     return effects;
   }
 
@@ -199,7 +199,7 @@ export class Gate {
 
   /** Removes a waiter from the queue. */
   #forget(id: number): void {
-    this.#placesHeld.add(this.#waiting.get(id)?.shares ?? [], -1);
+    this.#waitingByShare.add(this.#waiting.get(id)?.shares ?? [], -1);
     this.#waiting.delete(id);
   }
 }

@@ -18,7 +18,7 @@ import {
   isFailureStatus,
   type Open,
   type Permit,
-  placeOf,
+  partOf,
   type Readiness,
 } from "./breaker.ts";
 import { ConcurrencyLimit } from "./concurrency.ts";
@@ -206,7 +206,7 @@ export class OriginClient<Body, Socket = never> {
       return result.outcome;
     } finally {
       if (connection?.kind === "admitted") connection.leave();
-      // A fill keeps its slot until its body has ended, because the origin is busy with it. If its reader pauses, the
+      // A fetch keeps its slot until its body has ended, because the origin is busy with it. If its reader pauses, the
       // slot is released; otherwise clients that read nothing could block every other request to this origin.
       const { leave } = admission;
       if (holder === undefined) leave();
@@ -296,9 +296,9 @@ export class OriginClient<Body, Socket = never> {
       const hasFailed = result === "failure" || status === 429 || (status !== undefined && isFailureStatus(status));
       endAttempt?.(hasFailed ? "failed" : result === "abandoned" ? result : "answered", this.#ports.now());
       this.#updateLimit();
-      const place = request.isCheck ? undefined : placeOf(evidence, request.path);
-      this.#settle(permit, result, place);
-      this.#note(standing, result, { isErrorPage: status !== undefined && this.#isErrorPage(request, status), place });
+      const part = request.isCheck ? undefined : partOf(evidence, request.path);
+      this.#settle(permit, result, part);
+      this.#note(standing, result, { isErrorPage: status !== undefined && this.#isErrorPage(request, status), part });
     }
   }
 
@@ -311,7 +311,7 @@ export class OriginClient<Body, Socket = never> {
   #note(
     standing: Permit | Open,
     result: BreakerResult,
-    { isErrorPage, place }: { readonly isErrorPage: boolean; readonly place: string | undefined },
+    { isErrorPage, part }: { readonly isErrorPage: boolean; readonly part: string | undefined },
   ): void {
     const now = this.#ports.now();
     const hasResponded = result === "success" || result === "checked";
@@ -320,7 +320,7 @@ export class OriginClient<Body, Socket = never> {
     if (result === "success") this.#servedAt = now;
     this.#answeredAt = works ? now : epochMillis(0);
     if (works) this.#hasFailedCheck = false;
-    if (standing.kind === "permit") this.#standing.settle(standing, isErrorPage ? "failure" : result, now, place);
+    if (standing.kind === "permit") this.#standing.settle(standing, isErrorPage ? "failure" : result, now, part);
   }
 
   /** What a failure says about the origin. Long polls time out together, and each may have a path of its own. */
@@ -358,8 +358,8 @@ export class OriginClient<Body, Socket = never> {
     return Promise.race([ended, resting, drips].filter((until) => until !== undefined));
   }
 
-  #settle(permit: Permit, result: BreakerResult, place: string | undefined): void {
-    const transition = this.#breaker.settle(permit, result, this.#ports.now(), place);
+  #settle(permit: Permit, result: BreakerResult, part: string | undefined): void {
+    const transition = this.#breaker.settle(permit, result, this.#ports.now(), part);
     if (transition !== "unchanged") this.#ports.count(`breaker-${transition}`);
   }
 

@@ -35,7 +35,7 @@ export interface OriginRequest<Body> {
   /** Cancels the request: while it waits, while it is sent, and while the response's body is read. */
   readonly signal?: CancelSignal | undefined;
   /**
-   * How long it keeps its slot. `body` (the default): until the response's body has ended, for fills, which read at
+   * How long it keeps its slot. `body` (the default): until the response's body has ended, for fetches, which read at
    * their own pace. `header`: for responses that bypass the cache, whose client could hold a slot indefinitely.
    */
   readonly holdSlot?: "body" | "header" | undefined;

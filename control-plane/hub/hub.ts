@@ -36,7 +36,7 @@ import { FoldNotes } from "./log/fold-notes.ts";
 import { Ledger } from "./log/ledger.ts";
 import { OwedChanges } from "./owed-changes.ts";
 import { catchUp, Peers, type PeersEvents } from "./peers/peers.ts";
-import type { HubPlace, HubPorts } from "./ports.ts";
+import type { HubPorts, HubSetup } from "./ports.ts";
 import { AppliedPurges } from "./receipts/applied-purges.ts";
 import { LeaseHolders } from "./receipts/lease-holders.ts";
 import { LongLeases } from "./receipts/long-leases.ts";
@@ -60,7 +60,7 @@ export type WaitFor = Pick<PurgeCommand, "wait" | "timeoutSeconds">;
 export const WATCH_MILLIS = millis((HUB_LIMITS.peerTimeoutMillis + LIMITS.gatherTimeoutMillis) / 2);
 
 export class HubCore {
-  readonly #place: HubPlace;
+  readonly #setup: HubSetup;
   readonly #ports: HubPorts;
   readonly #startedAt: EpochMillis;
   readonly #condition: Condition;
@@ -83,22 +83,22 @@ export class HubCore {
   readonly rollout: Rollout;
 
   /** Reads the log, or starts one. */
-  constructor(place: HubPlace, ports: HubPorts) {
-    this.#place = place;
+  constructor(setup: HubSetup, ports: HubPorts) {
+    this.#setup = setup;
     this.#ports = ports;
     this.#startedAt = ports.now();
     const now = (): EpochMillis => ports.now();
     const changed = (): void => this.#condition.notify();
     this.#condition = new Condition((duration) => ports.timer(duration));
-    this.#ledger = new Ledger(ports, place.region, place.logLimits);
-    this.#folds = new FoldNotes(place.region, this.#ledger, (note) => ports.note(note));
+    this.#ledger = new Ledger(ports, setup.region, setup.logLimits);
+    this.#folds = new FoldNotes(setup.region, this.#ledger, (note) => ports.note(note));
     this.#longLeases = new LongLeases({ ports, wanted: () => this.rollout.longLease });
     // If most logs are lost, no claim may be left of the leases that an earlier log permitted.
     // mutant: new-logs-expect-no-long-leases
-    if (place.longLease !== undefined && ports.log.recall("joined") === undefined)
-      this.#longLeases.inherit(place.longLease);
+    if (setup.longLease !== undefined && ports.log.recall("joined") === undefined)
+      this.#longLeases.inherit(setup.longLease);
     this.rollout = new Rollout({
-      place,
+      setup,
       ports,
       ledger: this.#ledger,
       longLeases: this.#longLeases,
@@ -116,7 +116,7 @@ export class HubCore {
       regionState: () => this.#regionState,
       acknowledged: () => this.#applied.mark(),
     });
-    this.changeLog = new ChangeLog(ports, this.#holders, () => this.#ledger.hub, place.listedChanges);
+    this.changeLog = new ChangeLog(ports, this.#holders, () => this.#ledger.hub, setup.listedChanges);
     this.#applied = new AppliedPurges({
       log: ports.log,
       holders: this.#holders,
@@ -137,15 +137,15 @@ export class HubCore {
       },
       changed,
     };
-    this.#peers = new Peers(place, ports, this.#ledger, reactions, this.#longLeases);
+    this.#peers = new Peers(setup, ports, this.#ledger, reactions, this.#longLeases);
     this.#ring = new RingKeeper({
-      place,
+      setup,
       log: ports.log,
       now,
-      decision: () => shardsOf(this.#ledger.membership).get(place.region),
+      decision: () => shardsOf(this.#ledger.membership).get(setup.region),
       areLeasesOver: (at) => this.#holders.areLeasesOver(at),
     });
-    const parts = { place, ports, ledger: this.#ledger, peers: this.#peers, condition: this.#condition };
+    const parts = { setup, ports, ledger: this.#ledger, peers: this.#peers, condition: this.#condition };
     this.#acceptance = new Acceptance(parts, (event) => this.#notifyShards([event]));
     this.tokens = new TokenRegistry(parts, () => this.#mayLease());
     this.#receipts = new Receipts({
@@ -268,7 +268,7 @@ export class HubCore {
   /** This hub's state. If it has not joined, it tries to. */
   state(): HubState {
     if (!this.#peers.joining.isDone) this.#peers.leasePermission.query();
-    const parts = { place: this.#place, ports: this.#ports, ledger: this.#ledger, peers: this.#peers };
+    const parts = { setup: this.#setup, ports: this.#ports, ledger: this.#ledger, peers: this.#peers };
     return stateOf({ ...parts, holders: this.#holders, ring: this.#ring.state, startedAt: this.#startedAt });
   }
 
@@ -337,7 +337,7 @@ export class HubCore {
    */
   #purgeEverything(upTo: readonly Dot[], by: RegionId): void {
     const missing = Object.fromEntries(upTo.map(({ hub, counter }) => [hub, counter]));
-    this.#ports.note({ kind: "emptied", region: this.#place.region, by, lacked: missing });
+    this.#ports.note({ kind: "emptied", region: this.#setup.region, by, lacked: missing });
     this.#sendToShards(upTo);
     this.#holders.notifyDrains();
     this.#condition.notify();
@@ -355,7 +355,7 @@ export class HubCore {
 }
 
 interface HubParts {
-  readonly place: HubPlace;
+  readonly setup: HubSetup;
   readonly ports: Pick<HubPorts, "log">;
   readonly ledger: Ledger;
   readonly peers: Peers;
@@ -364,11 +364,11 @@ interface HubParts {
   readonly startedAt: EpochMillis;
 }
 
-function stateOf({ place, ports, ledger, peers, holders, ring, startedAt }: HubParts): HubState {
+function stateOf({ setup, ports, ledger, peers, holders, ring, startedAt }: HubParts): HubState {
   const { base } = ledger;
   return {
     hub: ledger.hub,
-    region: place.region,
+    region: setup.region,
     vector: ledger.vector,
     joined: peers.joining.isDone,
     members: [...ledger.members].map(([region, hub]) => ({

@@ -26,7 +26,7 @@ import { HubCore, type PurgeOutcome } from "./hub.ts";
 import { HUB_LIMITS } from "./limits.ts";
 import { SqlLog } from "./log/log.worker.ts";
 import { answers, messages, queries } from "./messages.ts";
-import type { HubMemory, HubNote, HubPlace, HubPorts, Timer } from "./ports.ts";
+import type { HubMemory, HubNote, HubPorts, HubSetup, Timer } from "./ports.ts";
 import { parseCursor } from "./receipts/purge-list.ts";
 import { countsLateIn, readCounts, usableBy } from "./rollout/ports.worker.ts";
 
@@ -100,7 +100,7 @@ export class Hub extends NodeObject {
     const { shards = 1 } = configured[region] ?? {};
     const serves = routes.some((route) => route.whenCutOff === "serve");
     const core = (): HubCore | undefined => this.#core;
-    const place: HubPlace = {
+    const setup: HubSetup = {
       region,
       regions,
       shards,
@@ -113,7 +113,7 @@ export class Hub extends NodeObject {
       longLease: permittedLeaseOf(routes),
       usable: usableBy(env),
     };
-    this.#core = new HubCore(place, ports);
+    this.#core = new HubCore(setup, ports);
   }
 
   protected override async respond(request: Request): Promise<Response> {

@@ -109,7 +109,7 @@ export interface HubPorts {
 }
 
 /** A hub's region, and the configured regions. */
-export interface HubPlace {
+export interface HubSetup {
   readonly region: RegionId;
   /** All configured regions, including its own. */
   readonly regions: readonly RegionId[];

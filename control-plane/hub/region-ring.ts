@@ -19,7 +19,7 @@ import { weightsOf } from "../../config/runtime/world/places.ts";
 import type { ShardsEvent } from "../purge/event.ts";
 import type { RegionRing } from "../purge/wire.ts";
 import type { EventLog } from "./log/log.ts";
-import type { HubPlace } from "./ports.ts";
+import type { HubSetup } from "./ports.ts";
 
 /**
  * How long the new owner of a key asks the earlier one for what it lacks. What is requested less often than that is
@@ -76,18 +76,18 @@ const isSame = (one: readonly number[], other: readonly number[]): boolean => on
  * The later of two decisions: a deploy that has changed the region's shards since a command at run time wins over it,
  * and any other deploy does not.
  */
-export function aimOf(place: RingPlace, decision: ShardsEvent | undefined): RingAim {
-  const { shards, maxRetentionSeconds = 7 * 86_400, ringOverlap = millis(RING_OVERLAP_MILLIS) } = place;
+export function aimOf(setup: RingSetup, decision: ShardsEvent | undefined): RingAim {
+  const { shards, maxRetentionSeconds = 7 * 86_400, ringOverlap = millis(RING_OVERLAP_MILLIS) } = setup;
   const configured = weightsOf(shards);
   const isLater = decision !== undefined && isSame(decision.configured, configured);
   const weights = isLater ? decision.weights : configured;
   return { weights, overlap: ringOverlap, storedFor: toMillis(seconds(maxRetentionSeconds)) };
 }
 
-type RingPlace = Pick<HubPlace, "shards" | "maxRetentionSeconds" | "ringOverlap">;
+type RingSetup = Pick<HubSetup, "shards" | "maxRetentionSeconds" | "ringOverlap">;
 
 interface RingKeeperContext {
-  readonly place: RingPlace;
+  readonly setup: RingSetup;
   readonly log: Pick<EventLog, "recall" | "remember">;
   now(): EpochMillis;
   /** The latest command for this region. */
@@ -110,12 +110,12 @@ export class RingKeeper {
    * predecessor may remain: it does not know what that had told the shards.
    */
   get state(): RingState | undefined {
-    const { place, log, decision, areLeasesOver } = this.#context;
+    const { setup, log, decision, areLeasesOver } = this.#context;
     const logged = log.recall("ring");
     const before = logged === undefined ? undefined : (JSON.parse(logged) as RingState);
     // mutant: ring-at-once
     if (!areLeasesOver(before?.since)) return before;
-    const aim = aimOf(place, decision());
+    const aim = aimOf(setup, decision());
     const now = this.#context.now();
     const after = before && nextStep(before, aim, now);
     const state = after ?? { weights: aim.weights, shards: aim.weights.length, since: now };
@@ -125,6 +125,6 @@ export class RingKeeper {
 
   /** How many shards of the region may have stored responses. */
   get shards(): number {
-    return Math.max(weightsOf(this.#context.place.shards).length, this.state?.shards ?? 0);
+    return Math.max(weightsOf(this.#context.setup.shards).length, this.state?.shards ?? 0);
   }
 }

@@ -6,7 +6,7 @@
 import { type Item, type ItemKind, isPlain, isScope, seemsUrl } from "./items.ts";
 import {
   type ListOptions,
-  type ListPlace,
+  type ListPosition,
   type ListRefusal,
   ListScopes,
   quoted,
@@ -96,18 +96,18 @@ export class TableScopes {
     this.whyUnclear = isOfPrefixes ? ONLY_URLS : undefined;
   }
 
-  warn(place: ListPlace, why: string): void {
-    this.#scopes.warn(place, why);
+  warn(position: ListPosition, why: string): void {
+    this.#scopes.warn(position, why);
   }
 
-  add(row: ListPlace, cells: readonly Cell[]): ListRefusal | undefined {
+  add(row: ListPosition, cells: readonly Cell[]): ListRefusal | undefined {
     this.#learnHosts(cells);
     const hasUrls = cells.some(({ text }) => hasUrl(text));
     let [beside, isEmpty]: [string | undefined, boolean] = [undefined, true];
     for (const cell of cells.filter(({ text }) => text.trim() !== "")) {
       const isOwn = this.#own.has(cell.column);
       const items = this.#itemsOf(cell);
-      if (items === undefined && isOwn && seemsItem(cell.text)) return refusal(this.#placeOf(cell), NO_URL);
+      if (items === undefined && isOwn && seemsItem(cell.text)) return refusal(this.#positionOf(cell), NO_URL);
       // In the place of the row's URL, a scope is no title.
       const isDoubtful = items?.some(isScope) === true && !(isOwn && (!hasUrls || hasUrl(cell.text)));
       if (items === undefined || (isDoubtful && !items.every(isPlain))) {
@@ -128,8 +128,8 @@ export class TableScopes {
   finish(): ReadList {
     for (const { cell, items } of this.#doubtful) {
       const isText = this.#columnsWithText.has(cell.column) || NAME_OF_TEXT.test(this.#names[cell.column] ?? "");
-      if (isText) this.warn(this.#placeOf(cell), SCOPE_AS_TEXT);
-      const refused = isText ? undefined : this.#scopes.add(this.#placeOf(cell), items, { isAside: true });
+      if (isText) this.warn(this.#positionOf(cell), SCOPE_AS_TEXT);
+      const refused = isText ? undefined : this.#scopes.add(this.#positionOf(cell), items, { isAside: true });
       if (refused !== undefined) return refused;
     }
     return this.#scopes.list;
@@ -142,23 +142,23 @@ export class TableScopes {
   }
 
   #take(cell: Cell, items: readonly Item[], beside: string | undefined): ListRefusal | undefined {
-    const place = this.#placeOf(cell);
-    if (this.#own.has(cell.column)) return this.#scopes.add(place, items, { beside });
-    if (this.#namesPrefixes(cell.column) || this.#usual !== "url") this.warn(place, ONLY_URLS);
-    const refused = this.#scopes.add(place, items, {
+    const position = this.#positionOf(cell);
+    if (this.#own.has(cell.column)) return this.#scopes.add(position, items, { beside });
+    if (this.#namesPrefixes(cell.column) || this.#usual !== "url") this.warn(position, ONLY_URLS);
+    const refused = this.#scopes.add(position, items, {
       beside,
       isFurther: true,
       isAside: !this.#hosts.has(hostOf(cell.text)),
     });
     if (refused === undefined || this.#scopes.isFull) return refused;
-    this.warn(place, `it is not taken: ${refused.why}`);
+    this.warn(position, `it is not taken: ${refused.why}`);
     return undefined;
   }
 
   #passOver(cell: Cell): void {
     this.#columnsWithText.add(cell.column);
-    if (hasScope(cell.text)) this.warn(this.#placeOf(cell), SCOPE_AS_TEXT);
-    else if (seemsItem(cell.text) || this.#own.has(cell.column)) this.warn(this.#placeOf(cell), URL_IN_TEXT);
+    if (hasScope(cell.text)) this.warn(this.#positionOf(cell), SCOPE_AS_TEXT);
+    else if (seemsItem(cell.text) || this.#own.has(cell.column)) this.warn(this.#positionOf(cell), URL_IN_TEXT);
   }
 
   #learnHosts(cells: Rows[number]): void {
@@ -169,7 +169,7 @@ export class TableScopes {
     return this.#usual === "url" && /prefix/i.test(this.#names[column] ?? "");
   }
 
-  #placeOf({ line, text, column }: Cell): ListPlace {
+  #positionOf({ line, text, column }: Cell): ListPosition {
     const name = this.#names[column]?.trim();
     return { line, written: text, column: name ? quoted(name) : `${column + 1}` };
   }

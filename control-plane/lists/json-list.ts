@@ -4,7 +4,7 @@
 import { jsonFault } from "../../config/runtime/json-fault.ts";
 import { type Cell, hasUrl, SAMPLED_ROWS, TableScopes, URL_IN_TEXT } from "./columns.ts";
 import type { ItemKind } from "./items.ts";
-import { type ListOptions, type ListPlace, type ListRefusal, ListScopes, type ReadList, refusal } from "./scopes.ts";
+import { type ListOptions, type ListPosition, type ListRefusal, ListScopes, type ReadList, refusal } from "./scopes.ts";
 import { itemsOfValue, urlsInText } from "./values.ts";
 
 /** The lists in the body of a purge: the API's, and Cloudflare's and Fastly's. */
@@ -52,7 +52,7 @@ export function readJsonList(pasted: string, options: ListOptions): ReadList | u
 class JsonList {
   readonly #usual: ItemKind;
   readonly #scopes: ListScopes;
-  /** The first line of each string. `JSON.parse` keeps no places. */
+  /** The first line of each string. `JSON.parse` keeps no positions. */
   readonly #lines = new Map<string, number>();
 
   constructor(text: string, options: ListOptions) {
@@ -114,7 +114,7 @@ class JsonList {
     const table = new TableScopes(names, sample.map(cellsOf), { usual: kind }, this.#scopes);
     if (table.whyUnclear !== undefined) return this.#refusal(sample[0], table.whyUnclear);
     for (const value of array) {
-      const refused = isRow(value) ? table.add(this.#placeOf(value), cellsOf(value)) : this.#string(value, kind);
+      const refused = isRow(value) ? table.add(this.#positionOf(value), cellsOf(value)) : this.#string(value, kind);
       if (refused !== undefined) return refused;
     }
     const list = table.finish();
@@ -124,14 +124,14 @@ class JsonList {
   #string(value: unknown, kind: ItemKind): ListRefusal | undefined {
     const items = typeof value === "string" ? (itemsOfValue(value, kind) ?? urlsInText(value)) : undefined;
     if (items === undefined) return this.#refusal(value, `it is not a URL or a path. ${SHAPES}`);
-    return this.#scopes.add(this.#placeOf(value), items);
+    return this.#scopes.add(this.#positionOf(value), items);
   }
 
   #refusal(value: unknown, why: string): ListRefusal {
-    return refusal(this.#placeOf(value), why);
+    return refusal(this.#positionOf(value), why);
   }
 
-  #placeOf(value: unknown): ListPlace {
+  #positionOf(value: unknown): ListPosition {
     const own = isRecord(value) || Array.isArray(value) ? Object.values(value) : [value];
     const line = own.reduce<number>((last, one) => Math.max(last, this.#lineOf(textOf(one))), 1);
     const shown = own.map((one) => (typeof one === "object" && one !== null ? "..." : `${one}`));

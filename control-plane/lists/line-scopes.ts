@@ -4,7 +4,7 @@
 
 import { SCOPE_AS_TEXT } from "./columns.ts";
 import { type Item, isPlain, isScope, type LinePart } from "./items.ts";
-import { type ListOptions, type ListPlace, type ListRefusal, ListScopes, type ReadList } from "./scopes.ts";
+import { type ListOptions, type ListPosition, type ListRefusal, ListScopes, type ReadList } from "./scopes.ts";
 
 const SCOPE_IN_QUERY = "what looks like a scope is read as a part of the query; if it is one, put a space before it";
 const ENDS_IN_SCOPE = /^[^?]*\?.*[,;|](?:prefix|tag|host):[^&,;|]*$/;
@@ -16,7 +16,7 @@ export class LineScopes {
   readonly #scopes: ListScopes;
   readonly #sidesWithWords = new Set<Side>();
   /** Scopes that count only if their side has nothing else. */
-  readonly #doubtful: { readonly place: ListPlace; readonly item: Item; readonly side: Side }[] = [];
+  readonly #doubtful: { readonly position: ListPosition; readonly item: Item; readonly side: Side }[] = [];
 
   constructor(options: ListOptions) {
     this.#scopes = new ListScopes(options);
@@ -26,7 +26,7 @@ export class LineScopes {
     return this.#scopes.isEmpty;
   }
 
-  add(place: ListPlace, parts: readonly LinePart[]): ListRefusal | undefined {
+  add(position: ListPosition, parts: readonly LinePart[]): ListRefusal | undefined {
     const url = parts.findIndex((part) => part.kind !== "text" && part.label === undefined);
     const [hasScope, hasText] = [parts.some(isScope), parts.some(({ kind }) => kind === "text")];
     const items: Item[] = [];
@@ -34,22 +34,22 @@ export class LineScopes {
       const side = index < url ? "before" : "after";
       if (url >= 0 && !hasScope && (hasWords(part) || /[,;|]\p{L}+$/u.test(part.text))) this.#sidesWithWords.add(side);
       if (part.kind === "text") continue;
-      if (part.kind === "url" && ENDS_IN_SCOPE.test(part.text)) this.#scopes.warn(place, SCOPE_IN_QUERY);
+      if (part.kind === "url" && ENDS_IN_SCOPE.test(part.text)) this.#scopes.warn(position, SCOPE_IN_QUERY);
       const isAmongScopes = url < 0 && (!hasText || isPlain(part));
       const use =
         !isScope(part) || isAmongScopes ? "item" : useOf(part, side === "after" ? parts[index - 1] : undefined);
       if (use === "item") items.push(part);
-      else if (use === "doubtful") this.#doubtful.push({ place, item: part, side });
-      else this.#scopes.warn(place, SCOPE_AS_TEXT);
+      else if (use === "doubtful") this.#doubtful.push({ position, item: part, side });
+      else this.#scopes.warn(position, SCOPE_AS_TEXT);
     }
-    return this.#scopes.add(place, items);
+    return this.#scopes.add(position, items);
   }
 
   finish(): ReadList {
-    for (const { place, item, side } of this.#doubtful) {
+    for (const { position, item, side } of this.#doubtful) {
       const isText = this.#sidesWithWords.has(side);
-      if (isText) this.#scopes.warn(place, SCOPE_AS_TEXT);
-      const refused = isText ? undefined : this.#scopes.add(place, [item]);
+      if (isText) this.#scopes.warn(position, SCOPE_AS_TEXT);
+      const refused = isText ? undefined : this.#scopes.add(position, [item]);
       if (refused !== undefined) return refused;
     }
     return this.#scopes.list;

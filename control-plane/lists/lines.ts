@@ -6,7 +6,7 @@ import { namesUrls, SCOPE_AS_TEXT } from "./columns.ts";
 import { isPlain, isScope, isUnclear, type LinePart, partsOf, seemsUrl, wordsOf } from "./items.ts";
 import { readJsonList } from "./json-list.ts";
 import { LineScopes } from "./line-scopes.ts";
-import { CONTROL_CHARACTERS, type ListOptions, type ListPlace, leftOut, type ReadList, refusal } from "./scopes.ts";
+import { CONTROL_CHARACTERS, type ListOptions, type ListPosition, leftOut, type ReadList, refusal } from "./scopes.ts";
 
 /** Characters of a line by which its format is recognised. */
 const RECOGNISED_CHARACTERS = 4_096;
@@ -43,8 +43,8 @@ export function readLines(text: string, options: ListOptions, readTable: TableRe
     return tried.table;
   };
   let [heading, hasRows]: [string | undefined, boolean] = [undefined, false];
-  for (const place of linesOf(text)) {
-    const { written } = place;
+  for (const position of linesOf(text)) {
+    const { written } = position;
     if (usual !== "tag") {
       if (isComment(written) || written === heading) continue;
       if (usual !== "host" && lines.isEmpty && namesUrls(written)) {
@@ -56,14 +56,14 @@ export function readLines(text: string, options: ListOptions, readTable: TableRe
     }
     const start = written.slice(0, RECOGNISED_CHARACTERS);
     const other = OTHER_FORMATS.find(([sign]) => sign.test(start))?.[1];
-    if (other !== undefined) return refusal(place, other);
+    if (other !== undefined) return refusal(position, other);
     const parts = partsOf(written, usual);
     if (!isReadable(parts)) {
       const hint = lines.isEmpty && heading === undefined ? ". If it is a heading or a title, delete it" : "";
-      return asTable() ?? refusal(place, `${whyNoItems(start)}${hint}. ${FORMS}`);
+      return asTable() ?? refusal(position, `${whyNoItems(start)}${hint}. ${FORMS}`);
     }
     hasRows ||= seemsRow(parts, written) && asTable()?.kind === "list";
-    const refused = lines.add(place, parts);
+    const refused = lines.add(position, parts);
     if (refused !== undefined) return (hasRows && asTable()) || refused;
   }
   return hasRows ? withUrlsOf(asTable() as ReadList, lines.finish()) : lines.finish();
@@ -123,7 +123,7 @@ export function whyNoItems(line: string): string {
 }
 
 /** The lines that have something in them. Word processors end lines with other characters, which editors do not count. */
-function* linesOf(text: string): Iterable<ListPlace> {
+function* linesOf(text: string): Iterable<ListPosition> {
   for (let [at, line] = [0, 1]; at < text.length; line += 1) {
     const found = text.indexOf("\n", at);
     const end = found < 0 ? text.length : found;

@@ -57,14 +57,14 @@ export interface ListOptions {
 }
 
 /** A line, a row or a value of a list. */
-export interface ListPlace {
+export interface ListPosition {
   readonly line: number;
   readonly written: string;
   /** Its heading in quotes, or its number. */
   readonly column?: string;
 }
 
-/** How the items of one place are added. */
+/** How the items at one position are added. */
 export interface Placing {
   /** The site of a whole URL before them in their row, which their paths may be on. */
   readonly beside?: string | undefined;
@@ -77,7 +77,7 @@ export interface Placing {
 export const quoted = (text: string): string =>
   printable(JSON.stringify(text.length > QUOTED_CHARACTERS ? `${text.slice(0, QUOTED_CHARACTERS)}...` : text));
 
-export const refusal = ({ line, written, column }: ListPlace, why: string): ListRefusal => ({
+export const refusal = ({ line, written, column }: ListPosition, why: string): ListRefusal => ({
   kind: "invalid",
   line,
   why,
@@ -119,30 +119,30 @@ export class ListScopes {
     return this.#items > LIST_LIMITS.listItems || this.#scopes.size > LIST_SCOPES;
   }
 
-  /** Adds the items of one place. Returns a refusal if one is invalid, or if the list becomes too long. */
-  add(place: ListPlace, items: readonly Item[], placing: Placing = {}): ListRefusal | undefined {
+  /** Adds the items at one position. Returns a refusal if one is invalid, or if the list becomes too long. */
+  add(position: ListPosition, items: readonly Item[], placing: Placing = {}): ListRefusal | undefined {
     let { beside } = placing;
     for (const item of items) {
       const { kind, text } = item;
-      if (/[^\P{Cc}\t]/u.test(text)) return refusal(place, CONTROL_CHARACTERS);
+      if (/[^\P{Cc}\t]/u.test(text)) return refusal(position, CONTROL_CHARACTERS);
       const all = kind === "tag" || kind === "host" ? nameReadings(text) : [urlReadings(item)];
-      if (all.length === 0) return refusal(place, `${kind}: has no value`);
+      if (all.length === 0) return refusal(position, `${kind}: has no value`);
       for (const readings of all) {
-        const why = this.#addReadings(kind, readings, place.line, { ...placing, beside });
-        if (why !== undefined) return refusal(place, why);
+        const why = this.#addReadings(kind, readings, position.line, { ...placing, beside });
+        if (why !== undefined) return refusal(position, why);
       }
-      if (joinedUrls(text).length > 0) this.warn(place, JOINED);
+      if (joinedUrls(text).length > 0) this.warn(position, JOINED);
       beside ??= siteOf(text);
     }
     return undefined;
   }
 
-  /** Records that something at this place is not taken as it may be meant. */
-  warn(place: ListPlace, why: string): void {
-    const own = `${place.column} ${why}`;
+  /** Records that something at this position is not taken as it may be meant. */
+  warn(position: ListPosition, why: string): void {
+    const own = `${position.column} ${why}`;
     const key = this.#warnings.size < WARNINGS || this.#warnings.has(own) ? own : "";
     const known = this.#warnings.get(key);
-    if (known === undefined) this.#warnings.set(key, { first: refusal(place, why), more: 0 });
+    if (known === undefined) this.#warnings.set(key, { first: refusal(position, why), more: 0 });
     else known.more += 1;
   }
 

@@ -5,7 +5,7 @@
 import papa from "papaparse";
 import { type Cell, hasUrl, namesUrls, ownColumns, SAMPLED_ROWS, TableScopes, URL_IN_TEXT } from "./columns.ts";
 import { isBlank, isComment } from "./lines.ts";
-import { type ListOptions, type ListPlace, type ReadList, refusal } from "./scopes.ts";
+import { type ListOptions, type ListPosition, type ReadList, refusal } from "./scopes.ts";
 
 interface Dialect {
   readonly delimiter: string;
@@ -21,7 +21,7 @@ const BROKEN_QUOTES = 'a quoted cell does not end; within quotes, write " twice'
 /** A scope as operators write it. A title such as "Tag: news" is none. */
 const NAMED_SCOPE = /^\s*(?:prefix|tag|host):\s*\S+\s*$/;
 
-interface TableRow extends ListPlace {
+interface TableRow extends ListPosition {
   readonly cells: readonly string[];
   readonly hasBrokenQuotes: boolean;
 }

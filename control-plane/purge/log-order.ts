@@ -5,17 +5,17 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Dot } from "./vector.ts";
 
 /** The position of an event in this order. */
-export interface LogPlace {
+export interface LogPosition {
   readonly at: EpochMillis;
   readonly dot: Dot;
 }
 
 /** Compares two events for sorting. */
-export function newestFirst(one: LogPlace, other: LogPlace): number {
+export function newestFirst(one: LogPosition, other: LogPosition): number {
   if (one.at !== other.at) return other.at - one.at;
   if (one.dot.hub !== other.dot.hub) return one.dot.hub < other.dot.hub ? 1 : -1;
   return other.dot.counter - one.dot.counter;
 }
 
 /** Whether `one` comes after `other`. */
-export const isLater = (one: LogPlace, other: LogPlace): boolean => newestFirst(one, other) < 0;
+export const isLater = (one: LogPosition, other: LogPosition): boolean => newestFirst(one, other) < 0;

@@ -8,7 +8,7 @@ export type HubId = string;
 /** The region of a hub, as its id names it. */
 export const regionOf = (hub: HubId): string => hub.slice(0, hub.indexOf("."));
 
-/** One event: the hub that accepted it, and its place in that hub's log, from 1 without gaps. */
+/** One event: the hub that accepted it, and its position in that hub's log, from 1 without gaps. */
 export interface Dot {
   readonly hub: HubId;
   readonly counter: number;

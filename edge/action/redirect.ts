@@ -5,9 +5,9 @@
 import type { Actions } from "../../config/schema/action-schema.ts";
 import { type PathRule, pathRule, targetOf } from "../request/path-pattern.ts";
 
-/** A rule with its place in the list. */
+/** A rule with its position in the list. */
 interface RedirectPath extends PathRule {
-  readonly place: number;
+  readonly position: number;
   readonly status: Redirect["status"];
   readonly query: "keep" | "drop";
 }
@@ -30,10 +30,10 @@ export interface Redirect {
 /** Prepares the rules of a route. */
 export function redirectRules({ https, hosts, paths = [] }: NonNullable<Actions["redirect"]>): RedirectRules {
   const [exact, prefixes] = [new Map<string, RedirectPath>(), new Map<string, RedirectPath>()];
-  for (const [place, written] of paths.entries()) {
+  for (const [position, written] of paths.entries()) {
     const { from, to, open } = pathRule(written);
     const rules = open ? prefixes : exact;
-    if (!rules.has(from)) rules.set(from, { from, to, open, place, status: written.status, query: written.query });
+    if (!rules.has(from)) rules.set(from, { from, to, open, position, status: written.status, query: written.query });
   }
   const prefixLengths = [...new Set([...prefixes.keys()].map(({ length }) => length))].sort((a, b) => a - b);
   return { https, hosts: hosts && { from: new Set(hosts.from), to: hosts.to }, exact, prefixes, prefixLengths };
@@ -45,7 +45,7 @@ function firstRule({ exact, prefixes, prefixLengths }: RedirectRules, path: stri
   for (const length of prefixLengths) {
     if (length > path.length) break;
     const rule = prefixes.get(path.slice(0, length));
-    if (rule !== undefined && (first === undefined || rule.place < first.place)) first = rule;
+    if (rule !== undefined && (first === undefined || rule.position < first.position)) first = rule;
   }
   return first;
 }

@@ -7,7 +7,7 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 import { groupsIn } from "../../config/runtime/tag-fields.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Changed } from "../../control-plane/purge/changes.ts";
-import { scopeHash } from "../../control-plane/purge/digest.ts";
+import { scopeHash } from "../../control-plane/purge/recent-purges.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import type { Entry } from "../store/entry.ts";
 import type { Change } from "../tier/wire.ts";

@@ -6,7 +6,7 @@ import { cacheStatusMember } from "../http/cache-status.ts";
 import type { KnownRegions } from "../regions/known-regions.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
-import type { ShardPlace } from "../ring/known-rings.ts";
+import type { ShardId } from "../ring/known-rings.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import type { Change } from "../tier/wire.ts";
 import { type ChangeReport, changeOf, extentOf } from "./invalidation.ts";
@@ -15,7 +15,7 @@ import { type ChangeFailure, type MadeChange, type ReportOutcome, reportChange }
 /** The messages of the request that has made a change. */
 export interface ReportPorts {
   /** `patience`: see `RegionQuestion`. Never rejects. */
-  sendReport(to: ShardPlace, report: ChangeReport, patience: Millis): Promise<ReportOutcome>;
+  sendReport(to: ShardId, report: ChangeReport, patience: Millis): Promise<ReportOutcome>;
   readonly waitUntil: (work: Promise<unknown>) => void;
 }
 

@@ -69,19 +69,19 @@ export class Crowds {
     return { request, question, hasCopies, number, arrivedAt, deadline, bytes, names, hasLooked: false };
   }
 
-  /** Takes a place in the member's crowd, or waits for one or for a leader's news. */
+  /** Takes a slot in the member's crowd, or waits for one or for a leader's news. */
   join(member: Member, ports: CrowdPorts): Joined | Promise<Joined> {
     const crowd = this.#crowdOf(member);
-    const place = crowd.line.enter();
-    if (place !== undefined)
-      return { kind: "lead", lead: new Lead(crowd, place, member, this.#memory, ports), hasWaited: false };
+    const slot = crowd.line.enter();
+    if (slot !== undefined)
+      return { kind: "lead", lead: new Lead(crowd, slot, member, this.#memory, ports), hasWaited: false };
     // The fill that they wait for needs memory, too.
     if (this.#flights.free < member.bytes + LEFT_BY_FOLLOWERS_BYTES)
       return { kind: "gone", failure: { ...REGION_FAILURES.crowded, region: member.request.region } };
     return crowd.line.wait(member, ports.after, ports.signal()).then((call): Joined => {
       switch (call.kind) {
         case "lead":
-          return { kind: "lead", lead: new Lead(crowd, call.place, member, this.#memory, ports), hasWaited: true };
+          return { kind: "lead", lead: new Lead(crowd, call.slot, member, this.#memory, ports), hasWaited: true };
         case "news":
           return this.#hear(member, call.news, ports);
         case "gone":

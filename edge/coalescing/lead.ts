@@ -32,11 +32,11 @@ import { type Content, contentOf, type Referral } from "../tier/reply.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import { type Crowd, type CrowdMemory, type CrowdPorts, inPieces, type Member, usualWidth } from "./crowd.ts";
 import { arrivedInTime, releasableUntil, type SharedAnswer } from "./likeness.ts";
-import type { Place } from "./line.ts";
+import type { Slot } from "./line.ts";
 
 /** Leaders of a crowd if each request needs its own response: an eighth of what a shard has memory for. */
 export const LEADERS_OF_OWN = 256;
-/** How long a leader without a client keeps its place. The platform ends it after 30 s; another must be waiting. */
+/** How long a leader without a client keeps its slot. The platform ends it after 30 s; another must be waiting. */
 export const LEADS_WITHOUT_CLIENT_MILLIS = 20_000;
 /** Characters of the field names that an edge remembers as selecting the variants of one URL. */
 const SELECTING_NAMES_CHARACTERS = 256;
@@ -45,8 +45,8 @@ const SHARED_BODY_BYTES = 2 * MiB;
 /** How long a leader waits for the end of a body that is stored, and of one that the origin is still sending. */
 const STORED_BODY_MILLIS = 400;
 export const ARRIVING_BODY_MILLIS = 50;
-/** How long a request that reads a slower or longer body from the shard keeps its place. */
-export const STREAM_KEEPS_PLACE_MILLIS = 1_000;
+/** How long a request that reads a slower or longer body from the shard keeps its slot. */
+export const STREAM_KEEPS_SLOT_MILLIS = 1_000;
 /** Objects of which an isolate remembers, by hash, how many leaders they need, and what they vary by. */
 const CROWD_HINTS = 2_048;
 
@@ -56,7 +56,7 @@ export class Lead {
   /** Replaces the client's signal: it fires once the followers have left, too. */
   readonly signal = new Cancellation();
   readonly #crowd: Crowd;
-  readonly #place: Place;
+  readonly #slot: Slot;
   readonly #member: Member;
   readonly #memory: CrowdMemory;
   readonly #ports: CrowdPorts;
@@ -69,14 +69,14 @@ export class Lead {
   #leftAt: EpochMillis | undefined;
   #stopTimer: () => void;
 
-  constructor(crowd: Crowd, place: Place, member: Member, memory: CrowdMemory, ports: CrowdPorts) {
+  constructor(crowd: Crowd, slot: Slot, member: Member, memory: CrowdMemory, ports: CrowdPorts) {
     this.#crowd = crowd;
-    this.#place = place;
+    this.#slot = slot;
     this.#member = member;
     this.#memory = memory;
     this.#ports = ports;
     this.#client = ports.signal();
-    this.#stopTimer = ports.after(millis(EDGE_LIMITS.placeRenewedMillis), this.#renew);
+    this.#stopTimer = ports.after(millis(EDGE_LIMITS.slotRenewedMillis), this.#renew);
     if (this.#client?.aborted) this.#onLeft();
     else this.#client?.addEventListener("abort", this.#onLeft);
     ports.waitUntil(this.#ended.promise);
@@ -137,21 +137,21 @@ export class Lead {
     return isFromLoad(reply) && this.#crowd.line.followers > 0 && !this.#client?.aborted;
   }
 
-  /** Returns the place. `finish` does that by itself. */
+  /** Returns the slot. `finish` does that by itself. */
   end(): void {
     this.#stopTimer();
     this.#client?.removeEventListener("abort", this.#onLeft);
     this.#loan?.end();
-    this.#crowd.line.leave(this.#place);
+    this.#crowd.line.leave(this.#slot);
     this.#ended.resolve();
   }
 
   readonly #renew = (): void => {
     const { line } = this.#crowd;
-    line.renew(this.#place);
+    line.renew(this.#slot);
     const leftFor = this.#leftAt === undefined ? 0 : this.#memory.now() - this.#leftAt;
-    if (leftFor >= LEADS_WITHOUT_CLIENT_MILLIS) line.leave(this.#place);
-    else this.#stopTimer = this.#ports.after(millis(EDGE_LIMITS.placeRenewedMillis), this.#renew);
+    if (leftFor >= LEADS_WITHOUT_CLIENT_MILLIS) line.leave(this.#slot);
+    else this.#stopTimer = this.#ports.after(millis(EDGE_LIMITS.slotRenewedMillis), this.#renew);
   };
 
   readonly #onLeft = (): void => {
@@ -159,11 +159,11 @@ export class Lead {
     // The last follower leaves in another invocation. Through a promise, the request is cancelled in its own.
     const unwanted = Promise.withResolvers<void>();
     void unwanted.promise.then(() => this.signal.abort());
-    this.#place.onUnwanted = unwanted.resolve;
+    this.#slot.onUnwanted = unwanted.resolve;
     if (this.#crowd.line.followers === 0) unwanted.resolve();
   };
 
-  /** Learns from the reply, and calls the followers that it concerns. The leader keeps its place meanwhile. */
+  /** Learns from the reply, and calls the followers that it concerns. The leader keeps its slot meanwhile. */
   async #share(reply: RegionsReply): Promise<void> {
     if (this.signal.aborted) return;
     const crowd = this.#crowd;
@@ -200,7 +200,7 @@ export class Lead {
     }, after);
     if (!isStreamed) return;
     line.advance();
-    await new Promise<void>((resolve) => after(millis(STREAM_KEEPS_PLACE_MILLIS), resolve));
+    await new Promise<void>((resolve) => after(millis(STREAM_KEEPS_SLOT_MILLIS), resolve));
   }
 
   /** Remembers which fields select variants, so that each variant has its own leader. Even a scout's response shows them. */

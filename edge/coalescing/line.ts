@@ -1,8 +1,8 @@
-// The requests of one isolate that ask the same question: a few *leaders* have a place and ask the region, and the
+// The requests of one isolate that ask the same question: a few *leaders* have a slot and ask the region, and the
 // *followers* wait in the order of their arrival. It knows nothing of HTTP.
 //
 // Requests of a Worker are separate invocations, and the platform may end each without running any more of its code. So
-// a follower waits on a promise and a timer of its own, others only resolve that promise with plain data, and a place
+// a follower waits on a promise and a timer of its own, others only resolve that promise with plain data, and a slot
 // lapses unless its leader renews it. Invariant: whichever requests vanish, every other one gets a call.
 
 import type { After } from "../../config/runtime/timers.ts";
@@ -11,21 +11,21 @@ import type { CancelSignal } from "../../origin/ports.ts";
 import type { Hold } from "../body/flight-memory.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
-/** A leader that has not renewed its place for this long has vanished: it has missed two renewals. */
-export const PLACE_LAPSES_MILLIS = 3_000;
+/** A leader that has not renewed its slot for this long has vanished: it has missed two renewals. */
+export const SLOT_LAPSES_MILLIS = 3_000;
 /** Followers that are answered before the isolate does other work: they take it about 50 ms. */
 export const CALLED_TOGETHER = 256;
 
 /** The right to ask the region. */
-export interface Place {
+export interface Slot {
   lapsesAt: EpochMillis;
   /** Set once the leader's own client has left. It is called when no follower waits either. */
   onUnwanted?: () => void;
 }
 
-/** Why a follower stops waiting: it gets a place, `News` from a leader, or its client or its time is gone. */
+/** Why a follower stops waiting: it gets a slot, `News` from a leader, or its client or its time is gone. */
 export type Call<News> =
-  | { readonly kind: "lead"; readonly place: Place }
+  | { readonly kind: "lead"; readonly slot: Slot }
   | { readonly kind: "news"; readonly news: News }
   | { readonly kind: "gone" };
 
@@ -42,7 +42,7 @@ export class Line<Follower extends Waiting, News> {
   readonly #now: () => EpochMillis;
   readonly #hold: Hold;
   readonly #onEmpty: () => void;
-  readonly #places = new Set<Place>();
+  readonly #slots = new Set<Slot>();
   readonly #followers = new Map<Follower, (call: Call<News>) => void>();
 
   /** `onEmpty` is called when the last request has left the line. */
@@ -54,41 +54,41 @@ export class Line<Follower extends Waiting, News> {
   }
 
   get leaders(): number {
-    return this.#places.size;
+    return this.#slots.size;
   }
 
   get followers(): number {
     return this.#followers.size;
   }
 
-  /** A place, if one is free. */
-  enter(): Place | undefined {
-    if (this.#places.size >= this.width) this.#dropLapsed();
-    if (this.#places.size >= this.width) return undefined;
-    const place = { lapsesAt: this.#now() };
-    this.renew(place);
-    this.#places.add(place);
-    return place;
+  /** A slot, if one is free. */
+  enter(): Slot | undefined {
+    if (this.#slots.size >= this.width) this.#dropLapsed();
+    if (this.#slots.size >= this.width) return undefined;
+    const slot = { lapsesAt: this.#now() };
+    this.renew(slot);
+    this.#slots.add(slot);
+    return slot;
   }
 
-  renew(place: Place): void {
-    place.lapsesAt = addMillis(this.#now(), millis(PLACE_LAPSES_MILLIS));
+  renew(slot: Slot): void {
+    slot.lapsesAt = addMillis(this.#now(), millis(SLOT_LAPSES_MILLIS));
   }
 
-  /** Returns a place, and gives the free ones to the followers that have waited longest. */
-  leave(place: Place): void {
-    this.#places.delete(place);
+  /** Returns a slot, and gives the free ones to the followers that have waited longest. */
+  leave(slot: Slot): void {
+    this.#slots.delete(slot);
     this.advance();
   }
 
-  /** Gives the free places to the followers that have waited longest. */
+  /** Gives the free slots to the followers that have waited longest. */
   advance(): void {
     for (const follower of this.#followers.keys()) {
-      const place = this.enter();
-      if (place === undefined) return;
-      this.#call(follower, { kind: "lead", place });
+      const slot = this.enter();
+      if (slot === undefined) return;
+      this.#call(follower, { kind: "lead", slot });
     }
-    if (this.#places.size === 0) this.#onEmpty();
+    if (this.#slots.size === 0) this.#onEmpty();
   }
 
   /** Waits for a call. `after` and `signal` must be the follower's own. */
@@ -99,15 +99,15 @@ export class Line<Follower extends Waiting, News> {
     let stopTimer = (): void => undefined;
     const check = (): void => {
       // The longer the line, the rarer each follower's checks: one of them is enough to replace a leader.
-      const pause = Math.min(EDGE_LIMITS.placeRenewedMillis + 5 * this.followers, EDGE_LIMITS.lineCheckedMillis);
+      const pause = Math.min(EDGE_LIMITS.slotRenewedMillis + 5 * this.followers, EDGE_LIMITS.lineCheckedMillis);
       stopTimer = after(millis(Math.max(0, Math.min(pause, follower.deadline - this.#now()))), () => {
         if (!this.#followers.has(follower)) return;
-        // The follower takes a place itself, because those before it may have vanished as well.
+        // The follower takes a slot itself, because those before it may have vanished as well.
         const isLate = this.#now() >= follower.deadline;
-        const place = isLate ? undefined : this.enter();
+        const slot = isLate ? undefined : this.enter();
         if (isLate) giveUp();
-        else if (place === undefined) check();
-        else this.#call(follower, { kind: "lead", place });
+        else if (slot === undefined) check();
+        else this.#call(follower, { kind: "lead", slot });
       });
     };
     check();
@@ -141,12 +141,12 @@ export class Line<Follower extends Waiting, News> {
     const now = this.#now();
     for (const follower of this.#followers.keys()) if (now >= follower.deadline) this.#call(follower, { kind: "gone" });
     this.#dropLapsed();
-    if (this.#places.size + this.#followers.size === 0) this.#onEmpty();
+    if (this.#slots.size + this.#followers.size === 0) this.#onEmpty();
   }
 
   #dropLapsed(): void {
     const now = this.#now();
-    for (const place of this.#places) if (now >= place.lapsesAt) this.#places.delete(place);
+    for (const slot of this.#slots) if (now >= slot.lapsesAt) this.#slots.delete(slot);
   }
 
   #call(follower: Follower, call: Call<News>): void {
@@ -156,6 +156,6 @@ export class Line<Follower extends Waiting, News> {
     this.#hold(-follower.bytes);
     resolve(call);
     // A follower that is called for another reason may return, and a new leader is about to join the fill.
-    if (call.kind === "gone" && this.followers === 0) for (const place of this.#places) place.onUnwanted?.();
+    if (call.kind === "gone" && this.followers === 0) for (const slot of this.#slots) slot.onUnwanted?.();
   }
 }

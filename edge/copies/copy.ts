@@ -3,8 +3,8 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { ChangeCount } from "../../control-plane/purge/changes.ts";
-import { scopeHashesOf } from "../../control-plane/purge/digest.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
+import { scopeHashesOf } from "../../control-plane/purge/recent-purges.ts";
 import type { Fields } from "../http/fields.ts";
 import { tagsOf } from "../http/tags.ts";
 import type { StoredResponse } from "../http/terms.ts";

@@ -9,7 +9,7 @@ import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from ".
 import { longLeaseOf } from "../../config/schema/edge-lease.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { includesChanges, mayHaveChanged, type RegionChanges } from "../../control-plane/purge/changes.ts";
-import { mayBePurged, type PurgeDigest } from "../../control-plane/purge/digest.ts";
+import { mayBePurged, type RecentPurges } from "../../control-plane/purge/recent-purges.ts";
 import { coversAll } from "../../control-plane/purge/vector.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import { type Lease, timeLeft } from "../tier/lease.ts";
@@ -21,7 +21,7 @@ export const RECENT_LEASE_MILLIS = SHARD_LIMITS.sentValidMillis;
 
 /** What leases have brought. */
 export interface LeaseNews {
-  readonly purges: PurgeDigest;
+  readonly purges: RecentPurges;
   readonly changes: RegionChanges;
   /** Another one for each other state of the two. */
   readonly version: number;

@@ -20,7 +20,7 @@ const WRITTEN_LEASES = 256;
 const WITHDRAWN_MILLIS = millis(1_000);
 
 /** A request, and the region whose lease it uses. */
-export interface LeasePlace {
+export interface LeaseKey {
   readonly admitted: Admitted;
   readonly region: RegionId;
 }
@@ -51,48 +51,48 @@ export class Leases {
   }
 
   /** Takes over the lease in the answer to a request that was sent at `requestedAt`, and shares it if it is long. */
-  take(place: LeasePlace, grant: LeaseGrant, requestedAt: EpochMillis, { store, waitUntil }: CopyPorts): void {
-    const news = this.of(place.region).take(grant, requestedAt);
+  take(leaseKey: LeaseKey, grant: LeaseGrant, requestedAt: EpochMillis, { store, waitUntil }: CopyPorts): void {
+    const news = this.of(leaseKey.region).take(grant, requestedAt);
     const length = grant.longFor;
     if (news === undefined || length === undefined || store === undefined) return;
     const { purges, changes, version } = news;
-    if (!this.#isWorthWriting(place, { at: requestedAt, version })) return;
-    this.#wrote(place, { at: requestedAt, version });
-    waitUntil(store.put(nameOf(place), recordOf({ requestedAt, length, purges, changes }), length));
+    if (!this.#isWorthWriting(leaseKey, { at: requestedAt, version })) return;
+    this.#wrote(leaseKey, { at: requestedAt, version });
+    waitUntil(store.put(nameOf(leaseKey), recordOf({ requestedAt, length, purges, changes }), length));
   }
 
   /** Takes over the data centre's lease, if the store has one. */
-  async read(place: LeasePlace, store: DataCentreStore): Promise<void> {
-    const lease = this.of(place.region);
+  async read(leaseKey: LeaseKey, store: DataCentreStore): Promise<void> {
+    const lease = this.of(leaseKey.region);
     lease.reading();
-    const record = await store.get(nameOf(place));
+    const record = await store.get(nameOf(leaseKey));
     const shared = record && (JSON.parse(record.head) as SharedLease | null);
     if (shared) lease.takeShared(shared);
   }
 
   /** Removes the data centre's lease. It overwrites the record, because the platform limits the rate of deletions. */
-  async withdraw(place: LeasePlace, store: DataCentreStore): Promise<void> {
-    this.#wrote(place, { at: this.#now() });
-    await store.put(nameOf(place), recordOf(null), WITHDRAWN_MILLIS);
+  async withdraw(leaseKey: LeaseKey, store: DataCentreStore): Promise<void> {
+    this.#wrote(leaseKey, { at: this.#now() });
+    await store.put(nameOf(leaseKey), recordOf(null), WITHDRAWN_MILLIS);
   }
 
   /** A lease replaces an earlier record if it has other purges or changes, and otherwise once a second. */
-  #isWorthWriting(place: LeasePlace, { at, version }: Written): boolean {
-    const last = this.#written.get(storeOf(place));
+  #isWorthWriting(leaseKey: LeaseKey, { at, version }: Written): boolean {
+    const last = this.#written.get(storeOf(leaseKey));
     // An instant after now is from a clock that has been set back.
     if (last === undefined || last.at > this.#now()) return true;
     return at >= last.at + (version === last.version ? RECENT_LEASE_MILLIS : 0);
   }
 
-  #wrote(place: LeasePlace, written: Written): void {
-    setLatest(this.#written, storeOf(place), written, WRITTEN_LEASES);
+  #wrote(leaseKey: LeaseKey, written: Written): void {
+    setLatest(this.#written, storeOf(leaseKey), written, WRITTEN_LEASES);
   }
 }
 
-const storeOf = ({ admitted, region }: LeasePlace): string => `${admitted.alias ?? admitted.host} ${region}`;
+const storeOf = ({ admitted, region }: LeaseKey): string => `${admitted.alias ?? admitted.host} ${region}`;
 
 /** A shard has checked the version of the configuration under which it granted a lease, and no other. */
-function nameOf({ admitted, region }: LeasePlace): string {
+function nameOf({ admitted, region }: LeaseKey): string {
   // mutant: shared-lease-of-any-version, with COMPILED
   const version = admitted.config.handledUnder?.version ?? COMPILED;
   return `lease\n${version}\n${region}`;

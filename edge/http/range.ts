@@ -103,16 +103,16 @@ function resolve(spec: RangeSpec, length: number): ByteRange | undefined {
  * joined range takes the place of its first member in the request (RFC 9110 section 15.3.7.2).
  */
 function joinClose(ranges: readonly ByteRange[]): readonly ByteRange[] {
-  const byPlace = ranges.map((range, place) => ({ ...range, place })).sort((a, b) => a.first - b.first);
-  const joined: { first: number; last: number; place: number }[] = [];
-  for (const range of byPlace) {
+  const byStart = ranges.map((range, position) => ({ ...range, position })).sort((a, b) => a.first - b.first);
+  const joined: { first: number; last: number; position: number }[] = [];
+  for (const range of byStart) {
     const before = joined.at(-1);
     if (before !== undefined && range.first <= before.last + 1 + RANGE_GAP_BYTES) {
       before.last = Math.max(before.last, range.last);
-      before.place = Math.min(before.place, range.place);
+      before.position = Math.min(before.position, range.position);
     } else joined.push({ ...range });
   }
-  return joined.sort((a, b) => a.place - b.place).map(({ first, last }) => ({ first, last }));
+  return joined.sort((a, b) => a.position - b.position).map(({ first, last }) => ({ first, last }));
 }
 
 /**

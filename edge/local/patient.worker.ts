@@ -3,7 +3,7 @@
 
 import { FILLS_PATH } from "../../config/runtime/test-run.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { Flights } from "../shard/fill/flights.ts";
+import { Flights } from "../shard/fetch/flights.ts";
 import { Control as LocalControl } from "./local.worker.ts";
 import { bePatient } from "./patience.ts";
 

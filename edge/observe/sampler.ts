@@ -85,8 +85,8 @@ export class LineSample {
       this.#lines.push(line);
       return;
     }
-    const place = Math.floor(drawOf(line.requestId) * this.#requests);
-    if (place < most) this.#lines[place] = line;
+    const position = Math.floor(drawOf(line.requestId) * this.#requests);
+    if (position < most) this.#lines[position] = line;
   }
 
   /** Adds requests that cannot be shown any more. */

@@ -41,9 +41,9 @@ function matches(pattern: string, text: string): boolean {
   return isUnfinished ? text.startsWith(part) : text === part;
 }
 
-/** A visitor always has the same place among 100 percent, whatever region or isolate answers. */
+/** A visitor always has the same position among 100 percent, whatever region or isolate answers. */
 function isInShare({ test, from, to }: NonNullable<Conditions["share"]>, visitor: string | undefined): boolean {
   if (visitor === undefined || visitor === "") return false;
-  const place = (hash32(`${test} ${visitor}`) / 2 ** 32) * 100;
-  return from <= place && place < to;
+  const position = (hash32(`${test} ${visitor}`) / 2 ** 32) * 100;
+  return from <= position && position < to;
 }

@@ -7,7 +7,7 @@ import type { Config } from "../../config/schema/schema.ts";
 import { type Ring, ringOf, ringWith } from "./ring.ts";
 
 /** A shard of some region. */
-export interface ShardPlace {
+export interface ShardId {
   readonly region: RegionId;
   readonly shard: number;
 }
@@ -21,7 +21,7 @@ export class KnownRings {
   }
 
   /** The shard that owns a key in a configured region. Throws if the region is not configured. */
-  ownerOf(config: Config, region: RegionId, key: string): ShardPlace {
+  ownerOf(config: Config, region: RegionId, key: string): ShardId {
     return { region, shard: this.of(config, region).owner(key) };
   }
 

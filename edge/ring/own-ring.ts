@@ -6,14 +6,14 @@ import type { Config } from "../../config/schema/schema.ts";
 import type { RegionRing } from "../../control-plane/purge/wire.ts";
 import { type Ring, ringOf, ringWith } from "./ring.ts";
 
-interface OwnPlace {
+interface ShardSetup {
   readonly config: Config;
   readonly region: RegionId;
   readonly shard: number;
 }
 
 export class OwnRing {
-  readonly #place: OwnPlace;
+  readonly #setup: ShardSetup;
   readonly #described: () => RegionRing | undefined;
   readonly #configured: Ring;
   #from: RegionRing | undefined;
@@ -21,10 +21,10 @@ export class OwnRing {
   #before: Ring | undefined;
 
   /** `described`: the same object until the description changes; undefined until there is one. */
-  constructor(place: OwnPlace, described: () => RegionRing | undefined) {
-    this.#place = place;
+  constructor(setup: ShardSetup, described: () => RegionRing | undefined) {
+    this.#setup = setup;
     this.#described = described;
-    this.#configured = configuredRing(place);
+    this.#configured = configuredRing(setup);
     this.#current = this.#configured;
   }
 
@@ -65,12 +65,12 @@ export class OwnRing {
     return this.#described()?.isChanging === true;
   }
 
-  #unlessOwn = (owner: number): number | undefined => (owner === this.#place.shard ? undefined : owner);
+  #unlessOwn = (owner: number): number | undefined => (owner === this.#setup.shard ? undefined : owner);
 
   #read(): void {
     const described = this.#described();
     if (described === this.#from || described === undefined) return;
-    const { region } = this.#place;
+    const { region } = this.#setup;
     this.#from = described;
     this.#current = ringWith(region, described.weights);
     this.#before = described.before && ringWith(region, described.before);
@@ -78,7 +78,7 @@ export class OwnRing {
 }
 
 /** While a deployment removes a region, its shards still get requests. Each then owns whatever it is asked for. */
-const configuredRing = ({ config, region, shard }: OwnPlace): Ring =>
+const configuredRing = ({ config, region, shard }: ShardSetup): Ring =>
   config.regions[region] === undefined
     ? ringWith(region, [...new Array<number>(shard).fill(0), 1])
     : ringOf(config, region);

@@ -12,7 +12,7 @@ import type { Config, Origin } from "../../config/schema/schema.ts";
 const LEAST_SHIELDS = 2;
 
 /**
- * The shields through which region `own` may fill, in their order. **Decided**: these are few, and never depend on which
+ * The shields through which region `own` may fetch, in their order. **Decided**: these are few, and never depend on which
  * regions are lost, because a change by an unsafe method must reach all of them (changes/report-change.ts). If they are
  * lost, the region contacts the origin itself.
  */
@@ -44,7 +44,7 @@ export function shieldsByHealth(
 }
 
 /**
- * The regions that a fill in region `own` tries: the first of `shields`, at most `attempts`. The last attempt is the
+ * The regions that a fetch in region `own` tries: the first of `shields`, at most `attempts`. The last attempt is the
  * region itself, if it may contact the origin. So a region that is cut off from all others still answers what it has
  * not stored.
  */

@@ -9,7 +9,7 @@ import type { Config } from "../../config/schema/schema.ts";
 import type { VersionId } from "../../config/version/version.ts";
 import { Crowds } from "../coalescing/crowds.ts";
 import { EdgeCache } from "../copies/edge-cache.ts";
-import type { LeasePlace } from "../copies/leases.ts";
+import type { LeaseKey } from "../copies/leases.ts";
 import { KnownRegions, type RegionMemory } from "../regions/known-regions.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { readingRoutes } from "../request/cache-key.ts";
@@ -92,8 +92,8 @@ export class EdgeIsolate {
   }
 
   /** Any shard can grant a lease, so `key` only spreads the requests. */
-  #renew(place: LeasePlace, key: string, ports: EdgePorts): void {
-    const { admitted, region } = place;
+  #renew(leaseKey: LeaseKey, key: string, ports: EdgePorts): void {
+    const { admitted, region } = leaseKey;
     const { config } = admitted;
     const { leases } = this.copiesUnder(config);
     const requestedAt = this.now();
@@ -103,7 +103,10 @@ export class EdgeIsolate {
       if (!this.version.heard(requestedAt, response.version, ports)) this.version.renewSoon(ports);
       // A lease for copies under a version that this edge should no longer use is void.
       if (response.lease !== undefined && response.version === undefined)
-        leases.take(place, response.lease, requestedAt, { store: ports.store(admitted), waitUntil: ports.waitUntil });
+        leases.take(leaseKey, response.lease, requestedAt, {
+          store: ports.store(admitted),
+          waitUntil: ports.waitUntil,
+        });
       this.regions.learnDrained(response.drained);
     });
     ports.waitUntil(renewed);

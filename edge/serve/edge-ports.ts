@@ -10,7 +10,7 @@ import type { CrowdPorts } from "../coalescing/crowd.ts";
 import type { Fields } from "../http/fields.ts";
 import type { RecordedRequest, RecordedResponse } from "../observe/record.ts";
 import type { Admitted, AdmittedRequest, Arrival, RefusedRequest, SettledRequest } from "../request/admit.ts";
-import type { ShardPlace } from "../ring/known-rings.ts";
+import type { ShardId } from "../ring/known-rings.ts";
 import type { JoinPorts } from "../segments/join.ts";
 import type { RegionReply, TierRequest, UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
@@ -38,11 +38,11 @@ export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPo
   /** Reads the request's content if the cache needs it, or takes it as an upload. */
   settle(admitted: Admitted, fields: Fields): Promise<SettledRequest | RefusedRequest>;
   /** The request's context limits the time until the response's header. */
-  askShard(to: ShardPlace, request: TierRequest, call: ShardCall): Promise<RegionReply<UpstreamAnswer>>;
+  askShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<RegionReply<UpstreamAnswer>>;
   /** Whether a shard answers at all, within `patience`. */
-  isAlive(to: ShardPlace, patience: Millis): Promise<boolean>;
+  isAlive(to: ShardId, patience: Millis): Promise<boolean>;
   /** Undefined if there is no response in time. */
-  renewLease(to: ShardPlace, request: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined>;
+  renewLease(to: ShardId, request: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined>;
   /** Sends a request straight to the route's origin, and counts it in a region. */
   askOrigin(request: UpstreamRequest, admitted: Admitted, countedIn: RegionId): Promise<UpstreamResult>;
   /** Now and then compares a hit with what its origin sends, in the background. */

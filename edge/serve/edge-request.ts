@@ -74,7 +74,7 @@ const MOST = {
   /** To one region. By the second time, the response is stored and costs only the round trip. */
   sends: 2,
   /** Of a large object. A head that lacks its bytes is asked for once more, because no copy answers the second time. */
-  objectVersions: SHARD_LIMITS.fillAttempts,
+  objectVersions: SHARD_LIMITS.fetchAttempts,
 } as const;
 
 type State =

@@ -22,7 +22,7 @@ import { learnWatch } from "../observe/tail.worker.ts";
 import { edgeTally } from "../observe/tally.worker.ts";
 import type { Admitted, AdmittedRequest, RefusedRequest, SettledRequest } from "../request/admit.ts";
 import { RequestContent } from "../request/request-content.worker.ts";
-import type { ShardPlace } from "../ring/known-rings.ts";
+import type { ShardId } from "../ring/known-rings.ts";
 import type { EdgeSegmentPorts } from "../segments/large-response.ts";
 import { segmentPorts } from "../segments/owners.worker.ts";
 import { dataCentreStore, type StoreOutcome } from "../store/cache-api-store.worker.ts";
@@ -88,19 +88,19 @@ export class WorkerPorts implements EdgePorts {
     this.#content?.release();
   }
 
-  async askShard(to: ShardPlace, request: TierRequest, call: ShardCall): Promise<RegionReply<UpstreamAnswer>> {
+  async askShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<RegionReply<UpstreamAnswer>> {
     const reply = await askShard(this.#env, to, request, { tally: edgeTally(to.region), after, ...call });
     if (reply.kind === "answer") learnWatch(to.region, reply.answer.facts?.watch);
     // Only shields say so.
     return reply.kind === "behind" ? { kind: "refused" } : reply;
   }
 
-  isAlive({ region, shard }: ShardPlace, patience: Millis): Promise<boolean> {
+  isAlive({ region, shard }: ShardId, patience: Millis): Promise<boolean> {
     return isAlive(nodesOf(this.#env).shard(region, shard), after, patience);
   }
 
   /** A lease that is late is of no use, so there is no second attempt. */
-  async renewLease(to: ShardPlace, message: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined> {
+  async renewLease(to: ShardId, message: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined> {
     const lease = await this.#ask<EdgeLeaseResponse>(to, "/lease", message, SHARD_LIMITS.sentValidMillis);
     if (lease !== undefined) learnWatch(to.region, lease.watch);
     return lease;
@@ -111,7 +111,7 @@ export class WorkerPorts implements EdgePorts {
   }
 
   /** A shard that cannot be reached is an expected state. */
-  async #ask<Answer>({ region, shard }: ShardPlace, path: string, message: object, timeoutMillis: number) {
+  async #ask<Answer>({ region, shard }: ShardId, path: string, message: object, timeoutMillis: number) {
     try {
       return await askNode<Answer>(nodesOf(this.#env).shard(region, shard), { path, message, timeoutMillis, after });
     } catch {
@@ -124,7 +124,7 @@ export class WorkerPorts implements EdgePorts {
   }
 
   /** The shard notifies the others of its region. */
-  async sendReport({ region, shard }: ShardPlace, report: ChangeReport, patience: Millis): Promise<ReportOutcome> {
+  async sendReport({ region, shard }: ShardId, report: ChangeReport, patience: Millis): Promise<ReportOutcome> {
     const init = { method: "POST", body: JSON.stringify(report) };
     const call = { path: "/forget", init, budgetMillis: EDGE_LIMITS.changeReportMillis, patience, after };
     const reached = await reach(() => nodesOf(this.#env).shard(region, shard), call);
@@ -147,8 +147,8 @@ export class WorkerPorts implements EdgePorts {
       const [best] = this.edge.regions.choicesFor(admitted);
       if (best !== undefined) edgeTally(best.region).count("meridian_edge_store_calls_total", { result });
     };
-    const place = { host: admitted.alias ?? admitted.host, dataCentre: this.#env.MERIDIAN_DATA_CENTRE, count };
-    this.#store ??= dataCentreStore(this.#env, place);
+    const setup = { host: admitted.alias ?? admitted.host, dataCentre: this.#env.MERIDIAN_DATA_CENTRE, count };
+    this.#store ??= dataCentreStore(this.#env, setup);
     return this.#store;
   }
 

@@ -2,18 +2,18 @@
 //
 //     look ──> done            a stored response may answer
 //       ├────> wait ──> look   others' comparisons, or the first fill, show what it may share
-//       └────> fill ──> done   the fetched response may be released, or the edge is referred to the origin
-//                └────> look | fill     a new lookup is needed, or a response of the client's own
+//       └────> fetch ─> done   the fetched response may be released, or the edge is referred to the origin
+//                └────> look | fetch    a new lookup is needed, or a response of the client's own
 //
-// `fill` sends or joins a flight of any kind. Each lookup asks `decide` (sharing/decide.ts), which also limits how often
+// `fetch` sends or joins a flight of any kind. Each lookup asks `decide` (sharing/decide.ts), which also limits how often
 // a request waits for scouts, fills and comparisons.
 //
-// After a pause the lease may still be pending. A fill begins without it. Whatever would release a stored response goes
+// After a pause the lease may still be pending. A fetch begins without it. Whatever would release a stored response goes
 // to the state `lease` instead, and from there to a new lookup.
 //
 // Knowledge of purges, leases and variants may change during every wait, so each earlier decision is checked again
 // afterwards. Where that matters, the interleaving is written at the check. A request that never gets a response it may
-// release repeats the lookup `SHARD_LIMITS.fillAttempts` times and then fails.
+// release repeats the lookup `SHARD_LIMITS.fetchAttempts` times and then fails.
 
 import type { After } from "../../config/runtime/timers.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
@@ -41,21 +41,21 @@ import { withDemand } from "../upstream/demand.ts";
 import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./answer/copy-grant.ts";
 import type { Relayed, Releaser } from "./answer/releaser.ts";
 import { withShare } from "./answer/share-grant.ts";
-import { COMPARED_FILE_BYTES } from "./fill/compared-bodies.ts";
-import { type ErrorMadeFor, type FillResult, type Flight, isCurrent, withWholeBody } from "./fill/flight.ts";
-import { type FlightKind, type Flights, hasLooped, type JoinedFlight, joinFailure } from "./fill/flights.ts";
-import { applyHead } from "./fill/freshen-by-head.ts";
-import { lessonOfAnswer } from "./fill/observations.ts";
-import type { Ending } from "./fill/observer.ts";
-import { answersFromPart, howToFill } from "./fill/part-wanted.ts";
-import { senderOf } from "./fill/selection.ts";
+import { COMPARED_FILE_BYTES } from "./fetch/compared-bodies.ts";
+import { type ErrorMadeFor, type FetchResult, type Flight, isCurrent, withWholeBody } from "./fetch/flight.ts";
+import { type FlightKind, type Flights, hasLooped, type JoinedFlight, joinFailure } from "./fetch/flights.ts";
+import { applyHead } from "./fetch/freshen-by-head.ts";
+import { lessonOfAnswer } from "./fetch/observations.ts";
+import type { Ending } from "./fetch/observer.ts";
+import { answersFromPart, howToFetch } from "./fetch/part-wanted.ts";
+import { senderOf } from "./fetch/selection.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import { type ForwardReason, type Found, forwardReason, usesOf } from "./request/lookup-result.ts";
 import { impersonal, type ShardRequest, timeLeft } from "./request/shard-request.ts";
 import type { Hit } from "./store/shard-store.ts";
 
 /**
- * How long a request waits for a fill if a stale response may be served after an error. The origin's own timeout is
+ * How long a request waits for a fetch if a stale response may be served after an error. The origin's own timeout is
  * made for long polls.
  */
 export const STALE_AFTER_MILLIS = 10_000;
@@ -65,7 +65,7 @@ type RequestState =
   | { readonly at: "look"; readonly needs?: FlightKind | undefined }
   | { readonly at: "lease" }
   | WaitState
-  | FillState
+  | FetchState
   | { readonly at: "done"; readonly answer: TierResponse };
 
 interface WaitState {
@@ -74,28 +74,28 @@ interface WaitState {
   readonly ended: Promise<readonly Ending[]>;
 }
 
-interface FillState {
-  readonly at: "fill";
+interface FetchState {
+  readonly at: "fetch";
   readonly found: Found;
   readonly flightKind: FlightKind;
   readonly sharing: SharingDecision;
   readonly needs?: FlightKind | undefined;
 }
 
-/** The outcome of a fill; `result` is undefined if it did not arrive in time. */
-interface FillOutcome extends FillState {
+/** The outcome of a fetch; `result` is undefined if it did not arrive in time. */
+interface FetchOutcome extends FetchState {
   readonly joined: JoinedFlight;
-  readonly result: FillResult | undefined;
+  readonly result: FetchResult | undefined;
 }
 
-/** What to do with the result of a fill. */
+/** What to do with the result of a fetch. */
 type Decision =
-  | { readonly do: "release"; readonly result: FillResult & { readonly kind: "kept" } }
+  | { readonly do: "release"; readonly result: FetchResult & { readonly kind: "kept" } }
   | { readonly do: "relay"; readonly result: Relayed }
   | { readonly do: "serve-stale"; readonly entry: Entry; readonly detail: string }
   /** `learned`: fields that select variants of this URL, as far as the response has shown. */
   | { readonly do: "retry"; readonly learned?: readonly string[] | undefined }
-  /** The result was not for this request, which needs a fill of this kind unless a lookup finds a better way. */
+  /** The result was not for this request, which needs a flight of this kind unless a lookup finds a better way. */
   | { readonly do: "retry-as"; readonly flightKind: FlightKind; readonly failedFor?: string }
   /** The result of a fill is for nobody. What it has shown decides how the request goes on. */
   | { readonly do: "look" }
@@ -127,7 +127,7 @@ export class CachedRequest {
   #joinableAt: EpochMillis;
   /** How often a large object was replaced during this request. */
   readonly #replaced: number;
-  #attemptsLeft: number = SHARD_LIMITS.fillAttempts;
+  #attemptsLeft: number = SHARD_LIMITS.fetchAttempts;
   /** Where the lookup before the lease found the response, which has been in memory since. */
   #foundIn: Hit["from"] | undefined;
   /** The client whose own input may have caused the last error that this request did not take. */
@@ -158,8 +158,8 @@ export class CachedRequest {
           this.#request = await this.#parts.judge.withLease(this.#request);
           state = LOOK;
           break;
-        case "fill":
-          state = await this.#fill(state);
+        case "fetch":
+          state = await this.#fetch(state);
           break;
         case "done":
           return state.answer;
@@ -183,7 +183,7 @@ export class CachedRequest {
     this.#joinableAt = ports.now();
     this.#learned = [...new Set([...this.#learned, ...vary])];
     if (found.kind !== "entry" || !answersFromPart(shardRequest.request, found.entry))
-      return this.#toFill(sharing, found, needs);
+      return this.#toFetch(sharing, found, needs);
     const { entry, reuse } = found;
     // mutant: hits-while-the-lease-is-pending
     if (this.#isPending && (reuse.kind === "fresh" || reuse.kind === "stale-while-revalidate")) {
@@ -198,7 +198,7 @@ export class CachedRequest {
         return this.#stale(entry, "refreshing", reuse.ttl);
       case "revalidate":
       case "unusable":
-        return this.#toFill(sharing, found, needs);
+        return this.#toFetch(sharing, found, needs);
     }
   }
 
@@ -244,10 +244,10 @@ export class CachedRequest {
   }
 
   /** The next step of a request that no stored response answers. */
-  #toFill(sharing: SharingDecision, found: Found, needs?: FlightKind): RequestState {
+  #toFetch(sharing: SharingDecision, found: Found, needs?: FlightKind): RequestState {
     const { judge, flights } = this.#parts;
     const shardRequest = this.#request;
-    const as = (flightKind: FlightKind): FillState => ({ at: "fill", found, flightKind, sharing, needs });
+    const as = (flightKind: FlightKind): FetchState => ({ at: "fetch", found, flightKind, sharing, needs });
     if (sharing.kind === "private" || needs === "own-request" || judge.hasUnlistedField(shardRequest, this.#learned))
       return as("own-request");
     const mayWait = !this.#mustNotFetch() && !hasLooped(shardRequest);
@@ -260,7 +260,7 @@ export class CachedRequest {
     if (fills) return { at: "wait", for: "fill", ended: fills };
     if (sharing.kind === "scout" && needs === undefined) {
       // The response to a HEAD shows nothing that others could wait for.
-      return as(sharing.audience === undefined || shardRequest.request.method === "HEAD" ? "own-request" : "scout");
+      return as(sharing.cohort === undefined || shardRequest.request.method === "HEAD" ? "own-request" : "scout");
     }
     return as(needs === "own-fill" || shardRequest.personal || this.#replaced > 1 ? "own-fill" : "shared-fill");
   }
@@ -287,7 +287,7 @@ export class CachedRequest {
   }
 
   /** Joins a flight, or begins one, and waits for the header of its response. */
-  async #fill(state: FillState): Promise<RequestState> {
+  async #fetch(state: FetchState): Promise<RequestState> {
     const { found, flightKind, sharing } = state;
     const { ports, judge, flights, releaser } = this.#parts;
     const shardRequest = this.#request;
@@ -310,13 +310,13 @@ export class CachedRequest {
       flightKind,
       sharing,
       learned: this.#learned,
-      how: howToFill(shardRequest, found, flightKind === "shared-fill" ? "shared-fill" : "own-fill", this.#replaced),
+      how: howToFetch(shardRequest, found, flightKind === "shared-fill" ? "shared-fill" : "own-fill", this.#replaced),
     });
     if (joined === undefined) return this.#staleOrFail(stored, joinFailure(shardRequest));
     const isForOthers = joined.flight.shared || sharing.kind === "compare";
     const mayLeaveEarly = isForOthers && left > STALE_AFTER_MILLIS && this.#mayServeStale(stored);
     if (mayLeaveEarly && (await this.#isSlow(joined)) && this.#mayServeStale(stored)) {
-      // The fill continues as if its first request still waited. Otherwise a slow page would never be refreshed.
+      // The fetch continues as if its first request still waited. Otherwise a slow page would never be refreshed.
       const rest = joined.isLeader ? timeLeft(shardRequest, ports.now()) : millis(0);
       void flights.wait(joined, rest).then((result) => discardUnused({ joined, result }));
       this.#waitedFor(joined.flight);
@@ -326,9 +326,9 @@ export class CachedRequest {
     if (this.#signal?.aborted) return this.#conclude({ ...state, joined, result: waitedFor });
     // 1. A request arrives under a lease and waits here.
     // 2. The lease expires, and a purge completes without this shard.
-    // 3. The fill returns: without a new lease its response could be older than that purge.
+    // 3. The fetch returns: without a new lease its response could be older than that purge.
     this.#request = await judge.withLease(shardRequest);
-    // 1. A fill has its response's header.
+    // 1. A fetch has its response's header.
     // 2. While this request renews its lease, the body ends and the spool releases the bytes.
     // 3. The result still has them, even if the store has evicted the entry.
     const result = waitedFor && withWholeBody(waitedFor);
@@ -344,7 +344,7 @@ export class CachedRequest {
     this.#joinableAt = epochMillis(Math.max(this.#joinableAt, flight.endedAt ?? now()));
   }
 
-  /** Whether a fill takes so long that a stale response is better, and the shard may still release one. */
+  /** Whether a fetch takes so long that a stale response is better, and the shard may still release one. */
   async #isSlow({ flight }: JoinedFlight): Promise<boolean> {
     const { ports, judge } = this.#parts;
     const result = await waitFor(flight.head, millis(STALE_AFTER_MILLIS), ports.after, this.#signal);
@@ -353,8 +353,8 @@ export class CachedRequest {
     return judge.trust(this.#request) !== "refuse";
   }
 
-  /** Carries out the decision about the result of a fill. */
-  #conclude(outcome: FillOutcome): RequestState {
+  /** Carries out the decision about the result of a fetch. */
+  #conclude(outcome: FetchOutcome): RequestState {
     const { ports, judge, releaser } = this.#parts;
     const { found, joined, result, needs } = outcome;
     const shardRequest = this.#request;
@@ -407,7 +407,7 @@ export class CachedRequest {
         return this.#lookAfter("fill");
       case "redecide":
         discardUnused(outcome);
-        return this.#toFill(decision.sharing, { kind: "miss", reason: "vary-miss" });
+        return this.#toFetch(decision.sharing, { kind: "miss", reason: "vary-miss" });
       case "fail":
         discardUnused(outcome);
         if (!isForAll || result?.kind !== "failed" || result.failure !== decision.failure)
@@ -417,7 +417,7 @@ export class CachedRequest {
   }
 
   /** A response that is not stored. If it is cacheable, `Cache-Status` says why its request was whole. */
-  #relayed({ sharing }: FillOutcome, result: Relayed, why: ForwardReason): TierResponse {
+  #relayed({ sharing }: FetchOutcome, result: Relayed, why: ForwardReason): TierResponse {
     const { releaser, judge } = this.#parts;
     const shardRequest = this.#request;
     if (result.reason !== "scout") return releaser.relayed(shardRequest, result, why);
@@ -429,15 +429,15 @@ export class CachedRequest {
     return { ...answer, facts: { ...answer.facts, refused: fills.reason } };
   }
 
-  #decide({ found, joined, result, sharing: planned }: FillOutcome): Decision {
+  #decide({ found, joined, result, sharing: planned }: FetchOutcome): Decision {
     const { judge } = this.#parts;
     const shardRequest = this.#request;
     if (this.#signal?.aborted) return { do: "fail", failure: FAILURES.clientGone };
     if (judge.trust(shardRequest) === "refuse") return { do: "fail", failure: FAILURES.cutOff };
     if (result?.kind === "kept") {
-      // 1. A fill begins.
+      // 1. A fetch begins.
       // 2. A purge that matches its response arrives, or the response turns out to be another variant.
-      // 3. The fill returns: this request repeats the lookup and the fill, now knowing both.
+      // 3. The fetch returns: this request repeats the lookup and the fetch, now knowing both.
       if (!judge.mayRelease(shardRequest, result)) return { do: "retry", learned: result.vary };
       // The next tier has judged a whole request itself.
       if (joined.isLeader && joined.flight.isWhole) return { do: "release", result };
@@ -551,7 +551,7 @@ export class CachedRequest {
     return this.#fallback !== undefined && this.#mayServeStale(this.#fallback);
   }
 
-  /** The answer to a request that gets no fill. */
+  /** The answer to a request that gets no fetch. */
   #staleOrFail(found: Found, failure: UpstreamFailure, detail: string = failure.code): RequestState {
     if (!this.#mayServeStale(found)) return this.#fail(failure);
     return this.#isPending ? LEASE : this.#stale(found.entry, detail);
@@ -575,13 +575,13 @@ export class CachedRequest {
 }
 
 /** How the next tier failed; undefined if it did not. */
-function errorOf(result: Exclude<FillResult, { kind: "kept" }> | undefined): string | undefined {
+function errorOf(result: Exclude<FetchResult, { kind: "kept" }> | undefined): string | undefined {
   if (result === undefined) return "late";
   if (result.kind === "failed") return result.failure.code;
   return isOriginError(result.answer.status) ? `origin-${result.answer.status}` : undefined;
 }
 
-/** A response that is neither stored nor sent: the request that began the fill cancels its body. */
-function discardUnused({ joined, result }: Pick<FillOutcome, "joined" | "result">): void {
+/** A response that is neither stored nor sent: the request that began the fetch cancels its body. */
+function discardUnused({ joined, result }: Pick<FetchOutcome, "joined" | "result">): void {
   if (joined.isLeader && result?.kind === "relay") discard(result.answer.body);
 }

@@ -15,9 +15,9 @@ import { mayAnswer, mayAnswerOthers } from "../sharing/recipient.ts";
 import { standsForWhole, suits } from "../sharing/suitability.ts";
 import { type Entry, purgeTargetOf } from "../store/entry.ts";
 import type { TierRequest, UpstreamAnswer } from "../tier/tier.ts";
-import type { FillResult } from "./fill/flight.ts";
-import { answersFromPart } from "./fill/part-wanted.ts";
-import { needsOtherVariant } from "./fill/selection.ts";
+import type { FetchResult } from "./fetch/flight.ts";
+import { answersFromPart } from "./fetch/part-wanted.ts";
+import { needsOtherVariant } from "./fetch/selection.ts";
 import { isProvenByConfirmation, type Trust, trustOf } from "./purges/cut-off.ts";
 import type { Knowledge, LeaseUse } from "./purges/purge-knowledge.ts";
 import { stampFor } from "./purges/stamp.ts";
@@ -49,7 +49,7 @@ export class Judge {
     this.#ports = ports;
   }
 
-  /** Renews the lease if it has expired during a fill: every first byte needs a live lease. */
+  /** Renews the lease if it has expired during a fetch: every first byte needs a live lease. */
   async withLease(shardRequest: ShardRequest): Promise<ShardRequest> {
     const { knowledge } = this.#ports;
     const { leaseState, route, request } = shardRequest;
@@ -159,7 +159,7 @@ export class Judge {
   /**
    * The check at release: by now the tags are known, purges may have arrived, and the response may be another variant.
    */
-  mayRelease(shardRequest: ShardRequest, result: FillResult & { kind: "kept" }): boolean {
+  mayRelease(shardRequest: ShardRequest, result: FetchResult & { kind: "kept" }): boolean {
     // mutant: no-check-at-release, with this.#isTooOld(shardRequest, result)
     // mutant: followers-check-no-tags, with this.#ports.knowledge.purges.verdict({ ...result.entry.target, tags: [] }, result.entry.seen) === "hard"
     if (this.isOutdated(shardRequest, result)) return false;
@@ -174,7 +174,7 @@ export class Judge {
    * Whether a fetched response may no longer be released. Either a purge has invalidated it, or it was fetched without
    * a lease and `releasableUntil` has passed.
    */
-  isOutdated(shardRequest: ShardRequest, result: FillResult & { kind: "kept" }): boolean {
+  isOutdated(shardRequest: ShardRequest, result: FetchResult & { kind: "kept" }): boolean {
     return this.entryVerdict(result.entry) === "hard" || this.#isTooOld(shardRequest, result);
   }
 
@@ -190,7 +190,7 @@ export class Judge {
    */
   releasableUntil(
     shardRequest: ShardRequest,
-    result: FillResult & { kind: "kept" | "relay" },
+    result: FetchResult & { kind: "kept" | "relay" },
   ): EpochMillis | undefined {
     if (this.trust(shardRequest) !== "ask") return undefined;
     const { answer } = result;
@@ -215,7 +215,7 @@ export class Judge {
     return valid === undefined ? undefined : millis(Math.max(0, between(arrivedAt, now()) + valid));
   }
 
-  #isTooOld(shardRequest: ShardRequest, result: FillResult & { kind: "kept" | "relay" }): boolean {
+  #isTooOld(shardRequest: ShardRequest, result: FetchResult & { kind: "kept" | "relay" }): boolean {
     const until = this.releasableUntil(shardRequest, result);
     return until !== undefined && this.#ports.now() > until;
   }
@@ -234,7 +234,7 @@ export class Judge {
    * several requests share, or that was made for all and is only unlike what visitors got. A response that the origin
    * made for one client is that client's own, and purges promise nothing about it.
    */
-  isPurgedRelay(shardRequest: ShardRequest, result: FillResult & { kind: "relay" }): boolean {
+  isPurgedRelay(shardRequest: ShardRequest, result: FetchResult & { kind: "relay" }): boolean {
     const { answer, seen, shared, reason } = result;
     const isForAll = shared || reason === "fill-differs" || answer.facts?.differs === true;
     if (!isForAll && (answer.facts === undefined || answer.facts.personal === true)) return false;
@@ -249,7 +249,7 @@ export class Judge {
   }
 
   /** The stamp of a relayed response for the requesting tier. */
-  stampOfRelay({ url, request }: ShardRequest, { answer, seen }: FillResult & { kind: "relay" }): Vector {
+  stampOfRelay({ url, request }: ShardRequest, { answer, seen }: FetchResult & { kind: "relay" }): Vector {
     return stampFor(request.context, this.#ports.knowledge.purges, purgeTargetOf(url, answer), seen);
   }
 }

@@ -34,9 +34,9 @@ import type { CopyPorts } from "./answer/copy-grant.ts";
 import { grantLease, isFromEdge } from "./answer/lease-grant.ts";
 import { Releaser } from "./answer/releaser.ts";
 import { CachedRequest } from "./cached-request.ts";
-import { Flights } from "./fill/flights.ts";
-import type { FillPorts } from "./fill/keep.ts";
-import { termsOfPost } from "./fill/store-post.ts";
+import { Flights } from "./fetch/flights.ts";
+import type { FetchPorts } from "./fetch/keep.ts";
+import { termsOfPost } from "./fetch/store-post.ts";
 import { type Inspection, inspect } from "./inspect.ts";
 import { Judge } from "./judge.ts";
 import { trustOf } from "./purges/cut-off.ts";
@@ -59,7 +59,7 @@ export const REQUEST_BYTES = 32 * KiB;
 export const JUST_READ_MILLIS = 2_000;
 
 export interface ShardPorts
-  extends Omit<FillPorts, "finished" | "learned" | "large" | "wholeUpTo">,
+  extends Omit<FetchPorts, "finished" | "learned" | "large" | "wholeUpTo">,
     CopyPorts,
     ChangePorts {
   readonly config: Config;
@@ -100,7 +100,7 @@ export class ShardCore {
     this.#releaser = new Releaser(ports, this.#judge, this.#large);
   }
 
-  /** Number of fills in progress. */
+  /** Number of fetches in progress. */
   get flights(): number {
     return this.#flights.size + this.#large.flights;
   }
@@ -225,7 +225,7 @@ export class ShardCore {
   }
 
   /**
-   * Deletes everything stored that a change invalidates, and keeps current fills from storing it again. Returns whether
+   * Deletes everything stored that a change invalidates, and keeps current fetches from storing it again. Returns whether
    * another shard may have received a response from this one just before. Throws if the disk fails.
    */
   forget(change: ShardChange): { readonly isRead: boolean } {

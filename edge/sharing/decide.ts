@@ -8,7 +8,7 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Policy, StoredResponse } from "../http/terms.ts";
 import { clearanceOf, isInDoubtOnly, type Lacking, lackingFor } from "./comparisons.ts";
 import { expectedOf, type Known } from "./known.ts";
-import { audienceOf, GUESTS, marksFor, privateBy } from "./private-marks.ts";
+import { cohortOf, GUESTS, marksFor, privateBy } from "./private-marks.ts";
 import type { PrivateReason } from "./reasons.ts";
 import {
   doubtedTraits,
@@ -49,10 +49,10 @@ export type SharingDecision =
   /** It joins a shared fill, or begins one. */
   | { readonly kind: "fill" }
   /**
-   * It goes whole while others of its `audience` wait, or waits for the one that does. Without one it goes alone.
+   * It goes whole while others of its `cohort` wait, or waits for the one that does. Without one it goes alone.
    * `awaitsFill`: if a fill is under way, that shows the same.
    */
-  | { readonly kind: "scout"; readonly audience: string | undefined; readonly awaitsFill?: true }
+  | { readonly kind: "scout"; readonly cohort: string | undefined; readonly awaitsFill?: true }
   /** It goes whole to clear its traits. If `mayWait`, it waits for comparisons under way that can do that. */
   | {
       readonly kind: "compare";
@@ -129,7 +129,7 @@ function isFillExpected({ fills, marks }: Known, { visitor, waits }: Visit): boo
 function fillFor(known: Known, visit: Visit): SharingDecision {
   const { fills, page } = known;
   const { visitor, waits } = visit;
-  if (!mayWait(waits, "fill")) return { kind: "scout", audience: undefined };
+  if (!mayWait(waits, "fill")) return { kind: "scout", cohort: undefined };
   const had = fills.kind === "scouted" && page === undefined && !standsForWhole(visitor) ? (fills.cookies ?? []) : [];
   if (had.every((cookie) => visitor.traits.some(({ name }) => name === cookie))) return FILL;
   return { ...scoutFor(known, visit), awaitsFill: true };
@@ -137,10 +137,10 @@ function fillFor(known: Known, visit: Visit): SharingDecision {
 
 /** The first scout of a URL serves all. Later ones serve visitors like their own. */
 function scoutFor({ fills, marks }: Known, { visitor, waits }: Visit): SharingDecision & { readonly kind: "scout" } {
-  // A scout that has left the doubt was one with traits, and so will the next of its audience be.
+  // A scout that has left the doubt was one with traits, and so will the next of its cohort be.
   const isInVain = fills.kind === "doubted" && waits.at(-1) === "scout" && visitor.traits.length > 0;
-  if (isInVain || !mayWait(waits, "scout")) return { kind: "scout", audience: undefined };
-  return { kind: "scout", audience: fills.kind === "unknown" && marks.length === 0 ? GUESTS : audienceOf(visitor) };
+  if (isInVain || !mayWait(waits, "scout")) return { kind: "scout", cohort: undefined };
+  return { kind: "scout", cohort: fills.kind === "unknown" && marks.length === 0 ? GUESTS : cohortOf(visitor) };
 }
 
 /** The way of a visitor whose traits keep it from the shared response; undefined if none does. */

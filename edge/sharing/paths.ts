@@ -27,7 +27,7 @@ export function guessFrom(path: KnownPath | undefined, url: string, now: EpochMi
   }
   if (path.kind !== "private" || path.urls < PRIVATE_URLS_OF_PATH) return NOTHING_KNOWN;
   const { reason, at } = path;
-  return { ...NOTHING_KNOWN, marks: [{ reason, at, audience: GUESTS, weight: "success", isConfirmed: true }] };
+  return { ...NOTHING_KNOWN, marks: [{ reason, at, cohort: GUESTS, weight: "success", isConfirmed: true }] };
 }
 
 /** What is known of a path after an observation at one of its URLs. `before`: what was known of that URL. */

@@ -18,7 +18,7 @@ import { expectedOf, type Known, NOTHING_KNOWN } from "./known.ts";
 import { learn, type Observation } from "./learn.ts";
 import { withoutContent } from "./outline.ts";
 import { guessFrom, type KnownPath, learnOfPath } from "./paths.ts";
-import { audienceOf } from "./private-marks.ts";
+import { cohortOf } from "./private-marks.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
 /** What an isolate remembers of URLs: two to five thousand. It counts as memory for entries. */
@@ -162,7 +162,7 @@ const idOf = ({ key }: Predicted, { shard }: Present): string => `${shard} key $
 /** Undefined for a URL without a query. */
 function pathIdOf({ url, route, visitor }: Predicted, { shard }: Present): string | undefined {
   const query = url.indexOf("?");
-  return query < 0 ? undefined : `${shard} path ${audienceOf(visitor)} ${route.name} ${url.slice(0, query)}`;
+  return query < 0 ? undefined : `${shard} path ${cohortOf(visitor)} ${route.name} ${url.slice(0, query)}`;
 }
 
 const variantOf = ({ selecting }: Pick<Item, "selecting">, { route, request }: Predicted): number =>

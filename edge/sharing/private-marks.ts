@@ -1,4 +1,4 @@
-// Which visitors go straight to the origin, because others like them got private responses. A mark is for an *audience*:
+// Which visitors go straight to the origin, because others like them got private responses. A mark is for a *cohort*:
 // the visitors whose traits have the same names. So one user's account page does not end sharing for guests. The
 // guests' mark holds for all, because a fill is a guest's request.
 //
@@ -18,7 +18,7 @@ import type { VisitorFacts } from "./visitor.ts";
 
 /** A private URL that nobody has requested for this long needs a scout again. Long polls return sooner. */
 export const PRIVATE_IDLE_MILLIS = 120_000;
-/** Audiences of one URL. One that is forgotten costs a scout. */
+/** Cohorts of one URL. One that is forgotten costs a scout. */
 const MOST_MARKS = 16;
 
 export const GUESTS = "guests";
@@ -31,7 +31,7 @@ export interface PrivateResponse {
 }
 
 export interface PrivateMark extends PrivateResponse {
-  readonly audience: string;
+  readonly cohort: string;
   /** Whether an earlier response was private too, or a request that waited has followed this one. */
   readonly isConfirmed: boolean;
   readonly at: EpochMillis;
@@ -40,7 +40,7 @@ export interface PrivateMark extends PrivateResponse {
 type Marks = readonly PrivateMark[];
 
 /** The visitors who are expected to get private responses if this one does. */
-export function audienceOf({ traits, unkeyed, isCrossOrigin }: VisitorFacts): string {
+export function cohortOf({ traits, unkeyed, isCrossOrigin }: VisitorFacts): string {
   const names = [...traits.map(({ name }) => name).sort(), ...(isCrossOrigin ? ["origin"] : [])];
   if (names.length > 0) return `${hash32(names.join())}`;
   return unkeyed === "usual" || unkeyed === "nothing" ? GUESTS : unkeyed;
@@ -49,9 +49,9 @@ export function audienceOf({ traits, unkeyed, isCrossOrigin }: VisitorFacts): st
 /** The marks that concern a visitor, also those that let nobody pass any more. */
 export function marksFor(marks: Marks, visitor: VisitorFacts): Marks {
   if (marks.length === 0) return marks;
-  const audiences = [audienceOf(visitor), GUESTS];
+  const cohorts = [cohortOf(visitor), GUESTS];
   return marks.filter(
-    ({ audience, unless }) => audiences.includes(audience) && (unless === undefined || missesCookies(visitor, unless)),
+    ({ cohort, unless }) => cohorts.includes(cohort) && (unless === undefined || missesCookies(visitor, unless)),
   );
 }
 
@@ -70,10 +70,10 @@ export const lastReason = (marks: Marks, visitor: VisitorFacts, now: EpochMillis
 
 /** Adds a visitor's private response. */
 export function marked(marks: Marks, visitor: VisitorFacts, response: PrivateResponse, now: EpochMillis): Marks {
-  const audience = audienceOf(visitor);
-  const isConfirmed = marks.some((mark) => mark.audience === audience && isLive(mark, now));
-  const others = marks.filter((mark) => mark.audience !== audience);
-  return [{ ...response, audience, isConfirmed, at: now }, ...others].slice(0, MOST_MARKS);
+  const cohort = cohortOf(visitor);
+  const isConfirmed = marks.some((mark) => mark.cohort === cohort && isLive(mark, now));
+  const others = marks.filter((mark) => mark.cohort !== cohort);
+  return [{ ...response, cohort, isConfirmed, at: now }, ...others].slice(0, MOST_MARKS);
 }
 
 /** A visitor has passed. If its own response is cacheable, its edge reports that. */
@@ -89,14 +89,14 @@ export function used(marks: Marks, visitor: VisitorFacts, now: EpochMillis): Mar
 
 /** A visitor's response was cacheable. That ends its own mark. A member's response says nothing about guests. */
 export function unmarked(marks: Marks, visitor: VisitorFacts, isLikeGuest: boolean): Marks {
-  const audience = audienceOf(visitor);
-  const ended = marksFor(marks, visitor).filter((mark) => isLikeGuest || mark.audience === audience);
+  const cohort = cohortOf(visitor);
+  const ended = marksFor(marks, visitor).filter((mark) => isLikeGuest || mark.cohort === cohort);
   return marks.filter((mark) => !ended.includes(mark));
 }
 
 /** A fill has got a response that guests may share. */
 export const unmarkedForGuests = (marks: Marks): Marks =>
-  marks.filter(({ audience }) => audience !== GUESTS && audience !== "fields");
+  marks.filter(({ cohort }) => cohort !== GUESTS && cohort !== "fields");
 
 /** After a purge, no mark lets anybody pass. */
 export const lapsed = (marks: Marks): Marks => marks.map((mark) => ({ ...mark, at: epochMillis(0) }));

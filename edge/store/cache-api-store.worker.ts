@@ -33,7 +33,7 @@ export const LOCAL_STORE = { records: 10_000, bytes: 256 * MiB };
 export type StoreOutcome = (typeof LABEL_VALUES.result)[number];
 
 /** Whose store a request uses. */
-export interface StorePlace {
+export interface StoreSetup {
   /** The host of the client's request: the platform advises against keys on others. */
   readonly host: string;
   /** Only for the local run, where one process emulates several data centres. */
@@ -74,9 +74,9 @@ let localRecords: LRUCache<string, number> | undefined;
  * The store for one request, which must not pass it to another. Undefined if the script does not know its version,
  * because it could then take the records of another deployment for its own.
  */
-export function dataCentreStore(env: Environment, place: StorePlace, state = isolate): DataCentreStore | undefined {
+export function dataCentreStore(env: Environment, setup: StoreSetup, state = isolate): DataCentreStore | undefined {
   const deployment = env.VERSION?.id || env.MERIDIAN_STARTED_AT;
-  return deployment === undefined ? undefined : new CacheApiStore(env, deployment, place, state);
+  return deployment === undefined ? undefined : new CacheApiStore(env, deployment, setup, state);
 }
 
 /** Calls of one request that run one after another. */
@@ -104,16 +104,16 @@ class Lane {
 class CacheApiStore implements DataCentreStore {
   readonly #env: Environment;
   readonly #deployment: string;
-  readonly #place: StorePlace;
+  readonly #setup: StoreSetup;
   readonly #isolate: StoreIsolate;
   #reads: Lane | undefined;
   #writes: Lane | undefined;
   #calls = 0;
 
-  constructor(env: Environment, deployment: string, place: StorePlace, state: StoreIsolate) {
+  constructor(env: Environment, deployment: string, setup: StoreSetup, state: StoreIsolate) {
     this.#env = env;
     this.#deployment = deployment;
-    this.#place = place;
+    this.#setup = setup;
     this.#isolate = state;
   }
 
@@ -162,17 +162,17 @@ class CacheApiStore implements DataCentreStore {
   }
 
   #sealOf(name: string): Promise<Seal> {
-    return sealOf(this.#env.CLUSTER_KEY, [this.#deployment, this.#place.dataCentre ?? "", name]);
+    return sealOf(this.#env.CLUSTER_KEY, [this.#deployment, this.#setup.dataCentre ?? "", name]);
   }
 
   #urlOf({ address }: Seal): string {
-    return `https://${this.#place.host}/.meridian-store/${address}`;
+    return `https://${this.#setup.host}/.meridian-store/${address}`;
   }
 
   #ended(outcome: StoreOutcome): void {
     const { health, now } = this.#isolate;
     if (outcome === "late" || outcome === "invalid" || outcome === "failed") health.failed(now());
-    this.#place.count?.(outcome);
+    this.#setup.count?.(outcome);
   }
 
   async #read(name: string): Promise<StoreRecord | Exclude<StoreOutcome, "found">> {

@@ -32,7 +32,7 @@ interface ShardEntries {
 }
 
 /** Where an item is stored. */
-export interface ItemPlace {
+export interface ItemKey {
   readonly shard: string;
   readonly key: string;
   /** The canonical URL, by which unsafe methods invalidate. */
@@ -109,7 +109,7 @@ export class EntryStore<Of extends Entry = Entry> {
    * Stores an item. If its `vary` differs from the bucket's, the bucket's old variants are deleted. Beyond the limit
    * the oldest variant is deleted.
    */
-  put({ shard, key, url, vary, variant }: ItemPlace, item: Of): void {
+  put({ shard, key, url, vary, variant }: ItemKey, item: Of): void {
     // An item's purge target has the URL already, so the bucket shares that string.
     const bucket = this.#bucketFor(shard, key, item.target.url === url ? item.target.url : ownCopy(url), vary);
     const before = bucket.variants.get(variant);

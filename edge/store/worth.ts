@@ -21,7 +21,7 @@ export interface Valued {
   /** Uses, up to `COUNTED_USES`. */
   frequency: number;
   worth: number;
-  /** Its place among all items. */
+  /** Its position among all items. */
   index: number;
 }
 

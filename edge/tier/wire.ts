@@ -8,7 +8,7 @@ import { type EpochMillis, type Millis, millis } from "../../config/runtime/unit
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { HandledUnder, VersionContent, VersionId } from "../../config/version/version.ts";
 import type { ChangeCount, RegionChanges } from "../../control-plane/purge/changes.ts";
-import type { PurgeDigest } from "../../control-plane/purge/digest.ts";
+import type { RecentPurges } from "../../control-plane/purge/recent-purges.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
 import type { Terms } from "../http/terms.ts";
 
@@ -89,7 +89,7 @@ export interface RequestContext {
   /**
    * The request is a shared fill, and has no credentials. `cookies`: the names of those that its first client had
    * (edge/sharing/guest-cookies.ts). `like`: what visitors have got, which its response must agree with.
-   * `isSpare`: no visitor waits for it, so a shield may decline it (edge/shard/fill/spare-fills.ts).
+   * `isSpare`: no visitor waits for it, so a shield may decline it (edge/shard/fetch/spare-fills.ts).
    */
   readonly fill?: { readonly cookies: readonly string[]; readonly like?: ResponseOutline; readonly isSpare?: true };
   /**
@@ -159,7 +159,7 @@ export const timeSpent = (timings: Timings): Millis =>
   millis(Object.values(timings).reduce<number>((sum, part) => sum + (part ?? 0), 0));
 
 /**
- * The next tiers' times as far as they fall into the last `most`. A request that joined a fill has not waited for all
+ * The next tiers' times as far as they fall into the last `most`. A request that joined a fetch has not waited for all
  * of it, and with more than that, the tier below would think that the response spent no time on its way.
  */
 export function lastOf(timings: Timings, most: Millis): Timings {
@@ -200,7 +200,7 @@ export interface LeaseGrant {
   readonly provisional?: true | undefined;
   /** What it must judge them by. Each part follows, unless the edge has it. */
   readonly requires: CopyStamp;
-  readonly purges?: PurgeDigest | undefined;
+  readonly purges?: RecentPurges | undefined;
   readonly changes?: RegionChanges | undefined;
 }
 

@@ -1,5 +1,5 @@
 // Sends a request to its origin, or to another one of the same site, and counts it: what is sent, and what the outcome
-// means for the tier that asked. Shields use it for fills, and edges for requests in which no cache takes part. Gate,
+// means for the tier that asked. Shields use it for fetches, and edges for requests in which no cache takes part. Gate,
 // breaker and retries belong to the clients (origin/origin.ts) that the caller passes, and failover is decided in
 // origin/failover.ts.
 
@@ -208,7 +208,7 @@ function contentFor({ content, context }: UpstreamRequest): OriginRequest<never>
 export const isForWhole = ({ method, fields, context }: UpstreamRequest): boolean =>
   method === "GET" && !context.passes && !fields.has("range");
 
-/** The fields sent to the origin, including the conditions and range of this fill. */
+/** The fields sent to the origin, including the conditions and range of this fetch. */
 function fieldsFor(request: UpstreamRequest, route: Route, { telemetry }: Config, originHost: string): Fields {
   const { client, requestId, passes, content } = request.context;
   const { selecting, isOwn } = request;

@@ -8,7 +8,7 @@ import { configOf, nodesOf } from "../../config/runtime/node/nodes.worker.ts";
 import { now } from "../../config/runtime/node/timers.worker.ts";
 import { STORAGE_FAILED_STATUS, storageFault } from "../../config/runtime/storage-fault.ts";
 import { sendAlong } from "../observe/tally.worker.ts";
-import type { ShardPlace } from "../ring/known-rings.ts";
+import type { ShardId } from "../ring/known-rings.ts";
 import { readNodeAnswer, toNodeInit } from "../tier/message.worker.ts";
 import { type ShardReply, type TierRequest, timeOnTheWay } from "../tier/tier.ts";
 import { type BehindResponse, OTHER_RELEASE_STATUS } from "../tier/wire.ts";
@@ -27,18 +27,18 @@ export interface ShardCall extends Pick<NodeRequest, "patience" | "signal" | "af
 /** The shard's answer within the request's budget, or why there is none. Never rejects. */
 export async function askShard(
   env: Environment,
-  place: ShardPlace,
+  shardId: ShardId,
   request: TierRequest,
   { tally, patience, signal, after, isForAll }: ShardCall,
 ): Promise<ShardReply> {
-  const { region, shard } = place;
+  const { region, shard } = shardId;
   const { budgetMillis, segment, demand } = request.context;
   const requestAt = now();
   const load = knownNodes.shedding.of(`${region}:${shard}`);
   // Each download waits for its segment before it requests another, and refusing one would waste all before it.
   const isContinued = segment !== undefined && demand?.waits !== false;
   if (!isContinued && !isForAll && !load.admits(requestAt)) return overloaded(request, tally);
-  const { init, arrived } = sendAlong(place, toNodeInit(sentExactly(request)));
+  const { init, arrived } = sendAlong(shardId, toNodeInit(sentExactly(request)));
   const isAnswering = (): boolean => load.isAnswering(now());
   const call = { path: "/request", init, budgetMillis, patience, signal, after, isAnswering };
   const reached = await reach(() => nodesOf(env).shard(region, shard), call);

@@ -1,7 +1,7 @@
-// How urgent a fill is, so that popular objects come first where an origin's requests have to queue: after a purge of
+// How urgent a fetch is, so that popular objects come first where an origin's requests have to queue: after a purge of
 // everything, thousands of objects are fetched again, and most people wait for a few of them. A tier adds how often it
 // used the stored response that is being replaced. A background refresh, for which no client waits, comes after every
-// fill for which one does.
+// fetch for which one does.
 
 import { clientNetwork } from "../../config/runtime/world/ip-network.ts";
 import type { TierRequest } from "../tier/tier.ts";
@@ -31,7 +31,7 @@ export function rankOf(demand: Demand | undefined): number {
 }
 
 /**
- * The client whose share of the origin's slots a fill uses: the one that began it, by address or IPv6 /64; none for a
+ * The client whose share of the origin's slots a fetch uses: the one that began it, by address or IPv6 /64; none for a
  * refresh. Loopback addresses do not count as clients. All clients of a local run have one, so they would share a
  * single slot and leave the others idle.
  */

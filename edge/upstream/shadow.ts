@@ -9,7 +9,7 @@ import type { Tier } from "../tier/wire.ts";
 
 /**
  * Shadow requests under way in one shard. The platform lets an object wait for six answers at once, so more of them to
- * a slow origin would take the places of clients' requests.
+ * a slow origin would take the slots of clients' requests.
  */
 const MOST_SHADOWS = 1;
 

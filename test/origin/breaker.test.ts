@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis, millis } from "../../config/runtime/units.ts";
-import { BREAKER_RUN_MILLIS, Breaker, isFailureStatus, type Permit, placeOf } from "../../origin/breaker.ts";
+import { BREAKER_RUN_MILLIS, Breaker, isFailureStatus, type Permit, partOf } from "../../origin/breaker.ts";
 
 const at = (time: number) => epochMillis(time);
 const breakerOf = (failures: number) => new Breaker({ failures, openFor: millis(1000) });
@@ -15,8 +15,8 @@ function permit(breaker: Breaker, time: number): Permit {
 }
 const fail = (breaker: Breaker, time: number) => breaker.settle(permit(breaker, time), "failure", at(time));
 
-const failAt = (breaker: Breaker, time: number, place: string) =>
-  breaker.settle(permit(breaker, time), "failure", at(time), place);
+const failAt = (breaker: Breaker, time: number, part: string) =>
+  breaker.settle(permit(breaker, time), "failure", at(time), part);
 
 describe("one failing page", () => {
   test("never opens the breaker, however often it is requested", () => {
@@ -28,13 +28,13 @@ describe("one failing page", () => {
 
   test("counts once a third part of the site fails in the same run", () => {
     const breaker = breakerOf(4);
-    for (const place of ["a", "a", "a", "b", "b"]) expect(failAt(breaker, 0, place)).toBe("unchanged");
+    for (const part of ["a", "a", "a", "b", "b"]) expect(failAt(breaker, 0, part)).toBe("unchanged");
     expect(failAt(breaker, 0, "c")).toBe("opened");
   });
 
   test("is forgotten after the success of any other", () => {
     const breaker = breakerOf(3);
-    for (const place of ["a", "b", "a", "b"]) failAt(breaker, 0, place);
+    for (const part of ["a", "b", "a", "b"]) failAt(breaker, 0, part);
     breaker.settle(permit(breaker, 0), "success", at(0));
     expect(failAt(breaker, 0, "c")).toBe("unchanged");
   });
@@ -62,8 +62,8 @@ test.each([
   ["section", "/?a/b", ""],
   ["section", "/a?b/c", "a"],
   ["path", "/a/b?c", "/a/b"],
-] as const)("a failure of evidence %s at %s has the place %s", (evidence, path, place) => {
-  expect(placeOf(evidence, path)).toBe(place);
+] as const)("a failure of evidence %s at %s has the part %s", (evidence, path, part) => {
+  expect(partOf(evidence, path)).toBe(part);
 });
 
 describe("a breaker", () => {
@@ -110,8 +110,8 @@ describe("a breaker", () => {
 
   test("opens although checks pass between the failures of pages", () => {
     const breaker = breakerOf(3);
-    for (const place of ["a", "b"]) {
-      failAt(breaker, 0, place);
+    for (const part of ["a", "b"]) {
+      failAt(breaker, 0, part);
       breaker.settle(permit(breaker, 0), "checked", at(0));
     }
     expect(failAt(breaker, 0, "c")).toBe("opened");
@@ -119,7 +119,7 @@ describe("a breaker", () => {
 
   test("opens at the next failure if only a check has closed it, and as usual after a success", () => {
     const breaker = breakerOf(3);
-    for (const place of ["a", "b", "c"]) failAt(breaker, 0, place);
+    for (const part of ["a", "b", "c"]) failAt(breaker, 0, part);
     expect(breaker.settle(permit(breaker, 1000), "checked", at(1000))).toBe("closed");
     expect(failAt(breaker, 1000, "a")).toBe("opened");
     breaker.settle(permit(breaker, 2000), "checked", at(2000));

@@ -13,7 +13,7 @@ import { Crowds } from "../../edge/coalescing/crowds.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
 import type { Admitted } from "../../edge/request/admit.ts";
-import type { ShardPlace } from "../../edge/ring/known-rings.ts";
+import type { ShardId } from "../../edge/ring/known-rings.ts";
 import { shieldRegions } from "../../edge/route/shields.ts";
 import { EdgeIsolate } from "../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../edge/serve/edge-ports.ts";
@@ -324,7 +324,7 @@ export class EdgeNode {
     if (keepsWrites && failures.every((failure) => failure === undefined)) changes.confirmed({ dataCentre }, written);
   }
 
-  async #report({ region, shard }: ShardPlace, report: ChangeReport, patience: Millis): Promise<ReportOutcome> {
+  async #report({ region, shard }: ShardId, report: ChangeReport, patience: Millis): Promise<ReportOutcome> {
     const target = this.#around.shard(region, shard).change(report);
     const budget = EDGE_LIMITS.changeReportMillis;
     const reached = await this.site.reach(this.#life, "forget", target, budget, () => undefined, patience);
@@ -340,7 +340,7 @@ export class EdgeNode {
 
   async #askShard(
     { now }: EdgeIsolate,
-    to: ShardPlace,
+    to: ShardId,
     asked: TierRequest,
     patience: Millis,
   ): Promise<RegionReply<UpstreamAnswer>> {

@@ -27,7 +27,7 @@ import { forgetInRegion, type Notified } from "../../edge/changes/forget-in-regi
 import type { ChangeReply, ChangeReport } from "../../edge/changes/invalidation.ts";
 import { Fields } from "../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../edge/limits.ts";
-import type { ShardPlace } from "../../edge/ring/known-rings.ts";
+import type { ShardId } from "../../edge/ring/known-rings.ts";
 import { OwnRing } from "../../edge/ring/own-ring.ts";
 import { Negotiation } from "../../edge/shard/coding/negotiation.ts";
 import { IsolateKnowledge } from "../../edge/shard/purges/isolate-knowledge.ts";
@@ -467,7 +467,7 @@ export class Instance {
     return { outcome: edges.length === notified.length ? "done" : "failed", edges };
   }
 
-  async #askShield(place: ShardPlace, request: UpstreamRequest, patience: Millis): Promise<ShardReply> {
+  async #askShield(place: ShardId, request: UpstreamRequest, patience: Millis): Promise<ShardReply> {
     const { url, budgetMillis } = request.context;
     const reply = await this.#askShard(place, request, budgetMillis, patience);
     const facts = reply.kind === "answer" ? reply.answer.facts : undefined;
@@ -478,7 +478,7 @@ export class Instance {
 
   /** Imitates `ask-shard.worker.ts`. */
   async #askShard(
-    { region, shard }: ShardPlace,
+    { region, shard }: ShardId,
     request: TierRequest,
     budget: number,
     patience?: Millis,
@@ -495,7 +495,7 @@ export class Instance {
     return { kind: "answer", answer: received(answer, body, requestAt, this.#clock.now()) };
   }
 
-  async #tell({ region, shard }: ShardPlace, news: ApplyRequest): Promise<"applied" | "failed"> {
+  async #tell({ region, shard }: ShardId, news: ApplyRequest): Promise<"applied" | "failed"> {
     const target = this.#around.shard(region, shard).apply(news);
     const told = await this.#site.reach(this.life, "apply", target, SHARD_LIMITS.syncTimeoutMillis, () => undefined);
     return told.kind === "response" ? "applied" : "failed";

@@ -14,7 +14,7 @@ import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { PURGE_RECORDS } from "../../control-plane/purge/room.ts";
 import { DOOR_REQUEST_HEAD_BYTES } from "../../control-plane/tools/local/door/door.node.ts";
 import { LOCAL_LIMITS } from "../../control-plane/tools/local/limits.ts";
-import { PLACE_LAPSES_MILLIS } from "../../edge/coalescing/line.ts";
+import { SLOT_LAPSES_MILLIS } from "../../edge/coalescing/line.ts";
 import { CHANGED_UNSTORED_MILLIS } from "../../edge/copies/edge-cache.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
 import { REQUEST_FIELD_BYTES } from "../../edge/request/admit.ts";
@@ -83,7 +83,7 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
     SHARD_LIMITS.forgetTimeoutMillis,
     JUST_READ_MILLIS,
   ],
-  ["a leader may miss one renewal of its place", 2 * EDGE_LIMITS.placeRenewedMillis, PLACE_LAPSES_MILLIS],
+  ["a leader may miss one renewal of its slot", 2 * EDGE_LIMITS.slotRenewedMillis, SLOT_LAPSES_MILLIS],
   ["a region is suspect for as long as it is avoided", REGION_AVOIDED_MAX_MILLIS, REGION_SUSPECT_MILLIS],
   ["a region that sheds load is not left as very slow", EDGE_LIMITS.queuedMillis, VERY_SLOW_FROM_MILLIS],
   ["a shard that waits for an origin does not count as gone", LIMITS.requestBudgetMillis, SILENT_INSTANCE_MILLIS],

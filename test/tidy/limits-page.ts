@@ -67,7 +67,7 @@ import { CLIENT_TRACES_BURST, CLIENT_TRACES_PER_SECOND } from "../../edge/observ
 import { REQUEST_FIELD_BYTES } from "../../edge/request/admit.ts";
 import { KEYED_CONTENT_BYTES, KEYED_CONTENT_MILLIS } from "../../edge/request/request-content.worker.ts";
 import { DETECTED_FIELDS } from "../../edge/request/withheld.ts";
-import { MOST_FOLLOWERS } from "../../edge/shard/fill/flights.ts";
+import { MOST_FOLLOWERS } from "../../edge/shard/fetch/flights.ts";
 import { SHELF_BODY_BYTES, SHELF_WRITE_BURST, SHELF_WRITES_PER_SECOND } from "../../edge/shard/shelf/shelf.ts";
 import { MOST_VARIANTS } from "../../edge/store/entries.ts";
 import { ORIGIN_READER_GONE_MILLIS } from "../../origin/body.worker.ts";

@@ -4,7 +4,7 @@
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { ControlEvent, PurgeEvent, Requested, Scope } from "../../purge/event.ts";
-import { type LogPlace, newestFirst } from "../../purge/log-order.ts";
+import { type LogPosition, newestFirst } from "../../purge/log-order.ts";
 import { formatDot } from "../../purge/vector.ts";
 import { AUDIT_LIMITS } from "./limits.ts";
 
@@ -128,26 +128,28 @@ function textOf(scope: Scope): string {
 // Reads pages of the audit log, newest first. Purges are read from the hub's log, where they remain as long as their
 // receipts; everything else from its trail, which no number of purges displaces (AUDIT_ENTRIES).
 
-/** The parts of a hub's log that have entries. Each returns at most `limit` events, newest first, after `place`. */
+/** The parts of a hub's log that have entries. Each returns at most `limit` events, newest first, after `position`. */
 interface AuditedLog {
-  newestPurges(limit: number, place?: LogPlace): readonly PurgeEvent[];
-  trail(limit: number, place?: LogPlace): readonly AuditedEvent[];
+  newestPurges(limit: number, position?: LogPosition): readonly PurgeEvent[];
+  trail(limit: number, position?: LogPosition): readonly AuditedEvent[];
 }
 
-/** At most `limit` matching entries after `from`, and where to continue; no place if there are no more. */
+/** At most `limit` matching entries after `from`, and where to continue; no position if there are no more. */
 export function readAudit(
   log: AuditedLog,
   limit: number,
   filter: AuditFilter,
-  from?: LogPlace,
-): { readonly entries: readonly AuditEntry[]; readonly next?: LogPlace } {
+  from?: LogPosition,
+): { readonly entries: readonly AuditEntry[]; readonly next?: LogPosition } {
   const entries: AuditEntry[] = [];
-  let place = from;
+  let position = from;
   for (let scanned = 0; scanned < AUDIT_SCANNED; ) {
-    const events = [...log.newestPurges(limit, place), ...log.trail(limit, place)].sort(newestFirst).slice(0, limit);
+    const events = [...log.newestPurges(limit, position), ...log.trail(limit, position)]
+      .sort(newestFirst)
+      .slice(0, limit);
     for (const event of events) {
       if (filter.since !== undefined && event.at < filter.since) return { entries };
-      place = event;
+      position = event;
       const entry = entryOf(event);
       if (matches(entry, filter)) entries.push(entry);
       if (entries.length === limit) return { entries, next: { at: event.at, dot: event.dot } };
@@ -155,5 +157,5 @@ export function readAudit(
     if (events.length < limit) return { entries };
     scanned += events.length;
   }
-  return place === undefined ? { entries } : { entries, next: { at: place.at, dot: place.dot } };
+  return position === undefined ? { entries } : { entries, next: { at: position.at, dot: position.dot } };
 }

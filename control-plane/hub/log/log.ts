@@ -7,7 +7,7 @@ import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { MembershipState } from "../../membership/membership-state.ts";
 import type { ControlEvent, PurgeEvent } from "../../purge/event.ts";
-import type { LogPlace } from "../../purge/log-order.ts";
+import type { LogPosition } from "../../purge/log-order.ts";
 import type { Settles } from "../../purge/settle.ts";
 import type { Dot, HubId, Vector } from "../../purge/vector.ts";
 import type { PurgeRecord } from "../../purge/wire.ts";
@@ -106,13 +106,13 @@ export interface EventLog {
    * agree.
    */
   findByKey(by: string, key: string): PurgeEvent | undefined;
-  /** At most `limit` purges, newest first, starting after `place` if given. */
-  newestPurges(limit: number, place?: LogPlace): readonly PurgeEvent[];
+  /** At most `limit` purges, newest first, starting after `position` if given. */
+  newestPurges(limit: number, position?: LogPosition): readonly PurgeEvent[];
   /**
    * The same for other events that somebody requested. They outlast `compact` and `begin`: the newest
    * `AUDIT_ENTRIES` of each `ENTRY_KINDS` are kept.
    */
-  trail(limit: number, place?: LogPlace): readonly AuditedEvent[];
+  trail(limit: number, position?: LogPosition): readonly AuditedEvent[];
   /** When the purge at `dot` was applied in this hub's region; undefined if it is not known to be. */
   appliedAt(dot: Dot): EpochMillis | undefined;
   /** Records that purges are applied. A purge that was already marked keeps its instant. */

@@ -8,7 +8,7 @@ import { HUB_DATABASE } from "../../../config/runtime/stored/databases.ts";
 import { migrateDatabase } from "../../../config/runtime/stored/migrate-database.ts";
 import { type EpochMillis, epochMillis, KiB } from "../../../config/runtime/units.ts";
 import type { ControlEvent, PurgeEvent } from "../../purge/event.ts";
-import { type LogPlace, newestFirst } from "../../purge/log-order.ts";
+import { type LogPosition, newestFirst } from "../../purge/log-order.ts";
 import { EVERYTHING } from "../../purge/scope.ts";
 import { covers, coversAll, type Dot, EMPTY_VECTOR, type HubId, type Vector } from "../../purge/vector.ts";
 import type { PurgeRecord } from "../../purge/wire.ts";
@@ -212,15 +212,15 @@ export class SqlLog implements EventLog {
     return this.#events<PurgeEvent>("by = ? AND key = ? ORDER BY at, hub, counter LIMIT 1", by, key)[0];
   }
 
-  newestPurges(limit: number, place?: LogPlace): readonly PurgeEvent[] {
+  newestPurges(limit: number, position?: LogPosition): readonly PurgeEvent[] {
     const order = "ORDER BY at DESC, hub DESC, counter DESC LIMIT ?";
-    if (place === undefined) return this.#events(`kind = 'purge' ${order}`, limit);
-    const { at, dot } = place;
+    if (position === undefined) return this.#events(`kind = 'purge' ${order}`, limit);
+    const { at, dot } = position;
     return this.#events(`kind = 'purge' AND (at, hub, counter) < (?, ?, ?) ${order}`, at, dot.hub, dot.counter, limit);
   }
 
-  trail(limit: number, place?: LogPlace): readonly AuditedEvent[] {
-    return this.#trail.read(limit, place);
+  trail(limit: number, position?: LogPosition): readonly AuditedEvent[] {
+    return this.#trail.read(limit, position);
   }
 
   appliedAt(dot: Dot): EpochMillis | undefined {
@@ -375,9 +375,9 @@ class Trail {
     );
   }
 
-  read(limit: number, place: LogPlace | typeof END = END): readonly AuditedEvent[] {
+  read(limit: number, position: LogPosition | typeof END = END): readonly AuditedEvent[] {
     const query = `SELECT body FROM audited WHERE kind = ? AND (at, hub, counter) < (?, ?, ?) ${NEWEST_FIRST} LIMIT ?`;
-    const { at, dot } = place;
+    const { at, dot } = position;
     const rows = ENTRY_KINDS.flatMap((kind) => [
       ...this.#sql.exec<{ body: string }>(query, kind, at, dot.hub, dot.counter, limit),
     ]);

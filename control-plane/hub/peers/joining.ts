@@ -19,7 +19,7 @@ import type { ExchangeResponse, JoiningWith } from "../../purge/wire.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { Ledger } from "../log/ledger.ts";
 import type { EventLog } from "../log/log.ts";
-import type { HubPlace } from "../ports.ts";
+import type { HubSetup } from "../ports.ts";
 import { unreachedExpireAfter } from "../receipts/lease-times.ts";
 import type { LeaseClaims } from "./lease-claims.ts";
 
@@ -31,7 +31,7 @@ type Claims = Pick<LeaseClaims, "outlastingIn">;
 export class Joining {
   readonly #ledger: Ledger;
   readonly #log: EventLog;
-  readonly #place: HubPlace;
+  readonly #setup: HubSetup;
   readonly #regions: RegionSet;
   readonly #claims: Claims;
   readonly #now: () => EpochMillis;
@@ -40,12 +40,12 @@ export class Joining {
   /** The latest end of earlier leases of which these hubs know. */
   #earlierLeasesUntil = epochMillis(0);
 
-  constructor(ledger: Ledger, log: EventLog, place: HubPlace, now: () => EpochMillis, claims: Claims) {
+  constructor(ledger: Ledger, log: EventLog, setup: HubSetup, now: () => EpochMillis, claims: Claims) {
     this.#claims = claims;
     this.#ledger = ledger;
     this.#log = log;
-    this.#place = place;
-    this.#regions = regionSet(place.regions);
+    this.#setup = setup;
+    this.#regions = regionSet(setup.regions);
     this.#now = now;
     this.#decide();
   }
@@ -57,7 +57,7 @@ export class Joining {
 
   /** Whether this hub still has to join. One whose region was removed never does. */
   get isPending(): boolean {
-    return !this.isDone && this.#place.regions.includes(this.#place.region);
+    return !this.isDone && this.#setup.regions.includes(this.#setup.region);
   }
 
   /** Until when leases may be valid that hubs granted by the majority of an earlier set of regions. */
@@ -105,7 +105,7 @@ export class Joining {
   }
 
   #withNewLog(): JoinDecision {
-    const { length } = this.#place.regions;
+    const { length } = this.#setup.regions;
     // mutant: joins-too-early
     const hasHeardEnough = this.#count("joined") >= quorumOf(length);
     if (hasHeardEnough) return "joins";
@@ -113,7 +113,7 @@ export class Joining {
   }
 
   #withNewRegions(before: readonly string[]): JoinDecision {
-    const { region: own, regions } = this.#place;
+    const { region: own, regions } = this.#setup;
     const left = regions.filter((region) => region !== own && before.includes(region));
     const answers = left.flatMap((region) => this.#answers.get(region) ?? []);
     const withLogs = 1 + answers.filter((state) => state !== "new-log").length;

@@ -10,7 +10,7 @@ import { regionSet } from "../../membership/majority.ts";
 import { covers, coversAll, type HubId, join, regionOf, type Vector } from "../../purge/vector.ts";
 import type { ExchangeResponse } from "../../purge/wire.ts";
 import type { Ledger } from "../log/ledger.ts";
-import type { HubPlace, HubPorts } from "../ports.ts";
+import type { HubPorts, HubSetup } from "../ports.ts";
 import type { Outlasting } from "../receipts/lease-times.ts";
 import type { LongLeases } from "../receipts/long-leases.ts";
 import type { Quorum } from "./quorum.ts";
@@ -23,7 +23,7 @@ export type OwnLongLeases = Pick<LongLeases, "isInUse" | "inherit">;
 
 /** The parts of the hub that `LeaseClaims` uses. */
 interface LeaseClaimsParts {
-  readonly place: HubPlace;
+  readonly setup: HubSetup;
   readonly ports: Pick<HubPorts, "log" | "now">;
   readonly ledger: Pick<Ledger, "hub">;
   readonly quorum: Pick<Quorum, "isLost">;
@@ -54,7 +54,7 @@ export class LeaseClaims {
     if (theirs === undefined || coversAll(this.#stored, theirs)) return;
     const claims = { ...join(this.#stored, theirs) };
     const { hub } = this.#parts.ledger;
-    const lost = openIn(claims).filter((other) => other !== hub && regionOf(other) === this.#parts.place.region);
+    const lost = openIn(claims).filter((other) => other !== hub && regionOf(other) === this.#parts.setup.region);
     // The log that recorded their leases is lost. This hub's claim replaces theirs, in the same vector.
     // mutant: lost-logs-had-no-long-leases
     if (lost.length > 0) this.#parts.own.inherit();
@@ -73,7 +73,7 @@ export class LeaseClaims {
   get isAccepted(): boolean {
     const { log } = this.#parts.ports;
     const counter = this.report()?.[this.#parts.ledger.hub] ?? 0;
-    const claim = `${counter} ${regionSet(this.#parts.place.regions)}`;
+    const claim = `${counter} ${regionSet(this.#parts.setup.regions)}`;
     if (log.recall("claimed") === claim) return true;
     // mutant: long-leases-unannounced
     const isKnown = this.#lacking().length === 0;
@@ -93,16 +93,16 @@ export class LeaseClaims {
 
   /** What may outlast a shard's lease in one of these regions. */
   outlastingIn(regions: readonly string[]): Outlasting {
-    const { place, own } = this.#parts;
+    const { setup, own } = this.#parts;
     // mutant: claims-are-ignored
     const isClaimed = openIn(this.#stored).some((hub) => regions.includes(regionOf(hub)));
-    return { servesWhenCutOff: place.servesWhenCutOff, hasLongLeases: isClaimed || own.isInUse };
+    return { servesWhenCutOff: setup.servesWhenCutOff, hasLongLeases: isClaimed || own.isInUse };
   }
 
   #lacking(): readonly RegionId[] {
     const { hub } = this.#parts.ledger;
     const claim = { hub, counter: this.#stored[hub] ?? 0 };
-    const { region: own, regions } = this.#parts.place;
+    const { region: own, regions } = this.#parts.setup;
     const hasIt = (region: RegionId): boolean => {
       const returned = this.#returned.get(region);
       // A log that was lost meanwhile may have been replaced with the help of hubs that lacked the claim.

@@ -12,7 +12,7 @@ import { majorityOf, quorumOf, type RegionSet, regionSet } from "../../membershi
 import type { ExchangeResponse } from "../../purge/wire.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { EventLog } from "../log/log.ts";
-import type { HubPlace } from "../ports.ts";
+import type { HubSetup } from "../ports.ts";
 import type { Joining } from "./joining.ts";
 import { isFailing, isUntried, type PeerLink, unansweredSince } from "./peer-link.ts";
 
@@ -40,8 +40,8 @@ export class LeasePermission {
   /** Regions whose hubs are being queried. */
   readonly #queried = new Set<RegionId>();
 
-  constructor(joining: Joining, log: Facts, place: HubPlace, exchange: PeerExchange) {
-    const { region, regions, allWaitForServing = true } = place;
+  constructor(joining: Joining, log: Facts, setup: HubSetup, exchange: PeerExchange) {
+    const { region, regions, allWaitForServing = true } = setup;
     this.#allWaitForServing = allWaitForServing;
     this.#joining = joining;
     this.#regions = regionSet(regions);

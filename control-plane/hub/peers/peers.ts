@@ -21,7 +21,7 @@ import { withEvents } from "../gossip/exchange.ts";
 import { areFew, chooseTargets, repairDelay, sample } from "../gossip/fan-out.ts";
 import { type HeldBy, type OwnReport, PeerVectors, reportedVectors } from "../gossip/peer-vectors.ts";
 import type { Ledger, ReceivedEvents } from "../log/ledger.ts";
-import type { HubPlace, HubPorts } from "../ports.ts";
+import type { HubPorts, HubSetup } from "../ports.ts";
 import type { Condition } from "../wait-until.ts";
 import { Joining } from "./joining.ts";
 import { LeaseClaims, type OwnLongLeases } from "./lease-claims.ts";
@@ -64,20 +64,20 @@ export class Peers {
   readonly joining: Joining;
   readonly leasePermission: LeasePermission;
 
-  constructor(place: HubPlace, ports: HubPorts, ledger: Ledger, events: PeersEvents, longLeases: OwnLongLeases) {
+  constructor(setup: HubSetup, ports: HubPorts, ledger: Ledger, events: PeersEvents, longLeases: OwnLongLeases) {
     this.#ports = ports;
     this.#ledger = ledger;
     this.#events = events;
-    this.#region = place.region;
-    this.#regions = regionSet(place.regions);
-    this.others = place.regions.filter((region) => region !== place.region);
+    this.#region = setup.region;
+    this.#regions = regionSet(setup.regions);
+    this.others = setup.regions.filter((region) => region !== setup.region);
     const now = (): EpochMillis => ports.now();
     this.#held = new PeerVectors(rememberedPeers(ports.log, now()));
     this.#alarm = new RepairAlarm(ports);
-    this.quorum = new Quorum(ledger, this.#held, place, now);
-    this.claims = new LeaseClaims({ place, ports, ledger, quorum: this.quorum, own: longLeases });
-    this.joining = new Joining(ledger, ports.log, place, now, this.claims);
-    this.leasePermission = new LeasePermission(this.joining, ports.log, place, {
+    this.quorum = new Quorum(ledger, this.#held, setup, now);
+    this.claims = new LeaseClaims({ setup, ports, ledger, quorum: this.quorum, own: longLeases });
+    this.joining = new Joining(ledger, ports.log, setup, now, this.claims);
+    this.leasePermission = new LeasePermission(this.joining, ports.log, setup, {
       now,
       link: (region) => this.#link(region),
       exchangeWith: (region) => this.exchangeWith(region),
@@ -168,8 +168,8 @@ export class Peers {
     const { base, ...batch } = newsFor(this.#ledger, this.#ports.log, upTo, request.vector);
     const state = { base, ...this.#holdings() };
     const more = request.news === true ? {} : state;
-    const place = { region: this.#region, regions: this.#regions, ...this.joining.report() };
-    const answer = { v: 1, hub, ...place, vector, ...batch, ...more, claims: this.claims.report() } as const;
+    const setup = { region: this.#region, regions: this.#regions, ...this.joining.report() };
+    const answer = { v: 1, hub, ...setup, vector, ...batch, ...more, claims: this.claims.report() } as const;
     return stored.conflicting.has(request.from) ? { ...answer, restored: true } : answer;
   }
 
@@ -250,8 +250,8 @@ export class Peers {
     const { more: _more, ...news } = newsFor(this.#ledger, this.#ports.log, upTo, link.sent);
     link.sent = withEvents(join(link.sent, news.base?.vector ?? EMPTY_VECTOR), news.events);
     if (scope === "news") link.pushedAt = this.#ports.now();
-    const place = { region: this.#region, regions: this.#regions };
-    const message = { v: 1, from: hub, ...place, vector, ...news, claims: this.claims.report() } as const;
+    const setup = { region: this.#region, regions: this.#regions };
+    const message = { v: 1, from: hub, ...setup, vector, ...news, claims: this.claims.report() } as const;
     if (scope === "news" && areFew(this.others.length)) return { ...message, news: true };
     return { ...message, ...this.#holdings() };
   }

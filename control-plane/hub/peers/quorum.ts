@@ -12,7 +12,7 @@ import { covers, type Dot, formatDot, type HubId, regionOf } from "../../purge/v
 import type { PeerVectors } from "../gossip/peer-vectors.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { Ledger } from "../log/ledger.ts";
-import type { HubPlace } from "../ports.ts";
+import type { HubSetup } from "../ports.ts";
 
 interface Identities {
   readonly replaced: ReadonlySet<HubId>;
@@ -34,7 +34,7 @@ export class Quorum {
    */
   readonly #since = new Map<string, EpochMillis>();
 
-  constructor(ledger: Ledger, held: PeerVectors, { region, regions }: HubPlace, now: () => EpochMillis) {
+  constructor(ledger: Ledger, held: PeerVectors, { region, regions }: HubSetup, now: () => EpochMillis) {
     this.#ledger = ledger;
     this.#held = held;
     this.#regions = regionSet(regions);

@@ -4,7 +4,7 @@
 import { LIMITS } from "../../../config/limits.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { HUB_LIMITS } from "../limits.ts";
-import type { HubPlace } from "../ports.ts";
+import type { HubSetup } from "../ports.ts";
 
 /** How long after a region's hub stored a purge every earlier lease there has expired. */
 // mutant: no-drift-margin, with millis(LIMITS.leaseMillis)
@@ -18,7 +18,7 @@ export function longExpireAfter(length: Millis): Millis {
 }
 
 /** What may outlast a shard's lease in a region. */
-export interface Outlasting extends Pick<HubPlace, "servesWhenCutOff"> {
+export interface Outlasting extends Pick<HubSetup, "servesWhenCutOff"> {
   readonly hasLongLeases?: boolean;
 }
 

@@ -4,7 +4,7 @@
 
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeEvent } from "../../purge/event.ts";
-import type { LogPlace } from "../../purge/log-order.ts";
+import type { LogPosition } from "../../purge/log-order.ts";
 import { formatDot, parseDot } from "../../purge/vector.ts";
 import type { Receipt, ReceiptPage, ReceiptState } from "../commands.ts";
 import type { EventLog } from "../log/log.ts";
@@ -15,15 +15,15 @@ const RECEIPTS_SCANNED = 1_000;
 /** A query for at most `limit` purges after `cursor`, only those in `state` if given. */
 export interface PageRequest {
   readonly limit: number;
-  readonly cursor?: LogPlace;
+  readonly cursor?: LogPosition;
   readonly state?: ReceiptState;
 }
 
 /** A position as a text for a URL. */
-export const formatCursor = ({ at, dot }: LogPlace): string => `${at}~${formatDot(dot)}`;
+export const formatCursor = ({ at, dot }: LogPosition): string => `${at}~${formatDot(dot)}`;
 
 /** Parses a cursor; undefined if `text` is not one. */
-export function parseCursor(text: string): LogPlace | undefined {
+export function parseCursor(text: string): LogPosition | undefined {
   const [at = "", dotText = ""] = text.split("~");
   const dot = parseDot(dotText);
   return dot === undefined || !/^[0-9]{1,15}$/.test(at) ? undefined : { at: epochMillis(Number(at)), dot };
@@ -36,12 +36,12 @@ export async function readPage(
   receiptsOf: (events: readonly PurgeEvent[]) => Promise<readonly Receipt[]>,
 ): Promise<ReceiptPage> {
   const purges: Receipt[] = [];
-  let place = request.cursor;
+  let position = request.cursor;
   for (let scanned = 0; scanned < RECEIPTS_SCANNED; ) {
-    const events = log.newestPurges(request.limit, place);
+    const events = log.newestPurges(request.limit, position);
     const receipts = await receiptsOf(events);
     for (const [index, receipt] of receipts.entries()) {
-      place = events[index];
+      position = events[index];
       if (request.state === undefined || receipt.state === request.state) purges.push(receipt);
       if (purges.length === request.limit) break;
     }
@@ -49,6 +49,6 @@ export async function readPage(
     if (events.length < request.limit) return { purges };
     scanned += events.length;
   }
-  const isLast = log.newestPurges(1, place).length === 0;
-  return isLast || place === undefined ? { purges } : { purges, cursor: formatCursor(place) };
+  const isLast = log.newestPurges(1, position).length === 0;
+  return isLast || position === undefined ? { purges } : { purges, cursor: formatCursor(position) };
 }

@@ -23,7 +23,7 @@ import type { Receipt, RegionReceipt } from "../commands.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { Ledger } from "../log/ledger.ts";
 import type { Peers } from "../peers/peers.ts";
-import type { HubPlace, HubPorts } from "../ports.ts";
+import type { HubPorts, HubSetup } from "../ports.ts";
 import type { Condition } from "../wait-until.ts";
 import type { AppliedPurges } from "./applied-purges.ts";
 import { Completions } from "./completions.ts";
@@ -49,7 +49,7 @@ type KnownState = Omit<HeldState, "completeIn" | "completeSince" | "edgeLeasesFo
 
 /** The parts of a hub from which its receipts are made. */
 export interface ReceiptSources {
-  readonly place: HubPlace;
+  readonly setup: HubSetup;
   readonly ports: HubPorts;
   readonly peers: Peers;
   readonly holders: LeaseHolders;
@@ -86,7 +86,7 @@ export class Receipts {
 
   /** The receipt from what this hub knows, without queries. */
   receipt(event: PurgeEvent): Receipt {
-    const regionReceipts = () => this.#parts.place.regions.map((region) => this.#regionReceipt(event.dot, region));
+    const regionReceipts = () => this.#parts.setup.regions.map((region) => this.#regionReceipt(event.dot, region));
     const applied = regionReceipts().map((region) => region.appliedAt);
     const isApplied = applied.every((at) => at !== undefined);
     const completeBy = this.#completeAt(event.dot);
@@ -156,12 +156,12 @@ export class Receipts {
 
   /** Another hub queries the state of these purges in this region. */
   async answer(request: AwaitRequest): Promise<AwaitResponse> {
-    const { region } = this.#parts.place;
+    const { region } = this.#parts.setup;
     for (const { dot, since } of request.complete ?? []) this.#completions.note(dot, since);
     const isApplied = (dot: Dot): boolean => this.#stateHere(dot).appliedAt !== undefined;
     await this.#parts.condition.until(() => request.dots.every(isApplied), request.timeoutMillis);
     const { hub, vector } = this.#parts.ledger;
-    const regions = regionSet(this.#parts.place.regions);
+    const regions = regionSet(this.#parts.setup.regions);
     return { v: 1, region, regions, hub, vector, states: request.dots.map((dot) => this.#stateHere(dot)) };
   }
 
@@ -203,7 +203,7 @@ export class Receipts {
     // mutant: complete-without-a-majority
     if (since === undefined || !joining.isDone) return epochMillis(Number.POSITIVE_INFINITY);
     const here = this.#ports.now() + (this.#stateHere(dot).completeIn ?? LEASES_EXPIRE_AFTER);
-    const outlasting = claims.outlastingIn(this.#parts.place.regions);
+    const outlasting = claims.outlastingIn(this.#parts.setup.regions);
     const unreached = since + unreachedExpireAfter(outlasting);
     const elsewhere = this.#parts.peers.others.map((region) => {
       const reported = this.#reported(dot, region)?.completeAt ?? unreached;
@@ -217,8 +217,8 @@ export class Receipts {
 
   /** When the last long lease without this purge expires, by the regions' reports; undefined if none is valid. */
   #edgeLeasesUntil(dot: Dot): EpochMillis | undefined {
-    const { place } = this.#parts;
-    const last = Math.max(...place.regions.map((region) => this.#stateOf(dot, region)?.edgeLeasesUntil ?? 0));
+    const { setup } = this.#parts;
+    const last = Math.max(...setup.regions.map((region) => this.#stateOf(dot, region)?.edgeLeasesUntil ?? 0));
     return last > this.#ports.now() ? epochMillis(last) : undefined;
   }
 
@@ -289,7 +289,7 @@ export class Receipts {
   }
 
   #stateOf(dot: Dot, region: RegionId): KnownState | undefined {
-    return region === this.#parts.place.region ? this.#dated(this.#stateHere(dot)) : this.#reported(dot, region);
+    return region === this.#parts.setup.region ? this.#dated(this.#stateHere(dot)) : this.#reported(dot, region);
   }
 
   /**

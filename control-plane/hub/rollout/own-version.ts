@@ -51,7 +51,7 @@ export function decidedVersions(
 }
 
 interface OwnVersionContext {
-  readonly place: { readonly region: RegionId; readonly usable?: Usable | undefined };
+  readonly setup: { readonly region: RegionId; readonly usable?: Usable | undefined };
   readonly ports: { readonly log: Pick<EventLog, "recall" | "remember">; now(): EpochMillis };
   readonly longLeases: Pick<LongLeases, "until">;
 }
@@ -79,8 +79,8 @@ export class OwnVersionKeeper {
 
   /** Takes over what was decided, if possible, and returns what the region uses. */
   state(decided: ActiveVersions, membership: MembershipState): OwnVersion {
-    const { place, ports } = this.#context;
-    const wanted = versionIn(decided, place.region);
+    const { setup, ports } = this.#context;
+    const wanted = versionIn(decided, setup.region);
     const stored = ports.log.recall("version");
     const present = stored === undefined ? COMPILED_ONLY : (JSON.parse(stored) as UsedVersion);
     const problem = wanted === present.version ? undefined : this.#faultOf(wanted, membership);
@@ -102,7 +102,7 @@ export class OwnVersionKeeper {
     const own = this.state(decided, membership);
     if (this.#checked?.version !== own.version) {
       const content = versionsOf(membership).get(own.version);
-      this.#checked = { version: own.version, problem: content && this.#context.place.usable?.faultOf(content) };
+      this.#checked = { version: own.version, problem: content && this.#context.setup.usable?.faultOf(content) };
     }
     return { ...own, problem: own.problem ?? this.#checked.problem };
   }
@@ -123,7 +123,7 @@ export class OwnVersionKeeper {
     const content = versionsOf(membership).get(version);
     if (content === undefined) return "its hub does not know this version";
     if (this.#refused?.version === version) return this.#refused.problem;
-    const problem = this.#context.place.usable?.faultOf(content);
+    const problem = this.#context.setup.usable?.faultOf(content);
     if (problem !== undefined) this.#refused = { version, problem };
     return problem;
   }

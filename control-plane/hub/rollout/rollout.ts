@@ -26,7 +26,7 @@ import { activationsOf, type MembershipState, versionsOf } from "../../membershi
 import type { ActivationEvent, ControlEvent, VersionEvent } from "../../purge/event.ts";
 import { formatDot } from "../../purge/vector.ts";
 import type { Ledger } from "../log/ledger.ts";
-import type { HubPlace, HubPorts } from "../ports.ts";
+import type { HubPorts, HubSetup } from "../ports.ts";
 import type { LongLeases } from "../receipts/long-leases.ts";
 import { ROLLOUT_LIMITS } from "./limits.ts";
 import type {
@@ -57,7 +57,7 @@ const TRIAL_LOOK_MILLIS = 1_000;
 const ACTIVATIONS_LISTED = 50;
 
 export interface RolloutContext {
-  readonly place: Pick<HubPlace, "region" | "regions" | "usable" | "longLease">;
+  readonly setup: Pick<HubSetup, "region" | "regions" | "usable" | "longLease">;
   readonly ports: Pick<HubPorts, "log" | "now" | "counts" | "countsLate">;
   readonly ledger: Ledger;
   readonly longLeases: Pick<LongLeases, "until">;
@@ -81,9 +81,9 @@ export class Rollout {
   #longLease: { readonly version: VersionId; readonly length: Millis | undefined } | undefined;
 
   constructor(context: RolloutContext) {
-    const { place, ports, longLeases } = context;
+    const { setup, ports, longLeases } = context;
     this.#context = context;
-    this.#own = new OwnVersionKeeper({ place, ports, longLeases });
+    this.#own = new OwnVersionKeeper({ setup, ports, longLeases });
     this.#watch = new TrialWatch(ports);
   }
 
@@ -92,16 +92,16 @@ export class Rollout {
     const { versions } = this.#read();
     const own = this.#own.state(versions, this.#context.ledger.membership);
     void this.#judge();
-    const { [this.#context.place.region]: _decided, ...others } = versions;
-    const active = own.version === COMPILED ? others : { ...others, [this.#context.place.region]: own.version };
+    const { [this.#context.setup.region]: _decided, ...others } = versions;
+    const active = own.version === COMPILED ? others : { ...others, [this.#context.setup.region]: own.version };
     return Object.keys(active).length === 0 ? undefined : active;
   }
 
   /** The longest lease of the routes that the own region uses; undefined if none has a long one. */
   get longLease(): Millis | undefined {
-    const { place, ledger } = this.#context;
+    const { setup, ledger } = this.#context;
     const { version } = this.#own.state(this.#read().versions, ledger.membership);
-    if (version === COMPILED) return place.longLease;
+    if (version === COMPILED) return setup.longLease;
     if (this.#longLease?.version !== version) {
       const { routes = [] } = JSON.parse(this.version(version)?.settings ?? "{}") as Partial<Settings>;
       this.#longLease = { version, length: permittedLeaseOf(routes) };
@@ -121,7 +121,7 @@ export class Rollout {
 
   state(): RolloutState {
     void this.#judge();
-    const { region } = this.#context.place;
+    const { region } = this.#context.setup;
     const { membership } = this.#context.ledger;
     const { versions, trial, settled } = this.#read();
     const activations = membership.events.filter((event): event is ActivationEvent => event.kind === "activation");
@@ -143,7 +143,7 @@ export class Rollout {
 
   /** Logs a version, and which regions use it. Returns once another hub has both, or none is reachable. */
   async apply({ v: _version, trial, ...version }: VersionCommand): Promise<RolloutRefusal | undefined> {
-    const { place, ledger } = this.#context;
+    const { setup, ledger } = this.#context;
     const { trial: present, settled } = this.#read();
     if (present !== undefined) {
       return {
@@ -160,7 +160,7 @@ export class Rollout {
     const id = formatDot(written.dot);
     const activations = trial
       ? [this.#activate(trial.region, id, { ...requester, trialSeconds: trial.seconds })]
-      : place.regions.map((region) => this.#activate(region, id, requester));
+      : setup.regions.map((region) => this.#activate(region, id, requester));
     await this.#context.logged([written, ...activations]);
     return undefined;
   }
@@ -183,10 +183,10 @@ export class Rollout {
   }
 
   #read(): Decided {
-    const { ledger, place } = this.#context;
+    const { ledger, setup } = this.#context;
     const { membership } = ledger;
     if (this.#decided?.from === membership) return this.#decided;
-    const { settled, versions } = decidedVersions(membership, place.regions, place.usable?.compiled ?? "");
+    const { settled, versions } = decidedVersions(membership, setup.regions, setup.usable?.compiled ?? "");
     // Two, if two users have applied versions in regions that did not reach each other.
     const trials = [...activationsOf(membership).values()].flatMap(({ trialSeconds, ...activation }): Trial[] => {
       const isInEffect = versionIn(versions, activation.region) === activation.version;
@@ -202,8 +202,8 @@ export class Rollout {
     version: VersionId,
     how: Pick<ActivationEvent, "by" | "client" | "reason" | "trialSeconds" | "endsTrial">,
   ): ControlEvent {
-    const { ledger, place } = this.#context;
-    const compiled = place.usable?.compiled ?? "";
+    const { ledger, setup } = this.#context;
+    const compiled = setup.usable?.compiled ?? "";
     return ledger.appendDecision({ kind: "activation", region, version, compiled, ...how });
   }
 
@@ -214,16 +214,16 @@ export class Rollout {
 
   /** If the own region tries a version, decides whether all regions use it, or none. */
   async #judge(): Promise<void> {
-    const { place, ports, ledger } = this.#context;
+    const { setup, ports, ledger } = this.#context;
     const { trial, versions } = this.#read();
     if (trial === undefined) return;
     const by = trial.by;
     // The region may be lost, perhaps because of the version. Any hub may end its trial. They take turns, to log that
     // once.
-    const turn = 2 * TRIAL_LOOK_MILLIS * place.regions.indexOf(place.region);
+    const turn = 2 * TRIAL_LOOK_MILLIS * setup.regions.indexOf(setup.region);
     if (between(trial.at, ports.now()) > longestTrial(trial.seconds) + turn)
       return this.#returnToSettled({ by, reason: `${trial.region} has reported no result` });
-    if (trial.region !== place.region) return;
+    if (trial.region !== setup.region) return;
     const { problem } = this.#own.state(versions, ledger.membership);
     if (problem !== undefined)
       return this.#returnToSettled({ by, reason: `${trial.region} cannot use it: ${problem}` });
@@ -235,7 +235,7 @@ export class Rollout {
     if (this.#read().trial?.dot !== trial.dot) return;
     if (verdict.kind === "failed") return this.#returnToSettled({ by, reason: verdict.reason });
     const reason = `${trial.region} has tried it for ${trial.seconds} seconds`;
-    await this.#context.logged(place.regions.map((region) => this.#activate(region, trial.version, { by, reason })));
+    await this.#context.logged(setup.regions.map((region) => this.#activate(region, trial.version, { by, reason })));
   }
 }
 

@@ -13,7 +13,7 @@ import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { AdmittedRequest } from "../../request/admit.ts";
 import { contextOf } from "../../request/context.ts";
-import type { ShardPlace } from "../../ring/known-rings.ts";
+import type { ShardId } from "../../ring/known-rings.ts";
 import type { Inspection } from "../../shard/inspect.ts";
 import { toNodeInit } from "../../tier/message.worker.ts";
 import { knownNodes } from "../../upstream/known-nodes.worker.ts";
@@ -39,9 +39,9 @@ export async function storedInRegions(
   const { residency } = route;
   const reports = await Promise.all(
     regionsOf(config).map(async (region) => {
-      const place = knownNodes.rings.ownerOf(config, region, key);
+      const shardId = knownNodes.rings.ownerOf(config, region, key);
       const isExcluded = residency?.includes(region) === false;
-      return { ...place, report: isExcluded ? ("excluded" as const) : await inspect(env, serving, place) };
+      return { ...shardId, report: isExcluded ? ("excluded" as const) : await inspect(env, serving, shardId) };
     }),
   );
   const atShield = reports.find(({ region }) => region === shield)?.report;
@@ -67,7 +67,7 @@ export async function storedInRegions(
 async function inspect(
   env: Environment,
   serving: AdmittedRequest,
-  { region, shard }: ShardPlace,
+  { region, shard }: ShardId,
 ): Promise<InspectedRegion> {
   const timeout = millis(LIMITS.gatherTimeoutMillis);
   const asked = contextOf(serving, knownNodes.rings.of(serving.admitted.config, region).version, timeout);

@@ -32,7 +32,7 @@ export function grantLease(
   if (changes === undefined || valid === undefined) return undefined;
   // mutant: provisional-for-every-copy
   const isProvisional = knowledge.leaseLeftFor(ANY_LEASE) > knowledge.leaseLeft;
-  // The edge counts from its request. If a fill has taken long, less time may have passed by the edge's clock.
+  // The edge counts from its request. If a fetch has taken long, less time may have passed by the edge's clock.
   // mutant: slow-answers-without-drift, with between(arrivedAt, now())
   const waited = Math.floor(between(arrivedAt, now()) * (1 - PURGE_LIMITS.driftMargin));
   return {
@@ -40,7 +40,7 @@ export function grantLease(
     validFor: millis(Math.max(0, waited + valid)),
     longFor: knowledge.longLease,
     requires: { vector, changes: { hub: changes.hub, count: changes.count } },
-    purges: known !== undefined && coversAll(known.vector, vector) ? undefined : knowledge.isolate.digestUnder(config),
+    purges: known !== undefined && coversAll(known.vector, vector) ? undefined : knowledge.isolate.recentUnder(config),
     changes: known !== undefined && includesChanges(known.changes, changes) ? undefined : changes,
   };
 }

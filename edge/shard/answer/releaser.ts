@@ -1,4 +1,4 @@
-// Builds a shard's responses: from an entry, from a fill that is being stored, from a response that is only relayed, or
+// Builds a shard's responses: from an entry, from a fetch that is being stored, from a response that is only relayed, or
 // from an error. It decides nothing about freshness or purges: its caller has just checked both.
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
@@ -14,9 +14,9 @@ import { type Entry, isHead } from "../../store/entry.ts";
 import { factsOf, type ReleaseFacts, releaseEntry, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import { lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
-import type { FillResult } from "../fill/flight.ts";
-import { bodyOf } from "../fill/part-wanted.ts";
-import { selectionFacts } from "../fill/selection.ts";
+import type { FetchResult } from "../fetch/flight.ts";
+import { bodyOf } from "../fetch/part-wanted.ts";
+import { selectionFacts } from "../fetch/selection.ts";
 import type { Judge, JudgePorts } from "../judge.ts";
 import type { LeaseUse } from "../purges/purge-knowledge.ts";
 import { isFromOtherCache } from "../purges/settling.ts";
@@ -25,8 +25,8 @@ import { type ShardRequest, withoutRange } from "../request/shard-request.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
 import type { OtherShards } from "../upstream/moved-keys.ts";
 
-type Kept = FillResult & { readonly kind: "kept" };
-export type Relayed = FillResult & { readonly kind: "relay" };
+type Kept = FetchResult & { readonly kind: "kept" };
+export type Relayed = FetchResult & { readonly kind: "relay" };
 
 /** The upstream answer that a release is based on, and until when it may be released if there is no lease. */
 interface From {

@@ -41,7 +41,7 @@ import { type MadeFor, mayAnswer, mayAnswerOthers } from "../../sharing/recipien
 import { visitorOf } from "../../sharing/visitor.ts";
 import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
 import { forOrigin } from "../../upstream/passed-request.ts";
-import { withheldOf } from "../fill/selection.ts";
+import { withheldOf } from "../fetch/selection.ts";
 import { flightKeyOf } from "../request/shard-request.ts";
 import { answerFromSibling, type CodingRequest, inCoding, inForm, type SiblingPorts, siblingOf } from "./siblings.ts";
 
@@ -56,7 +56,7 @@ export interface NegotiationPorts extends SiblingPorts {
   readonly origin: (request: UpstreamRequest, route: Route) => Promise<UpstreamResult>;
   readonly after: After;
   readonly hold: Hold;
-  /** See `FillPorts`. */
+  /** See `FetchPorts`. */
   readonly isReported: (url: string) => boolean;
 }
 

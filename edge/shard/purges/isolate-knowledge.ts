@@ -10,8 +10,8 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { ActiveVersions } from "../../../config/version/version.ts";
 import type { RegionChanges } from "../../../control-plane/purge/changes.ts";
-import { DigestWriter, type PurgeDigest } from "../../../control-plane/purge/digest.ts";
 import type { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
+import { type RecentPurges, RecentPurgesWriter } from "../../../control-plane/purge/recent-purges.ts";
 import { coversAll, type HubId, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews, RegionRing, SyncResponse } from "../../../control-plane/purge/wire.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
@@ -36,8 +36,8 @@ export class IsolateKnowledge {
   readonly #changes = new Map<HubId, RegionChanges>();
   #hub: HubId | undefined;
   /** A purged URL has other spellings under each version of the configuration. */
-  readonly #digests = new WeakMap<Config["routes"], DigestWriter>();
-  readonly #digestScopes: number | undefined;
+  readonly #writers = new WeakMap<Config["routes"], RecentPurgesWriter>();
+  readonly #recentScopes: number | undefined;
   #describedAt = epochMillis(0);
   /** When the lease expires; undefined if there never was one. */
   leasedUntil: EpochMillis | undefined;
@@ -61,10 +61,10 @@ export class IsolateKnowledge {
   /** When the latest successful request to the hub was sent: every purge that the hub knew then is known here. */
   newsAt: EpochMillis | undefined;
 
-  /** `digestScopes`: fewer than usual in tests. */
-  constructor(purges: PurgeSet, digestScopes?: number) {
+  /** `recentScopes`: fewer than usual in tests. */
+  constructor(purges: PurgeSet, recentScopes?: number) {
     this.purges = purges;
-    this.#digestScopes = digestScopes;
+    this.#recentScopes = recentScopes;
   }
 
   get vector(): Vector {
@@ -129,9 +129,9 @@ export class IsolateKnowledge {
   }
 
   /** The purges as edges get them that use this configuration. */
-  digestUnder({ routes }: Config): PurgeDigest {
-    const writer = this.#digests.get(routes) ?? new DigestWriter(canonicalUrls(routes), this.#digestScopes);
-    this.#digests.set(routes, writer);
+  recentUnder({ routes }: Config): RecentPurges {
+    const writer = this.#writers.get(routes) ?? new RecentPurgesWriter(canonicalUrls(routes), this.#recentScopes);
+    this.#writers.set(routes, writer);
     return writer.of(this.purges);
   }
 

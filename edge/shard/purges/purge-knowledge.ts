@@ -4,7 +4,7 @@
 // purges do not prolong it. An idle shard requests none. A shard that gets none is cut off, and the route decides
 // (cut-off.ts). Shards of a region that share an isolate share purges and lease (isolate-knowledge.ts).
 // After a pause the hub must hear other hubs first. It then answers at once with what it has, and the shard asks again
-// in the background. Meanwhile routes that serve while cut off may have a provisional lease, and fills may begin.
+// in the background. Meanwhile routes that serve while cut off may have a provisional lease, and fetches may begin.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { isOverloaded } from "../../../config/runtime/object-fault.ts";
@@ -31,7 +31,7 @@ const WANTED_HUBS = 64;
 export type LeaseState =
   /** Under a live lease, and not behind the request. */
   | { readonly kind: "leased" }
-  /** The hub has answered, and is hearing other hubs. A fill may begin, but nothing may be released yet. */
+  /** The hub has answered, and is hearing other hubs. A fetch may begin, but nothing may be released yet. */
   | { readonly kind: "pending" }
   /**
    * No lease can be had. What is known may be outdated, but covers the request. `since`: when the last lease ended,
@@ -184,7 +184,7 @@ export class Knowledge {
     return gap ? "gap" : "whole";
   }
 
-  /** All purges heard of, joined with those that a caller knows: the stamp of a fill that begins now. */
+  /** All purges heard of, joined with those that a caller knows: the stamp of a fetch that begins now. */
   joined(vector: Vector): Vector {
     return join(this.purges.heard, vector);
   }

@@ -1,4 +1,4 @@
-// The result of one lookup in the store, and how it and the result of a fill appear in `Cache-Status` (RFC 9211).
+// The result of one lookup in the store, and how it and the result of a fetch appear in `Cache-Status` (RFC 9211).
 
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import type { Outcome } from "../../http/cache-status.ts";
@@ -61,7 +61,7 @@ export const detailsOf = ({
 const MADE_OF = { stored: "other-coding", dropped: "dropped-at-origin" } as const;
 
 /**
- * The outcome of a fill: stored and released, or relayed for the reason `notKept`. An answer made from a stored
+ * The outcome of a fetch: stored and released, or relayed for the reason `notKept`. An answer made from a stored
  * response is a hit, because no request was forwarded (RFC 9211 section 2.1); one made from another request's fill is
  * collapsed.
  */

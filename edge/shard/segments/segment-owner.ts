@@ -66,7 +66,7 @@ export class SegmentOwner {
 
   async answer(wanted: WantedSegment): Promise<SegmentAnswer> {
     const { askedAs, budgetMillis } = wanted.request.context;
-    for (let attempt = 0; attempt < SHARD_LIMITS.fillAttempts; attempt += 1) {
+    for (let attempt = 0; attempt < SHARD_LIMITS.fetchAttempts; attempt += 1) {
       const stored = this.#store.hit(wanted);
       if (stored !== undefined) return stored;
       const known = this.#inFlight.find(wanted.id);

@@ -4,8 +4,8 @@
 import { between, millis, seconds, toMillis } from "../../../config/runtime/units.ts";
 import { policyOf } from "../../http/terms.ts";
 import type { Entry } from "../../store/entry.ts";
-import { bodyOf } from "../fill/part-wanted.ts";
-import { placeOfSegment, type SoughtSegment } from "../store/shard-store.ts";
+import { bodyOf } from "../fetch/part-wanted.ts";
+import { rowKeyOfSegment, type SoughtSegment } from "../store/shard-store.ts";
 import { type SegmentAnswer, type Stamp, segmentEntry } from "./segment-answer.ts";
 import type { SegmentPorts, WantedSegment } from "./wanted-segment.ts";
 
@@ -34,7 +34,11 @@ export class SegmentStore {
     const { url, tier } = wanted.request.context;
     if (mayStore?.(url) === false || knowledge.purges.verdict(wanted.target, stamp.seen) === "hard") return;
     const sought = this.#soughtOf(wanted);
-    store.put(placeOfSegment(sought), { ...segmentEntry(wanted, stamp, now()), body }, { policy: sought.policy, tier });
+    store.put(
+      rowKeyOfSegment(sought),
+      { ...segmentEntry(wanted, stamp, now()), body },
+      { policy: sought.policy, tier },
+    );
   }
 
   #soughtOf({ id: key, url, target, request, route }: WantedSegment): SoughtSegment {

@@ -26,7 +26,7 @@ export interface SegmentPorts {
   readonly now: () => EpochMillis;
   readonly after: After;
   readonly hold: Hold;
-  /** See `FillPorts`. */
+  /** See `FetchPorts`. */
   readonly mayStore?: (url: string) => boolean;
 }
 

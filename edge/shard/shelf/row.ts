@@ -12,13 +12,13 @@ import { Fields } from "../../http/fields.ts";
 import { isImmutable } from "../../http/immutable.ts";
 import { tagsOf } from "../../http/tags.ts";
 import type { Policy, StoredResponse, Terms } from "../../http/terms.ts";
-import type { ItemPlace } from "../../store/entries.ts";
+import type { ItemKey } from "../../store/entries.ts";
 import { type Entry, purgeTargetOf } from "../../store/entry.ts";
 import type { CacheKey } from "../../tier/tier.ts";
 import type { SegmentSet } from "../../tier/wire.ts";
 
 /** Where an entry belongs in its shard. */
-export type RowPlace = Omit<ItemPlace, "shard">;
+export type RowKey = Omit<ItemKey, "shard">;
 
 export interface ShelfRow {
   readonly id: number;
@@ -54,7 +54,7 @@ export interface ShelfRows {
 }
 
 /** The JSON in `ShelfRow.head`. */
-export interface RowHead extends RowPlace {
+export interface RowHead extends RowKey {
   readonly v: 2;
   readonly otherAddresses?: Policy["otherAddresses"];
   readonly response: {
@@ -92,11 +92,11 @@ export const keyHash = ({ key, url }: Pick<CacheKey, "key" | "url">): number =>
 export const keyHashOf = (id: number): number => Math.floor(id / VARIANTS_PER_KEY);
 
 /** The ids of a key's rows. Other keys of its URL may have the same ones. */
-export const idsOfKey = (place: Pick<CacheKey, "key" | "url">): IdRange => idsWith(keyHash(place), VARIANTS_PER_KEY);
+export const idsOfKey = (rowKey: Pick<CacheKey, "key" | "url">): IdRange => idsWith(keyHash(rowKey), VARIANTS_PER_KEY);
 
 /** The id of a variant's row. Rows contain key and variant, so a collision only costs one of the two entries. */
-export const rowId = (place: Pick<CacheKey, "key" | "url">, variant: string): number =>
-  idsOfKey(place).first + (hash32(`${place.key}\n${variant}`) % VARIANTS_PER_KEY);
+export const rowId = (rowKey: Pick<CacheKey, "key" | "url">, variant: string): number =>
+  idsOfKey(rowKey).first + (hash32(`${rowKey.key}\n${variant}`) % VARIANTS_PER_KEY);
 
 const versions = new WeakMap<Policy, string>();
 
@@ -108,7 +108,7 @@ function versionOf(policy: Policy): string {
 }
 
 /** An entry as a row, under the policy by which it was stored. */
-export function rowOf({ key, url, vary, variant }: RowPlace, entry: Entry, policy: Policy): ShelfRow {
+export function rowOf({ key, url, vary, variant }: RowKey, entry: Entry, policy: Policy): ShelfRow {
   const { response, body, seen, storedAt, segments, objectBytes } = entry;
   const { status, fields, terms } = response;
   const form = { segments, objectBytes };

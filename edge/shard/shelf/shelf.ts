@@ -31,7 +31,7 @@ import {
   keyHash,
   keyHashOf,
   type RowHead,
-  type RowPlace,
+  type RowKey,
   rowId,
   rowOf,
   type ShelfRow,
@@ -90,7 +90,7 @@ export interface FetchedFor {
 
 /** An entry that waits to be written. */
 interface Offer {
-  readonly place: RowPlace;
+  readonly rowKey: RowKey;
   readonly entry: Entry;
   readonly policy: Policy;
   /** Bytes of memory, keys and fields included. A row takes about as many on disk. */
@@ -153,12 +153,12 @@ export class Shelf {
     return { ...this.#counts, evicted: this.#eviction.evicted };
   }
 
-  /** The entry that memory lacks, and its place there. No purge that the shard knows invalidates it. */
-  find(sought: Sought, { purges }: Pick<Knowledge, "purges">): { place: RowPlace; entry: Entry } | undefined {
+  /** The entry that memory lacks, and its key there. No purge that the shard knows invalidates it. */
+  find(sought: Sought, { purges }: Pick<Knowledge, "purges">): { rowKey: RowKey; entry: Entry } | undefined {
     this.#count(sought, sought.by);
     const found = this.#try(() => {
       const row = this.#rowFor(sought);
-      return row && { place: row.head, entry: entryOf(row.head, row.body(), sought.target) };
+      return row && { rowKey: row.head, entry: entryOf(row.head, row.body(), sought.target) };
     });
     // mutant: shelf-ignores-purges
     const verdict = found === undefined ? "hard" : purges.verdict(found.entry.target, found.entry.seen);
@@ -166,20 +166,20 @@ export class Shelf {
       this.#counts.misses += 1;
       return undefined;
     }
-    const { place, entry } = found;
+    const { rowKey, entry } = found;
     this.#counts.hits += 1;
     if (verdict === "soft") return found;
     // It has survived all purges that are known by now. With its old stamp it would be lost once they are folded
     // (stamp.ts).
-    return { place, entry: { ...entry, seen: join(entry.seen, purges.vector) } };
+    return { rowKey, entry: { ...entry, seen: join(entry.seen, purges.vector) } };
   }
 
   /**
    * Counts the visitor whom a prefetch expects as a use, so that the response is written when it is stored. A quiet
    * region would otherwise lose it with its isolate before that visitor arrives.
    */
-  expect(place: Pick<CacheKey, "key" | "url">): void {
-    this.#count(place, undefined);
+  expect(rowKey: Pick<CacheKey, "key" | "url">): void {
+    this.#count(rowKey, undefined);
   }
 
   /** Whether `find` would find a segment. Does not read its body. */
@@ -189,11 +189,11 @@ export class Shelf {
   }
 
   /** The stored variants of a key, without their bodies. Reading them is not a use. */
-  variantsOf({ policy, ...place }: Pick<Sought, "key" | "url" | "policy">): { place: RowPlace; entry: Entry }[] {
-    const rows = this.#try(() => this.#rowsOf(place)) ?? [];
+  variantsOf({ policy, ...rowKey }: Pick<Sought, "key" | "url" | "policy">): { rowKey: RowKey; entry: Entry }[] {
+    const rows = this.#try(() => this.#rowsOf(rowKey)) ?? [];
     return rows
       .filter(({ head }) => isUsable(head, policy))
-      .map(({ head }) => ({ place: head, entry: entryOf(head, undefined, undefined) }));
+      .map(({ head }) => ({ rowKey: head, entry: entryOf(head, undefined, undefined) }));
   }
 
   /** A row that cannot be read is a miss. */
@@ -206,17 +206,17 @@ export class Shelf {
   }
 
   /** All rows of a key, one for each variant. */
-  #rowsOf(place: Pick<CacheKey, "key" | "url">): FoundRow<RowHead>[] {
-    return this.#rows.rowsIn(idsOfKey(place)).flatMap((row) => {
-      const head = headOf(row.head, place.key);
+  #rowsOf(rowKey: Pick<CacheKey, "key" | "url">): FoundRow<RowHead>[] {
+    return this.#rows.rowsIn(idsOfKey(rowKey)).flatMap((row) => {
+      const head = headOf(row.head, rowKey.key);
       return head === undefined ? [] : [{ ...row, head }];
     });
   }
 
   /** The usable row of the variant that a request selects. */
-  #rowFor({ fields, policy, ...place }: Sought): FoundRow<RowHead> | undefined {
+  #rowFor({ fields, policy, ...rowKey }: Sought): FoundRow<RowHead> | undefined {
     const isSelected = ({ vary, variant }: RowHead): boolean => variantKey(vary, fields) === variant;
-    return this.#rowsOf(place).find(({ head }) => isSelected(head) && isUsable(head, policy));
+    return this.#rowsOf(rowKey).find(({ head }) => isSelected(head) && isUsable(head, policy));
   }
 
   /**
@@ -224,12 +224,12 @@ export class Shelf {
    * or if it belongs to a large object. A shield writes some others as well, so all of a quiet site survives a restart.
    * An immutable file from the origin is always written, because the next deployment may delete it there.
    */
-  stored(place: RowPlace, entry: Entry, { policy, tier, isFromOrigin }: FetchedFor): void {
-    if (!entry.isShelved) this.outdate(place);
-    const wasLacked = this.#ports.frequencies.of(keyHash(place)) > 1;
+  stored(rowKey: RowKey, entry: Entry, { policy, tier, isFromOrigin }: FetchedFor): void {
+    if (!entry.isShelved) this.outdate(rowKey);
+    const wasLacked = this.#ports.frequencies.of(keyHash(rowKey)) > 1;
     const isOnlyCopy = isFromOrigin && entry.target.isImmutable;
     const isNeeded = wasLacked || isLarge(entry) || isOnlyCopy;
-    if (isNeeded || (tier === "shield" && this.#mayWriteFirst())) this.#offer(place, entry, policy);
+    if (isNeeded || (tier === "shield" && this.#mayWriteFirst())) this.#offer(rowKey, entry, policy);
   }
 
   #mayWriteFirst(): boolean {
@@ -242,14 +242,14 @@ export class Shelf {
    * An entry in memory was used again, so it is worth a row. Call this for entries that were written as well, from time
    * to time, so that they are not evicted here.
    */
-  used(place: RowPlace, entry: Entry, policy: Policy, by?: Sought["by"]): void {
-    if (this.#offers.get(rowId(place, place.variant))?.entry === entry) return;
-    if (this.#count(place, by) === "counted") this.#offer(place, entry, policy);
+  used(rowKey: RowKey, entry: Entry, policy: Policy, by?: Sought["by"]): void {
+    if (this.#offers.get(rowId(rowKey, rowKey.variant))?.entry === entry) return;
+    if (this.#count(rowKey, by) === "counted") this.#offer(rowKey, entry, policy);
   }
 
   /** Counts a use of a key, unless the same client's request has made the last one. */
-  #count(place: Pick<CacheKey, "key" | "url">, by: Sought["by"]): "counted" | "repeated" {
-    const hash = keyHash(place);
+  #count(rowKey: Pick<CacheKey, "key" | "url">, by: Sought["by"]): "counted" | "repeated" {
+    const hash = keyHash(rowKey);
     if (by !== undefined) {
       if (this.#usedBy.get(hash) === by) return "repeated";
       setLatest(this.#usedBy, hash, by, SHELF_USERS);
@@ -259,15 +259,15 @@ export class Shelf {
   }
 
   /** Adds an entry to the batch, if the budget covers all of the batch. So no entry has to wait for a later one. */
-  #offer(place: RowPlace, entry: Entry, policy: Policy): void {
+  #offer(rowKey: RowKey, entry: Entry, policy: Policy): void {
     const now = this.#ports.now();
     if (entry.isShelved || this.batch === "full" || !isWorthARow(entry, now)) return;
     const kind = kindOf(entry);
     if (takeFrom(this.#budgets[kind], RATES[kind], now, this.#offers.size + 1).kind === "refused") return;
-    const size = bytesHeld(entry, place, place.variant);
-    const id = rowId(place, place.variant);
+    const size = bytesHeld(entry, rowKey, rowKey.variant);
+    const id = rowId(rowKey, rowKey.variant);
     this.#withdraw(id);
-    this.#offers.set(id, { place, entry, policy, size });
+    this.#offers.set(id, { rowKey, entry, policy, size });
     this.#offeredBytes += size;
     this.#ports.hold(size);
     this.#ports.onOffer?.();
@@ -291,14 +291,14 @@ export class Shelf {
     this.#writtenAt = now;
     const batch: ShelfRow[] = [];
     let total = 0;
-    for (const [id, { place, entry, policy, size }] of this.#offers) {
+    for (const [id, { rowKey, entry, policy, size }] of this.#offers) {
       this.#withdraw(id);
       // Not before: the isolate keeps the entry if the platform evicts this object, but not what waits here.
       entry.isShelved = true;
       if (!this.#eviction.makeRoomFor({ id, size: entry.body?.byteLength ?? 0 }, total + size)) continue;
       const kind = kindOf(entry);
       this.#budgets[kind] = takeFrom(this.#budgets[kind], RATES[kind], now).bucket;
-      batch.push(rowOf(place, entry, policy));
+      batch.push(rowOf(rowKey, entry, policy));
       total += size;
     }
     if (batch.length === 0) return;
@@ -307,16 +307,16 @@ export class Shelf {
   }
 
   /**
-   * Deletes the row of a response that is no longer the newest of its place. Otherwise it would return once memory has
-   * lost the newer one, or once a purge has invalidated only that. Never throws.
+   * Deletes the row of a response that is no longer the newest of its variant. Otherwise it would return once memory
+   * has lost the newer one, or once a purge has invalidated only that. Never throws.
    */
-  outdate(place: RowPlace): void {
-    const vary = place.vary.join();
-    const isOutdated = (other: RowPlace): boolean =>
-      other.key === place.key && (other.variant === place.variant || other.vary.join() !== vary);
-    for (const [id, offer] of this.#offers) if (isOutdated(offer.place)) this.#withdraw(id);
+  outdate(rowKey: RowKey): void {
+    const vary = rowKey.vary.join();
+    const isOutdated = (other: RowKey): boolean =>
+      other.key === rowKey.key && (other.variant === rowKey.variant || other.vary.join() !== vary);
+    for (const [id, offer] of this.#offers) if (isOutdated(offer.rowKey)) this.#withdraw(id);
     try {
-      for (const { id, head } of this.#rowsOf(place)) if (isOutdated(head)) this.#rows.delete(id);
+      for (const { id, head } of this.#rowsOf(rowKey)) if (isOutdated(head)) this.#rows.delete(id);
     } catch {
       this.#isCurrent = false;
     }
@@ -324,7 +324,7 @@ export class Shelf {
 
   /** Deletes what a change by an unsafe method invalidates. Entries with groups are never written. */
   forget({ urls }: Pick<Change, "urls">): void {
-    for (const [id, { place }] of this.#offers) if (urls.includes(place.url)) this.#withdraw(id);
+    for (const [id, { rowKey }] of this.#offers) if (urls.includes(rowKey.url)) this.#withdraw(id);
     for (const url of urls) this.#rows.deleteRange(idsOfUrl(url));
   }
 

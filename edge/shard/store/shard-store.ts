@@ -11,7 +11,7 @@ import type { EntryStore } from "../../store/entries.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { Change, RequestContext } from "../../tier/wire.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
-import type { RowPlace } from "../shelf/row.ts";
+import type { RowKey } from "../shelf/row.ts";
 import type { FetchedFor, Shelf, Sought } from "../shelf/shelf.ts";
 
 /** One use in so many is noted, so that what memory answers is not evicted from the disk. */
@@ -50,7 +50,7 @@ export interface Miss {
 }
 
 /** A variant of a key, and the fields that select it. One that is only on disk has no body. */
-export interface HeldVariant extends Pick<RowPlace, "vary" | "variant">, Pick<StoredVariant, "tiers"> {
+export interface HeldVariant extends Pick<RowKey, "vary" | "variant">, Pick<StoredVariant, "tiers"> {
   readonly entry: Entry;
 }
 
@@ -78,8 +78,8 @@ export class ShardStore {
       { key, url, policy, fields: request.fields, by: userOf(request) },
       this.#knowledge,
     );
-    if (shelved === undefined || !this.#isSelectable(shelved.place)) return found;
-    this.#putInMemory(shelved.place, shelved.entry);
+    if (shelved === undefined || !this.#isSelectable(shelved.rowKey)) return found;
+    this.#putInMemory(shelved.rowKey, shelved.entry);
     return this.#lookInMemory(asked, "shelf");
   }
 
@@ -103,7 +103,7 @@ export class ShardStore {
   }
 
   /** False if a response has shown, since the row was written, that the key varies by other fields. */
-  #isSelectable({ key, vary }: RowPlace): boolean {
+  #isSelectable({ key, vary }: RowKey): boolean {
     return (this.varyOf(key) ?? vary).join() === vary.join();
   }
 
@@ -111,12 +111,12 @@ export class ShardStore {
   lookUpSegment(sought: SoughtSegment): Entry | undefined {
     const inMemory = this.#segmentInMemory(sought);
     if (inMemory !== undefined) {
-      this.#shelf?.used(placeOfSegment(sought), inMemory, sought.policy);
+      this.#shelf?.used(rowKeyOfSegment(sought), inMemory, sought.policy);
       return inMemory;
     }
     const shelved = this.#shelf?.find(sought, this.#knowledge);
     if (shelved === undefined || sought.isTooOld(shelved.entry)) return undefined;
-    this.#putInMemory(shelved.place, shelved.entry);
+    this.#putInMemory(shelved.rowKey, shelved.entry);
     return shelved.entry;
   }
 
@@ -165,36 +165,36 @@ export class ShardStore {
     for (const [variant, entry] of this.#memory.variantsOf(this.name, asked.key)) {
       found.set(variant, { vary, variant, entry, tiers: ["memory"] });
     }
-    for (const { place, entry } of this.#shelf?.variantsOf(asked) ?? []) {
-      if (!this.#isSelectable(place)) continue;
-      const { variant } = place;
+    for (const { rowKey, entry } of this.#shelf?.variantsOf(asked) ?? []) {
+      if (!this.#isSelectable(rowKey)) continue;
+      const { variant } = rowKey;
       const known = found.get(variant);
-      if (known === undefined) found.set(variant, { vary: place.vary, variant, entry, tiers: ["disk"] });
+      if (known === undefined) found.set(variant, { vary: rowKey.vary, variant, entry, tiers: ["disk"] });
       else found.set(variant, { ...known, tiers: ["memory", "disk"] });
     }
     return [...found.values()];
   }
 
   /** Stores what was fetched. `Shelf.stored` decides whether it is written to disk before its next use. */
-  put(place: RowPlace, entry: Entry, fetched: FetchedFor): void {
-    this.#shelf?.stored(place, entry, fetched);
-    this.#putInMemory(place, entry);
+  put(rowKey: RowKey, entry: Entry, fetched: FetchedFor): void {
+    this.#shelf?.stored(rowKey, entry, fetched);
+    this.#putInMemory(rowKey, entry);
   }
 
-  /** Stores a changed form of the entry in this place. It is written to disk at its next use. */
-  update(place: RowPlace, entry: Entry): void {
-    this.#shelf?.outdate(place);
-    this.#putInMemory(place, { ...entry, checkedVersion: -1, isShelved: false });
+  /** Stores a changed form of the entry with this row key. It is written to disk at its next use. */
+  update(rowKey: RowKey, entry: Entry): void {
+    this.#shelf?.outdate(rowKey);
+    this.#putInMemory(rowKey, { ...entry, checkedVersion: -1, isShelved: false });
   }
 
-  #putInMemory({ key, url, vary, variant }: RowPlace, entry: Entry): void {
+  #putInMemory({ key, url, vary, variant }: RowKey, entry: Entry): void {
     this.#memory.put({ shard: this.name, key, url, vary, variant }, entry);
   }
 
   /** Deletes one variant. Never throws. */
-  delete(place: RowPlace): void {
-    this.#memory.delete(this.name, place.key, place.variant);
-    this.#shelf?.outdate(place);
+  delete(rowKey: RowKey): void {
+    this.#memory.delete(this.name, rowKey.key, rowKey.variant);
+    this.#shelf?.outdate(rowKey);
   }
 
   /**
@@ -215,7 +215,7 @@ export class ShardStore {
 }
 
 /** A segment has a key of its own, and no variants. */
-export const placeOfSegment = ({ key, url }: Pick<Sought, "key" | "url">): RowPlace => ({
+export const rowKeyOfSegment = ({ key, url }: Pick<Sought, "key" | "url">): RowKey => ({
   key,
   url,
   vary: [],

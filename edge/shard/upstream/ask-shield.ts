@@ -8,7 +8,7 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
-import { KnownRings, type ShardPlace } from "../../ring/known-rings.ts";
+import { KnownRings, type ShardId } from "../../ring/known-rings.ts";
 import { askInOrder, mustArriveOnce } from "../../route/ask-in-order.ts";
 import { routeNamed } from "../../route/match-route.ts";
 import { RegionHealth } from "../../route/region-health.ts";
@@ -36,11 +36,11 @@ export interface ShieldPorts {
   /** The purges that a node at `vector` lacks. */
   readonly newsSince: (vector: Vector) => PurgeNews;
   /** Whether a shard answers at all, within `patience`. Never rejects. */
-  readonly isAlive: (place: ShardPlace, patience: Millis) => Promise<boolean>;
+  readonly isAlive: (shardId: ShardId, patience: Millis) => Promise<boolean>;
   /** Sends a request. `patience`: see `RegionQuestion`. Never rejects. */
-  readonly request: (to: ShardPlace, request: UpstreamRequest, patience: Millis) => Promise<ShardReply>;
+  readonly request: (to: ShardId, request: UpstreamRequest, patience: Millis) => Promise<ShardReply>;
   /** Sends purges, within a bounded time. Never rejects. */
-  readonly apply: (to: ShardPlace, news: PurgeNews) => Promise<"applied" | "failed" | "overloaded">;
+  readonly apply: (to: ShardId, news: PurgeNews) => Promise<"applied" | "failed" | "overloaded">;
   /** Asks the origin. Never rejects. */
   readonly origin: (request: UpstreamRequest, route: Route) => Promise<UpstreamResult>;
 }
@@ -88,11 +88,11 @@ export class ShieldAsker {
     return SHIELD_FAILURES[outcome.kind];
   }
 
-  #ownerIn(shield: RegionId, { keyed, context }: UpstreamRequest): ShardPlace {
+  #ownerIn(shield: RegionId, { keyed, context }: UpstreamRequest): ShardId {
     return this.#rings.ownerOf(this.#ports.config, shield, ownedKey(keyed.key, context.segment));
   }
 
-  async #askShield(to: ShardPlace, request: UpstreamRequest, patience: Millis): Promise<RegionReply<UpstreamResult>> {
+  async #askShield(to: ShardId, request: UpstreamRequest, patience: Millis): Promise<RegionReply<UpstreamResult>> {
     const { config, region } = this.#ports;
     // mutant: no-vector-to-the-shield
     const { vector } = request;

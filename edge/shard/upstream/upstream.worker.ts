@@ -23,7 +23,7 @@ import type { Hold } from "../../body/flight-memory.ts";
 import type { Fields } from "../../http/fields.ts";
 import { tagsOf } from "../../http/tags.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
-import type { ShardPlace } from "../../ring/known-rings.ts";
+import type { ShardId } from "../../ring/known-rings.ts";
 import { arriving } from "../../tier/message.worker.ts";
 import type { ShardReply, UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
 import { askOrigin, isForWhole, noteTransition } from "../../upstream/ask-origin.worker.ts";
@@ -52,7 +52,7 @@ interface ShardParts {
   readonly after: After;
   readonly hold: Hold;
   readonly holdCoder: Hold;
-  /** See `FillPorts`. */
+  /** See `FetchPorts`. */
   readonly isReported: (url: string) => boolean;
   /**
    * The clients of origins, by their settings. All versions of the configuration share them, and so the limits of what
@@ -124,7 +124,7 @@ export class UpstreamShell {
     return answer;
   }
 
-  async #askShield(to: ShardPlace, request: UpstreamRequest, patience: Millis): Promise<ShardReply> {
+  async #askShield(to: ShardId, request: UpstreamRequest, patience: Millis): Promise<ShardReply> {
     const { connections, tally, after } = this.#parts;
     const { signal, context } = request;
     const until = now() + context.budgetMillis;
@@ -142,7 +142,7 @@ export class UpstreamShell {
     return { ...reply, answer: { ...reply.answer, body: await arriving(reply.answer.body, after) } };
   }
 
-  async #sendPurges({ region, shard }: ShardPlace, news: PurgeNews): Promise<"applied" | "failed" | "overloaded"> {
+  async #sendPurges({ region, shard }: ShardId, news: PurgeNews): Promise<"applied" | "failed" | "overloaded"> {
     const node = () => nodesOf(this.#env).shard(region, shard);
     const init = { method: "POST", body: JSON.stringify(news) };
     const reached = await reach(node, {

@@ -159,7 +159,7 @@ export const LOG_SUITE: readonly LogCase[] = [
     },
   },
   {
-    name: "purges are listed newest first, and on from any place",
+    name: "purges are listed newest first, and on from any position",
     run(log) {
       log.begin("oc.aaaa");
       log.append([joinEvent("oc.aaaa"), purge("oc.aaaa", 2, 20), purge("oc.aaaa", 3, 30), purge("oc.aaaa", 4, 20)]);
@@ -167,8 +167,8 @@ export const LOG_SUITE: readonly LogCase[] = [
       const order = ["me.bbbb.2", "oc.aaaa.3", "oc.aaaa.4", "oc.aaaa.2", "me.bbbb.1"];
       equal(ids(log.newestPurges(9)), order, "all");
       const all = log.newestPurges(9);
-      for (const [index, place] of all.entries()) {
-        equal(ids(log.newestPurges(2, place)), order.slice(index + 1, index + 3), `after ${index}`);
+      for (const [index, position] of all.entries()) {
+        equal(ids(log.newestPurges(2, position)), order.slice(index + 1, index + 3), `after ${index}`);
       }
     },
   },
@@ -327,7 +327,7 @@ export const LOG_SUITE: readonly LogCase[] = [
       log.append(events);
       for (const now of [log, reopen()]) {
         equal(ids(now.trail(9)), ["oc.aaaa.2", "oc.aaaa.5", "oc.aaaa.4"], "the trail");
-        equal(now.trail(1, drain(2, 8)), [drain(5, 7)], "from a place on");
+        equal(now.trail(1, drain(2, 8)), [drain(5, 7)], "from a position on");
         equal(ids(now.trail(9, refusal)), [], "its end");
       }
     },

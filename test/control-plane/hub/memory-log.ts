@@ -8,7 +8,7 @@ import type { HeldBy } from "../../../control-plane/hub/gossip/peer-vectors.ts";
 import type { Checkpoint, EventLog, LogBase, Remembered } from "../../../control-plane/hub/log/log.ts";
 import { AUDIT_ENTRIES } from "../../../control-plane/hub/log/log.worker.ts";
 import type { ControlEvent, PurgeEvent } from "../../../control-plane/purge/event.ts";
-import { type LogPlace, newestFirst } from "../../../control-plane/purge/log-order.ts";
+import { type LogPosition, newestFirst } from "../../../control-plane/purge/log-order.ts";
 import { covers, type Dot, formatDot, type HubId, type Vector } from "../../../control-plane/purge/vector.ts";
 
 interface Content {
@@ -131,13 +131,15 @@ export class MemoryLog implements EventLog {
     return this.#purges().findLast((event) => event.by === by && event.idempotencyKey === key);
   }
 
-  newestPurges(limit: number, place?: LogPlace): readonly PurgeEvent[] {
+  newestPurges(limit: number, position?: LogPosition): readonly PurgeEvent[] {
     const purges = this.#purges();
-    return purges.filter((event) => place === undefined || newestFirst(event, place) > 0).slice(0, limit);
+    return purges.filter((event) => position === undefined || newestFirst(event, position) > 0).slice(0, limit);
   }
 
-  trail(limit: number, place?: LogPlace): readonly AuditedEvent[] {
-    return this.#content.trail.filter((event) => place === undefined || newestFirst(event, place) > 0).slice(0, limit);
+  trail(limit: number, position?: LogPosition): readonly AuditedEvent[] {
+    return this.#content.trail
+      .filter((event) => position === undefined || newestFirst(event, position) > 0)
+      .slice(0, limit);
   }
 
   appliedAt(dot: Dot): EpochMillis | undefined {

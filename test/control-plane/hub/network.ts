@@ -11,7 +11,7 @@ import { HubCore, type PurgeOutcome } from "../../../control-plane/hub/hub.ts";
 import { HUB_LIMITS } from "../../../control-plane/hub/limits.ts";
 import type { LogLimits } from "../../../control-plane/hub/log/compaction.ts";
 import { answers, messages } from "../../../control-plane/hub/messages.ts";
-import type { HubMemory, HubNote, HubPlace, HubPorts, Timer } from "../../../control-plane/hub/ports.ts";
+import type { HubMemory, HubNote, HubPorts, HubSetup, Timer } from "../../../control-plane/hub/ports.ts";
 import type { CountsByRegion } from "../../../control-plane/hub/rollout/trial.ts";
 import type { RegionChanges } from "../../../control-plane/purge/changes.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
@@ -79,7 +79,7 @@ export class Network {
   /** Why the hubs' release cannot use a version of the configuration; undefined if it can. */
   faultOfVersions: string | undefined;
   /** What the deployed routes of hubs that start from now on say, by region. */
-  readonly deployed = new Map<RegionId, Pick<HubPlace, "longLease" | "servesWhenCutOff" | "allWaitForServing">>();
+  readonly deployed = new Map<RegionId, Pick<HubSetup, "longLease" | "servesWhenCutOff" | "allWaitForServing">>();
   /** Regions whose hubs are of a release without long leases, which drops claims. */
   readonly withoutClaims = new Set<RegionId>();
   /** Links that are cut, as "from>to". */
@@ -123,8 +123,8 @@ export class Network {
     site.up = true;
     const { logLimits } = this;
     const usable = { compiled: "compiled", faultOf: () => this.faultOfVersions };
-    const place = { region, regions, shards: 2, usable, ...(logLimits === undefined ? {} : { logLimits }) };
-    site.hub = new HubCore({ ...place, ...this.deployed.get(region) }, this.#ports(region, site));
+    const setup = { region, regions, shards: 2, usable, ...(logLimits === undefined ? {} : { logLimits }) };
+    site.hub = new HubCore({ ...setup, ...this.deployed.get(region) }, this.#ports(region, site));
   }
 
   /** The platform evicts an idle hub, and starts it again in the same isolate. */

@@ -4,11 +4,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { DigestWriter, mayBePurged, scopeHashesOf } from "../../../control-plane/purge/digest.ts";
 import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
 import { matchingPurges } from "../../../control-plane/purge/matching-purges.ts";
 import { PurgeSet, type Verdict } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import { mayBePurged, RecentPurgesWriter, scopeHashesOf } from "../../../control-plane/purge/recent-purges.ts";
 import { absoluteUrls, EVERYTHING } from "../../../control-plane/purge/scope.ts";
 import { covers, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
@@ -128,9 +128,9 @@ test.each([
   expect([set.verdict(PAGE, {}), set.verdict(FILE, {})]).toEqual(["hard", verdict]);
 });
 
-test("a digest lists a purge that spares, because it does not know which copies are files", () => {
-  const digest = new DigestWriter(absoluteUrls).of(setOf(eventsOf([{ scope: HOST, ...SPARING }])));
-  expect(mayBePurged(digest, {}, scopeHashesOf(PAGE))).toBe(true);
+test("recent purges include one that spares, because they do not know which copies are files", () => {
+  const recent = new RecentPurgesWriter(absoluteUrls).of(setOf(eventsOf([{ scope: HOST, ...SPARING }])));
+  expect(mayBePurged(recent, {}, scopeHashesOf(PAGE))).toBe(true);
 });
 
 test("an explanation names the purge that removed a file, and not a later one that spares it", () => {

@@ -11,11 +11,11 @@ import {
   ARRIVING_BODY_MILLIS,
   LEADERS_OF_OWN,
   LEADS_WITHOUT_CLIENT_MILLIS,
-  STREAM_KEEPS_PLACE_MILLIS,
+  STREAM_KEEPS_SLOT_MILLIS,
 } from "../../../edge/coalescing/lead.ts";
-import { CALLED_TOGETHER, PLACE_LAPSES_MILLIS } from "../../../edge/coalescing/line.ts";
+import { CALLED_TOGETHER, SLOT_LAPSES_MILLIS } from "../../../edge/coalescing/line.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
-import { ABANDONED_AFTER_MILLIS } from "../../../edge/shard/fill/flights.ts";
+import { ABANDONED_AFTER_MILLIS } from "../../../edge/shard/fetch/flights.ts";
 import { navigationFields, withCookie } from "../../fixtures/browser-fields.ts";
 import type { Served } from "../../fixtures/edge-ports.ts";
 import { EdgeWorld, FRESH, PAGE } from "../../fixtures/edge-world.ts";
@@ -344,7 +344,7 @@ describe("a body", () => {
     pipe.write("foot");
     pipe.end();
     await world.settle();
-    await world.pass(STREAM_KEEPS_PLACE_MILLIS);
+    await world.pass(STREAM_KEEPS_SLOT_MILLIS);
     expect(await tally(clients)).toEqual({ "200 head foot": clients.length });
   });
 
@@ -414,7 +414,7 @@ describe("requests that end", () => {
     for (const client of clients.slice(0, 8)) client.hasVanished = true;
     await answer(world, "page");
     world.slow = undefined;
-    await pass(world, PLACE_LAPSES_MILLIS + 2_000);
+    await pass(world, SLOT_LAPSES_MILLIS + 2_000);
     expect(await tally(clients.slice(8))).toEqual({ "200 page": 2 });
   });
 

@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
-import { DIGEST_SCOPES } from "../../../control-plane/purge/digest.ts";
+import { RECENT_SCOPES } from "../../../control-plane/purge/recent-purges.ts";
 import { formatDot } from "../../../control-plane/purge/vector.ts";
 import { COPY_READ_BYTES } from "../../../edge/copies/copied-body.ts";
 import { EdgeLease } from "../../../edge/copies/edge-lease.ts";
@@ -182,18 +182,18 @@ describe("a new isolate", () => {
   }
 
   test("answers from the store with a copy that is older than hundreds of purges", async () => {
-    const world = await afterPurges(DIGEST_SCOPES);
+    const world = await afterPurges(RECENT_SCOPES);
     const reply = await world.reply();
     expect(reply).toMatchObject({ answer: { facts: { cacheStatus: [expect.stringMatching(/edge;hit.*=store$/)] } } });
   });
 
-  test.each([1, DIGEST_SCOPES + 1])("does not answer with one that the first of %i has purged", async (count) => {
+  test.each([1, RECENT_SCOPES + 1])("does not answer with one that the first of %i has purged", async (count) => {
     const world = await afterPurges(count, "Shoes");
     expect(await world.fetched()).toBe("origin 200 new");
   });
 
   test("has one confirmed that is older than the purges in its lease, and gives the others the new stamp", async () => {
-    const world = await afterPurges(DIGEST_SCOPES + 1);
+    const world = await afterPurges(RECENT_SCOPES + 1);
     expect([await world.visit(), world.sentBytes]).toEqual(["shard 200 old", 0]);
     world.newIsolate();
     await world.leased();

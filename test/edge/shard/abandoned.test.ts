@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
 import { Cancellation } from "../../../edge/body/in-flight.ts";
 import { Fields } from "../../../edge/http/fields.ts";
-import { ABANDONED_AFTER_MILLIS } from "../../../edge/shard/fill/flights.ts";
+import { ABANDONED_AFTER_MILLIS } from "../../../edge/shard/fetch/flights.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
 import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 

@@ -7,7 +7,7 @@ import type { Scope, Severity } from "../../../control-plane/purge/event.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { Fields } from "../../../edge/http/fields.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
-import type { FillResult } from "../../../edge/shard/fill/flight.ts";
+import type { FetchResult } from "../../../edge/shard/fetch/flight.ts";
 import { Judge } from "../../../edge/shard/judge.ts";
 import { type ShardRequest, shardRequestOf } from "../../../edge/shard/request/shard-request.ts";
 import { Predictor } from "../../../edge/sharing/predictor.ts";
@@ -69,7 +69,7 @@ function begin() {
     world.purge(scope, severity);
     world.push();
   };
-  const kept = (over: Partial<FillResult & { kind: "kept" }> = {}): FillResult & { kind: "kept" } => ({
+  const kept = (over: Partial<FetchResult & { kind: "kept" }> = {}): FetchResult & { kind: "kept" } => ({
     kind: "kept",
     entry: entry(),
     vary: [],

@@ -9,7 +9,7 @@ import { Fields } from "../../../edge/http/fields.ts";
 import { policyOf } from "../../../edge/http/terms.ts";
 import { variantKey } from "../../../edge/http/vary.ts";
 import { Frequencies } from "../../../edge/shard/shelf/frequencies.ts";
-import { idsOfKey, type RowPlace, rowId } from "../../../edge/shard/shelf/row.ts";
+import { idsOfKey, type RowKey, rowId } from "../../../edge/shard/shelf/row.ts";
 import { Shelf } from "../../../edge/shard/shelf/shelf.ts";
 import type { Entry } from "../../../edge/store/entry.ts";
 import { MemoryRows } from "../../fixtures/memory-rows.ts";
@@ -26,7 +26,7 @@ const POLICY = policyOf(route, 60);
 const fieldsOf = (language: string): Fields => Fields.from([["accept-language", language]]);
 
 /** Where a response to a request for this language belongs. */
-function placeOf(key: string, vary: readonly string[], language: string): RowPlace {
+function rowKeyOf(key: string, vary: readonly string[], language: string): RowKey {
   return { key, url: URL, vary, variant: variantKey(vary, fieldsOf(language)) };
 }
 
@@ -36,8 +36,8 @@ function firstWith(is: (text: string) => boolean): string {
   return found ?? expect.unreachable();
 }
 
-const idOf = (language: string): number => rowId({ key: "a", url: URL }, placeOf("a", VARY, language).variant);
-/** Both keys have their rows in the same place. */
+const idOf = (language: string): number => rowId({ key: "a", url: URL }, rowKeyOf("a", VARY, language).variant);
+/** Both keys have their rows in the same range of ids. */
 const KEYS = ["a", firstWith((key) => idsOfKey({ key, url: URL }).first === idsOfKey({ key: "a", url: URL }).first)];
 /** The first and the last have the same row. */
 const LANGUAGES = ["en", "de", firstWith((language) => idOf(language) === idOf("en"))];
@@ -46,7 +46,7 @@ const LANGUAGES = ["en", "de", firstWith((language) => idOf(language) === idOf("
 class World {
   readonly rows = new MemoryRows();
   /** Where the responses were stored, in order. The body of each one is its index. */
-  readonly stored: RowPlace[] = [];
+  readonly stored: RowKey[] = [];
   #now = epochMillis(0);
   #shelf = this.#start();
 
@@ -60,12 +60,12 @@ class World {
   }
 
   /** A response is stored in memory and used again. */
-  store(place: RowPlace): void {
-    const plain = plainEntry(new Uint8Array([this.stored.push(place) - 1]));
+  store(rowKey: RowKey): void {
+    const plain = plainEntry(new Uint8Array([this.stored.push(rowKey) - 1]));
     const terms = { ...plain.response.terms, bornAt: this.#now, freshFor: millis(3_600_000) };
     const entry: Entry = { ...plain, response: { ...plain.response, terms } };
-    this.#shelf.stored(place, entry, { policy: POLICY, tier: "shard" });
-    this.#shelf.used(place, entry, POLICY);
+    this.#shelf.stored(rowKey, entry, { policy: POLICY, tier: "shard" });
+    this.#shelf.used(rowKey, entry, POLICY);
   }
 
   write(): void {
@@ -85,11 +85,11 @@ class World {
   }
 }
 
-const PLACE = fc
+const ROW_KEY = fc
   .tuple(fc.constantFrom(...KEYS), fc.constantFrom(VARY, VARY, VARY, []), fc.constantFrom(...LANGUAGES))
-  .map((place) => placeOf(...place));
+  .map((rowKey) => rowKeyOf(...rowKey));
 const STEP = fc.oneof(
-  PLACE.map((place) => (world: World) => world.store(place)),
+  ROW_KEY.map((rowKey) => (world: World) => world.store(rowKey)),
   fc.constant((world: World) => world.write()),
   fc.nat(3).map((index) => (world: World) => world.evict(index)),
   fc.constant((world: World) => world.restart()),
@@ -102,9 +102,9 @@ test("a request gets the newest response that it selects, or none", () => {
     if (index === undefined) return;
     found += 1;
     const { vary, variant } = world.stored[index] ?? expect.unreachable();
-    expect(world.stored[index]).toEqual(placeOf(key, vary, language));
-    const later = world.stored.slice(index + 1).filter((place) => place.key === key);
-    expect(later.filter((place) => place.variant === variant || place.vary !== vary)).toEqual([]);
+    expect(world.stored[index]).toEqual(rowKeyOf(key, vary, language));
+    const later = world.stored.slice(index + 1).filter((rowKey) => rowKey.key === key);
+    expect(later.filter((rowKey) => rowKey.variant === variant || rowKey.vary !== vary)).toEqual([]);
   };
   const run = (steps: readonly ((world: World) => void)[]): void => {
     const world = new World();
@@ -119,7 +119,7 @@ test("a request gets the newest response that it selects, or none", () => {
 
 test("each variant is one row, because each is billed, and does not depend on the others", () => {
   const world = new World();
-  for (const language of ["en", "de", "fr"]) world.store(placeOf("a", VARY, language));
+  for (const language of ["en", "de", "fr"]) world.store(rowKeyOf("a", VARY, language));
   world.write();
   expect(world.rows.rows.size).toBe(3);
   world.rows.delete(idOf("en"));
@@ -135,10 +135,10 @@ test("an entry that still waited when its shard was restarted is written once it
   const terms = { ...plain.response.terms, bornAt: epochMillis(0), freshFor: millis(3_600_000) };
   // The isolate keeps it, although the platform has evicted the shard's object.
   const entry: Entry = { ...plain, response: { ...plain.response, terms } };
-  const place = placeOf("a", VARY, "en");
-  started().used(place, entry, POLICY);
+  const rowKey = rowKeyOf("a", VARY, "en");
+  started().used(rowKey, entry, POLICY);
   const again = started();
-  again.used(place, entry, POLICY);
+  again.used(rowKey, entry, POLICY);
   expect(again.isDue).toBe(true);
   again.write();
   expect([rows.rows.size, entry.isShelved]).toEqual([1, true]);

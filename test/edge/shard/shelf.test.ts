@@ -222,11 +222,11 @@ test("the disk is not searched twice for what it lacks, and what is written late
   const disk = new MemoryRows();
   const read = vi.spyOn(disk, "rowsIn");
   const rows = rememberAbsent(disk);
-  const place = { key: "a", url: "http://site.test/a" };
-  const found = () => rows.rowsIn(idsOfKey(place)).map(({ head }) => head);
+  const rowKey = { key: "a", url: "http://site.test/a" };
+  const found = () => rows.rowsIn(idsOfKey(rowKey)).map(({ head }) => head);
   expect([found(), found()]).toEqual([[], []]);
   expect(read).toHaveBeenCalledOnce();
-  rows.write([{ id: rowId(place, "accept-encoding:br\n"), head: "one", body: undefined }]);
+  rows.write([{ id: rowId(rowKey, "accept-encoding:br\n"), head: "one", body: undefined }]);
   expect(found()).toEqual(["one"]);
 });
 

@@ -57,8 +57,8 @@ class Disk {
       const plain = plainEntry(body);
       const terms = { ...plain.response.terms, bornAt: this.#now, freshFor: millis(3_600_000) };
       const objectBytes = kind === "segment" ? 100 * MiB : undefined;
-      const place = { key: `${this.#keys}`, url: `http://site.test/${this.#keys}`, vary: [], variant: "" };
-      this.shell.shelf.used(place, { ...plain, response: { ...plain.response, terms }, objectBytes }, POLICY);
+      const rowKey = { key: `${this.#keys}`, url: `http://site.test/${this.#keys}`, vary: [], variant: "" };
+      this.shell.shelf.used(rowKey, { ...plain, response: { ...plain.response, terms }, objectBytes }, POLICY);
     }
   }
 

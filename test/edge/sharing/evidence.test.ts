@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { FILL_AGENT } from "../../../config/runtime/browser-fields.ts";
-import { HELD_MILLIS } from "../../../edge/shard/fill/observations.ts";
+import { HELD_MILLIS } from "../../../edge/shard/fetch/observations.ts";
 import { AGREEING_VALUES, CLEARED_MILLIS } from "../../../edge/sharing/comparisons.ts";
 import { RETRY_MILLIS, RETRY_VISITORS } from "../../../edge/sharing/known.ts";
 import { SAMPLED_MILLIS } from "../../../edge/sharing/traits.ts";

@@ -228,7 +228,7 @@ export class ReleaseChecks {
     // A folded set or an emptied region invalidates more than was purged, but not repeatedly.
     if (instance.knowledge.purges.verdict(ELSEWHERE, vector) === "hard") return;
     // One attempt may be lost on a flight whose tags revealed only at the end that a known purge had invalidated it.
-    if (count >= SHARD_LIMITS.fillAttempts - 1) return;
+    if (count >= SHARD_LIMITS.fetchAttempts - 1) return;
     this.#findings.report(
       "gave-up-for-nothing",
       `${instance.life.name} gave up ${request.context.url} of ${at} after ${count} purges that match`,

@@ -55,11 +55,12 @@ function* compare(path: string, from: unknown, to: unknown): Iterable<Difference
   }
 }
 
-/** Of a long list: the items that are gone or new, by their places, and the first of the others that has moved. */
+/** Of a long list: the items that are gone or new, by their positions, and the first of the others that has moved. */
 function* compareItems(path: string, from: readonly unknown[], to: readonly unknown[]): Iterable<Difference> {
   const [earlier, later] = [itemsOf(from), itemsOf(to)];
-  for (const [key, place] of earlier) if (!later.has(key)) yield { path: `${path}[${place}]`, from: from[place] };
-  for (const [key, place] of later) if (!earlier.has(key)) yield { path: `${path}[${place}]`, to: to[place] };
+  for (const [key, position] of earlier)
+    if (!later.has(key)) yield { path: `${path}[${position}]`, from: from[position] };
+  for (const [key, position] of later) if (!earlier.has(key)) yield { path: `${path}[${position}]`, to: to[position] };
   const before = [...earlier].filter(([key]) => later.has(key));
   const after = [...later].filter(([key]) => earlier.has(key));
   const moved = before.findIndex(([key], index) => key !== after[index]?.[0]);
@@ -67,14 +68,14 @@ function* compareItems(path: string, from: readonly unknown[], to: readonly unkn
   if (was !== undefined && is !== undefined) yield { path: `order of ${path}`, from: from[was[1]], to: to[is[1]] };
 }
 
-/** The place of each item, by its text and how often that came before. */
+/** The position of each item, by its text and how often that came before. */
 function itemsOf(list: readonly unknown[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   return new Map(
-    list.map((item, place) => {
+    list.map((item, position) => {
       const text = JSON.stringify(item);
       counts.set(text, (counts.get(text) ?? 0) + 1);
-      return [`${counts.get(text)} ${text}`, place];
+      return [`${counts.get(text)} ${text}`, position];
     }),
   );
 }

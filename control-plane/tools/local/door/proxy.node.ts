@@ -13,7 +13,7 @@ import { readOnAfterFailedWrite } from "../link/early-answer.node.ts";
 import { originAddress, socketHost } from "../link/origin-address.node.ts";
 import { endToEnd } from "./end-to-end-fields.ts";
 import { openPool } from "./pool.node.ts";
-import type { QueuePlace, RegionQueue } from "./region-queue.ts";
+import type { QueueSlot, RegionQueue } from "./region-queue.ts";
 import { type AnswerSource, begin, lengthLast, wayBack } from "./return-path.node.ts";
 import { noteAnswer, watch } from "./sign-of-life.node.ts";
 
@@ -60,15 +60,15 @@ export async function hand(request: IncomingMessage, response: ServerResponse, p
   const ask = !hasBody(request) && REPEATABLE.has(request.method ?? "") ? askPooled : askAlone;
   let abandoned = false;
   let reason = "there is no target";
-  let place: QueuePlace | undefined;
+  let slot: QueueSlot | undefined;
   response.on("close", () => {
     abandoned = !response.writableFinished;
-    place?.leave();
+    slot?.leave();
   });
   for (const target of passage.targets) {
-    place?.leave();
-    place = target.queue?.enter(`${request.headers.host}${request.url}`);
-    const turn = await place?.turn;
+    slot?.leave();
+    slot = target.queue?.enter(`${request.headers.host}${request.url}`);
+    const turn = await slot?.turn;
     if (abandoned) return { kind: "abandoned" };
     if (turn === "overloaded") return { kind: "overloaded" };
     if (turn === "silent") {
@@ -78,7 +78,7 @@ export async function hand(request: IncomingMessage, response: ServerResponse, p
     const attempt = await ask(request, target, passage, response);
     if (attempt.kind === "answered") {
       noteAnswer(target);
-      place?.answered();
+      slot?.answered();
       return { kind: "answered", target, status: attempt.status };
     }
     if (abandoned) return { kind: "abandoned" };

@@ -27,7 +27,7 @@ export const REGION_QUEUE_MILLIS = 600;
  */
 export const REGION_OVERLOAD_MILLIS = 3_000;
 /**
- * A probe costs as much as several hits. So it waits while answers free places: until a pause of this length passes
+ * A probe costs as much as several hits. So it waits while answers free slots: until a pause of this length passes
  * without one, but for no more than so many pauses.
  */
 export const PROBE_PAUSE_MILLIS = 5;
@@ -47,11 +47,11 @@ export const CROWD_PARKED_REQUESTS = 4_096;
 /** What a request does next. `silent`: the region does not answer. `left`: its client has left. */
 export type Turn = "send" | "overloaded" | "silent" | "left";
 
-export interface QueuePlace {
+export interface QueueSlot {
   /** Never rejects. */
   readonly turn: Promise<Turn>;
   /**
-   * Must be called when the client leaves or the request fails. That frees no place at the region, which processes the
+   * Must be called when the client leaves or the request fails. That frees no slot at the region, which processes the
    * request anyway.
    */
   readonly leave: () => void;
@@ -90,7 +90,7 @@ export class RegionQueue {
   /** When the region last kept up with its clients: only late requests were waiting, or none. */
   #keptUpAt: EpochMillis;
   #isProbing = false;
-  /** Whether an answer has freed a place since the last probe or pause began. */
+  /** Whether an answer has freed a slot since the last probe or pause began. */
   #isMoving = false;
 
   /**
@@ -105,7 +105,7 @@ export class RegionQueue {
   }
 
   /** Queues a request. */
-  enter(url: string): QueuePlace {
+  enter(url: string): QueueSlot {
     const { promise: turn, resolve } = Promise.withResolvers<Turn>();
     const queued: Queued = { url, since: this.#now(), resolve };
     if (this.#waiting.length === 0) this.#keptUpAt = queued.since;

@@ -6,7 +6,7 @@ import { AUDIT_SUBJECTS, type AuditFilter, entryOf, readAudit } from "../../../.
 import { RefusalSampler } from "../../../../control-plane/hub/audit/refusal-sampler.ts";
 import { AUDIT_ENTRIES } from "../../../../control-plane/hub/log/log.worker.ts";
 import type { ControlEvent, PurgeEvent, Scope } from "../../../../control-plane/purge/event.ts";
-import type { LogPlace } from "../../../../control-plane/purge/log-order.ts";
+import type { LogPosition } from "../../../../control-plane/purge/log-order.ts";
 import { MemoryLog } from "../memory-log.ts";
 
 const logged = (counter: number) =>
@@ -42,12 +42,12 @@ function logOf(count: number): MemoryLog {
 }
 function all(log: MemoryLog, limit: number, filter: AuditFilter = {}): string[] {
   const ids: string[] = [];
-  let place: LogPlace | undefined;
+  let position: LogPosition | undefined;
   do {
-    const page = readAudit(log, limit, filter, place);
+    const page = readAudit(log, limit, filter, position);
     ids.push(...page.entries.map(({ id }) => id));
-    place = page.next;
-  } while (place !== undefined);
+    position = page.next;
+  } while (position !== undefined);
   return ids;
 }
 

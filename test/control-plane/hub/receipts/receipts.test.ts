@@ -199,11 +199,11 @@ describe("a receipt", () => {
     const listed: string[] = [];
     let cursor: string | undefined;
     do {
-      const place = cursor === undefined ? undefined : parseCursor(cursor);
+      const position = cursor === undefined ? undefined : parseCursor(cursor);
       const page = await network.finish(
         network
           .hub(THREE[listed.length % 3] as RegionId)
-          .list({ limit: 2, ...(place === undefined ? {} : { cursor: place }) }),
+          .list({ limit: 2, ...(position === undefined ? {} : { cursor: position }) }),
       );
       listed.push(...page.purges.map(({ id }) => id));
       cursor = page.cursor;

@@ -7,7 +7,7 @@ import {
   CROWD_PARKED_REQUESTS,
   PROBE_PAUSE_MILLIS,
   PROBE_PAUSES,
-  type QueuePlace,
+  type QueueSlot,
   REGION_OVERLOAD_MILLIS,
   REGION_QUEUE_MILLIS,
   REGION_REQUESTS,
@@ -59,29 +59,29 @@ type Outcome = Turn | "answered" | "waiting";
 class Client {
   outcome: Outcome = "waiting";
   readonly #since: EpochMillis;
-  readonly #place: QueuePlace | undefined;
+  readonly #slot: QueueSlot | undefined;
 
   constructor(world: World, { queued }: { readonly queued: boolean }) {
     this.#since = world.now;
-    this.#place = queued ? world.queue.enter("/page") : undefined;
+    this.#slot = queued ? world.queue.enter("/page") : undefined;
     void this.#ask(world);
   }
 
   async #ask(world: World): Promise<void> {
-    const turn = (await this.#place?.turn) ?? "send";
+    const turn = (await this.#slot?.turn) ?? "send";
     if (turn !== "send") {
       this.outcome = turn;
       return;
     }
     await world.process();
-    this.#place?.answered();
+    this.#slot?.answered();
     if (this.outcome === "waiting") this.outcome = "answered";
   }
 
   leaveIfLate(now: EpochMillis): void {
     if (this.outcome !== "waiting" || now - this.#since < PATIENCE_MILLIS) return;
     this.outcome = "left";
-    this.#place?.leave();
+    this.#slot?.leave();
   }
 }
 
@@ -155,12 +155,12 @@ describe("a crowd", () => {
     const outcomes: Outcome[] = [];
     const visit = async (index: number): Promise<void> => {
       outcomes[index] = "waiting";
-      const place = world.queue.enter(urlOf(index));
-      outcomes[index] = await place.turn;
+      const slot = world.queue.enter(urlOf(index));
+      outcomes[index] = await slot.turn;
       if (outcomes[index] !== "send") return;
       await world.process();
       await fill.promise;
-      place.answered();
+      slot.answered();
       outcomes[index] = "answered";
     };
     const arrive = () => void (world.now % (COST_MILLIS / 2) === 0 && visit(outcomes.length));
@@ -195,24 +195,24 @@ describe("a crowd", () => {
       async () => true,
       noPause,
     );
-    const sent: QueuePlace[] = [];
+    const sent: QueueSlot[] = [];
     const enter = (url: string): void => {
-      const place = queue.enter(url);
-      void place.turn.then(() => sent.push(place));
+      const slot = queue.enter(url);
+      void slot.turn.then(() => sent.push(slot));
     };
     for (let count = 0; count < 2 * CROWD_PARKED_REQUESTS; count += 1) enter("/cold");
     await new Promise(setImmediate);
     const before = sent.length;
     expect(before).toBeLessThanOrEqual(CROWD_PARKED_REQUESTS + 2 * REGION_REQUESTS);
     expect(await queue.enter("/other").turn).toBe("send");
-    for (const place of sent.slice(0, 1_000)) place.answered();
-    for (const place of sent.slice(1_000, 2_000)) place.leave();
+    for (const slot of sent.slice(0, 1_000)) slot.answered();
+    for (const slot of sent.slice(1_000, 2_000)) slot.leave();
     await new Promise(setImmediate);
     expect(sent.length - before).toBeGreaterThan(2_000 - 2 * REGION_REQUESTS);
   });
 });
 
-describe("a place at the region", () => {
+describe("a slot at the region", () => {
   /** A queue whose region answers only probes, and these when told to. */
   function fill(requests: number) {
     const probes: ((isAlive: boolean) => void)[] = [];
@@ -223,10 +223,10 @@ describe("a place at the region", () => {
       () => new Promise((resolve) => pauses.push(resolve)),
     );
     const turns: Turn[] = [];
-    const places = Array.from({ length: requests }, () => {
-      const place = queue.enter("/page");
-      void place.turn.then((turn) => turns.push(turn));
-      return place;
+    const slots = Array.from({ length: requests }, () => {
+      const slot = queue.enter("/page");
+      void slot.turn.then((turn) => turns.push(turn));
+      return slot;
     });
     const probed = async (isAlive: boolean) => {
       probes.shift()?.(isAlive);
@@ -236,7 +236,7 @@ describe("a place at the region", () => {
       pauses.shift()?.();
       await new Promise(setImmediate);
     };
-    return { places, turns, probes, probed, paused };
+    return { slots, turns, probes, probed, paused };
   }
 
   /** A queue after a probe during which one request was answered. `answer` answers the newest one at the region. */
@@ -244,14 +244,14 @@ describe("a place at the region", () => {
     const filled = fill(10 * REGION_REQUESTS);
     const answer = async () => {
       await new Promise(setImmediate);
-      filled.places[filled.turns.length - 1]?.answered();
+      filled.slots[filled.turns.length - 1]?.answered();
     };
     await answer();
     await filled.probed(true);
     return { ...filled, answer };
   }
 
-  test("is not probed for while answers free places, but after one pause without an answer", async () => {
+  test("is not probed for while answers free slots, but after one pause without an answer", async () => {
     const { probes, paused, answer } = await moving();
     await answer();
     await paused();
@@ -279,8 +279,8 @@ describe("a place at the region", () => {
   });
 
   test("is not free because its client has left", async () => {
-    const { places, turns, probed } = fill(REGION_REQUESTS + 1);
-    for (const place of places.slice(0, REGION_REQUESTS)) place.leave();
+    const { slots, turns, probed } = fill(REGION_REQUESTS + 1);
+    for (const slot of slots.slice(0, REGION_REQUESTS)) slot.leave();
     await new Promise(setImmediate);
     expect(turns).toHaveLength(REGION_REQUESTS);
     await probed(true);

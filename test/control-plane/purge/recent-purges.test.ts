@@ -1,12 +1,18 @@
-// A digest may match more than was purged, never less: whatever its length, and however its purge set got the purges.
+// The list of recent purges may match more than was purged, never less: whatever its length, and however its
+// purge set got the purges.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { DigestWriter, mayBePurged, type PurgeDigest, scopeHashesOf } from "../../../control-plane/purge/digest.ts";
 import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import {
+  mayBePurged,
+  type RecentPurges,
+  RecentPurgesWriter,
+  scopeHashesOf,
+} from "../../../control-plane/purge/recent-purges.ts";
 import { absoluteUrls } from "../../../control-plane/purge/scope.ts";
 import { covers, EMPTY_VECTOR, type Vector } from "../../../control-plane/purge/vector.ts";
 
@@ -31,17 +37,17 @@ const histories = (scopes: readonly Scope[]) =>
       scopes: fc.array(fc.constantFrom(...scopes), { minLength: 1, maxLength: 3 }),
       severity: fc.constantFrom("hard", "soft"),
       at: fc.nat(20),
-      fate: fc.constantFrom("lost", "pushed", "fetched", "digested", "digested"),
+      fate: fc.constantFrom("lost", "pushed", "fetched", "listed", "listed"),
     }),
     { maxLength: 20, size: "max" },
   );
 type History = ReturnType<typeof histories> extends fc.Arbitrary<infer Value> ? Value : never;
 
-/** Each digest that a shard writes during a history, with the unfolded set of exactly the purges in its vector. */
-function* digestsOf(history: History, records: number, listed: number): Generator<[PurgeDigest, PurgeSet]> {
+/** Each list that a shard writes during a history, with the unfolded set of exactly the purges in its vector. */
+function* listsOf(history: History, records: number, listed: number): Generator<[RecentPurges, PurgeSet]> {
   const hub = new PurgeSet();
   const shard = new PurgeSet(undefined, { records, bytes: 1e9 });
-  const writer = new DigestWriter(absoluteUrls, listed);
+  const writer = new RecentPurgesWriter(absoluteUrls, listed);
   const events: PurgeEvent[] = [];
   for (const { hub: id, at, fate, ...purge } of history) {
     const before = hub.vector;
@@ -53,37 +59,37 @@ function* digestsOf(history: History, records: number, listed: number): Generato
     // A push after a lost one leaves a gap.
     shard.merge(hub.newsSince(fate === "pushed" ? before : shard.vector));
     if (fate === "fetched") continue;
-    const digest = JSON.parse(JSON.stringify(writer.of(shard))) as PurgeDigest;
-    expect(digest.vector).toEqual(shard.vector);
+    const recent = JSON.parse(JSON.stringify(writer.of(shard))) as RecentPurges;
+    expect(recent.vector).toEqual(shard.vector);
     const exact = new PurgeSet();
-    for (const one of events) if (covers(digest.vector, one.dot)) exact.apply(one);
-    yield [digest, exact];
+    for (const one of events) if (covers(recent.vector, one.dot)) exact.apply(one);
+    yield [recent, exact];
   }
 }
 
 /** Stamps that lack a few of the latest purges of each hub, or have later ones. */
 const lags = fc.array(fc.array(fc.integer({ min: -1, max: 3 }), { minLength: 3, maxLength: 3 }), { minLength: 3 });
 
-/** For each response and stamp: whether the purges match it, and whether the digest does. */
-function verdictsOf(digest: PurgeDigest, exact: PurgeSet, lagging: readonly (readonly number[])[]) {
+/** For each response and stamp: whether the purges match it, and whether the list does. */
+function verdictsOf(recent: RecentPurges, exact: PurgeSet, lagging: readonly (readonly number[])[]) {
   const behind = (lag: readonly number[]): Vector =>
-    Object.fromEntries(HUBS.map((hub, index) => [hub, Math.max(0, (digest.vector[hub] ?? 0) - (lag[index] ?? 0))]));
+    Object.fromEntries(HUBS.map((hub, index) => [hub, Math.max(0, (recent.vector[hub] ?? 0) - (lag[index] ?? 0))]));
   return [EMPTY_VECTOR, ...lagging.map(behind)].flatMap((seen) =>
     TARGETS.map((target) => ({
       seen,
       target,
       isPurged: exact.verdict(target, seen) !== "alive",
-      isMatched: mayBePurged(digest, seen, scopeHashesOf(target)),
+      isMatched: mayBePurged(recent, seen, scopeHashesOf(target)),
     })),
   );
 }
 
-test("a digest never passes a response that a purge in its vector matches", () => {
+test("the list never passes a response that a purge in its vector matches", () => {
   const sizes = [fc.constantFrom(2, 4, 1_000), fc.constantFrom(1, 2, 5, 512)] as const;
   fc.assert(
     fc.property(histories([...NAMED, { kind: "everything" }]), ...sizes, lags, (history, records, listed, lagging) => {
-      for (const [digest, exact] of digestsOf(history, records, listed)) {
-        expect(verdictsOf(digest, exact, lagging).filter(({ isPurged, isMatched }) => isPurged && !isMatched)).toEqual(
+      for (const [recent, exact] of listsOf(history, records, listed)) {
+        expect(verdictsOf(recent, exact, lagging).filter(({ isPurged, isMatched }) => isPurged && !isMatched)).toEqual(
           [],
         );
       }
@@ -92,12 +98,12 @@ test("a digest never passes a response that a purge in its vector matches", () =
   );
 });
 
-test("a digest with room for all scopes matches nothing else", () => {
+test("a list with room for all scopes matches nothing else", () => {
   fc.assert(
     fc.property(histories(NAMED), lags, (history, lagging) => {
       const gapless = history.filter(({ fate }) => fate !== "pushed");
-      for (const [digest, exact] of digestsOf(gapless, 1_000, 512)) {
-        expect(verdictsOf(digest, exact, lagging).filter(({ isPurged, isMatched }) => isPurged !== isMatched)).toEqual(
+      for (const [recent, exact] of listsOf(gapless, 1_000, 512)) {
+        expect(verdictsOf(recent, exact, lagging).filter(({ isPurged, isMatched }) => isPurged !== isMatched)).toEqual(
           [],
         );
       }
@@ -106,10 +112,10 @@ test("a digest with room for all scopes matches nothing else", () => {
   );
 });
 
-test("a digest lists no more scopes than it may", () => {
+test("the list has no more scopes than it may", () => {
   fc.assert(
     fc.property(histories(NAMED), fc.integer({ min: 1, max: 5 }), (history, listed) => {
-      for (const [{ dots }] of digestsOf(history, 1_000, listed)) {
+      for (const [{ dots }] of listsOf(history, 1_000, listed)) {
         const hashes = Object.values(dots).flatMap((pairs) => pairs.filter((_, index) => index % 2 === 0));
         expect(new Set(hashes).size).toBeLessThanOrEqual(listed);
       }

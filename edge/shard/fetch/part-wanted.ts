@@ -20,7 +20,7 @@ export type PartWanted =
   | { readonly kind: "rest"; readonly range: string; readonly ifRange: string | undefined; readonly held: Entry };
 
 /** The range a fill asks for, if not the whole object, and what may happen to the answer. */
-export interface HowToFill {
+export interface HowToFetch {
   readonly part?: PartWanted | undefined;
   readonly unsegmented?: true | undefined;
 }
@@ -29,12 +29,12 @@ export interface HowToFill {
  * What a request with this lookup result asks of the next tier; `replaced` counts how often the object was replaced
  * during the request.
  */
-export function howToFill(
+export function howToFetch(
   { request, route }: Pick<ShardRequest, "request" | "route">,
   found: Found,
   flightKind: "shared-fill" | "own-fill",
   replaced: number,
-): HowToFill {
+): HowToFetch {
   if (found.kind === "entry") return found.reuse.kind === "revalidate" ? {} : { part: restToAsk(found.entry) };
   const part = partToAsk(request, flightKind === "own-fill" ? "all" : route.forward);
   return replaced > 1 ? { part, unsegmented: true } : { part };

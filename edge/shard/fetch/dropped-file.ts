@@ -19,8 +19,8 @@ import { type Entry, isHead } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { HeldVariant } from "../store/shard-store.ts";
-import type { FillResult } from "./flight.ts";
-import { type Fill, type FillPorts, keep, listing } from "./keep.ts";
+import type { FetchResult } from "./flight.ts";
+import { type Fetch, type FetchPorts, keep, listing } from "./keep.ts";
 import { selection } from "./selection.ts";
 
 /** These answer a request's own conditions or range, so the object exists. */
@@ -30,28 +30,29 @@ const lacksFile = (answer: UpstreamAnswer): boolean =>
   !hasFile(answer) && !OF_THE_REQUEST.has(answer.status) && !isOriginError(answer.status);
 
 /** Whether the next tier has answered without a file, although this shard has a fresh immutable one for the key. */
-export function isDropped(ports: FillPorts, fill: Fill, answer: UpstreamAnswer): boolean {
+export function isDropped(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): boolean {
   // mutant: dropped-file-goes
-  return lacksFile(answer) && freshFiles(ports, fill).length > 0;
+  return lacksFile(answer) && freshFiles(ports, fetch).length > 0;
 }
 
 /** Whether storing such an answer would evict the file from another variant, because it varies by other fields. */
-export const wouldEvictFile = (ports: FillPorts, fill: Fill, answer: UpstreamAnswer): boolean =>
-  isDropped(ports, fill, answer) && selection(ports, fill, answer).vary.join() !== ports.store.varyOf(fill.key)?.join();
+export const wouldEvictFile = (ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): boolean =>
+  isDropped(ports, fetch, answer) &&
+  selection(ports, fetch, answer).vary.join() !== ports.store.varyOf(fetch.key)?.join();
 
 /** The result of a fill whose file `isDropped`. Undefined if no stored variant fits, and then `missing` is untouched. */
 export async function fromDroppedFile(
-  ports: FillPorts,
-  fill: Fill,
+  ports: FetchPorts,
+  fetch: Fetch,
   missing: UpstreamAnswer,
-): Promise<FillResult | undefined> {
+): Promise<FetchResult | undefined> {
   const { knowledge, store, now } = ports;
-  const { key, url, policy, route, request } = fill;
+  const { key, url, policy, route, request } = fetch;
   if (knowledge.leaseLeftFor(route) === 0) await knowledge.ensure({}, route);
-  const files = freshFiles(ports, fill);
-  const fitting = files.filter((file) => fits(ports, fill, file));
+  const files = freshFiles(ports, fetch);
+  const fitting = files.filter((file) => fits(ports, fetch, file));
   const isOwnVariant = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, request.fields) === variant;
-  const chosen = fitting.find(isOwnVariant) ?? fitting.find(({ entry }) => isAccepted(fill, entry)) ?? fitting[0];
+  const chosen = fitting.find(isOwnVariant) ?? fitting.find(({ entry }) => isAccepted(fetch, entry)) ?? fitting[0];
   // One that does not fit is read too. Otherwise a shard that has restarted would not know what the key varies by.
   const variant = (chosen ?? files[0])?.variant;
   if (variant === undefined) return undefined;
@@ -71,12 +72,12 @@ export async function fromDroppedFile(
   const times = { requestAt: now(), responseAt: now(), timings };
   const answer = { kind: "answer", madeOf: "dropped", ...response, body: NO_BODY, facts, ...times } as const;
   // The file varies by what it did before, whatever the fill has sent.
-  const plain = { ...fill, selecting: [] };
-  if (isOwnVariant(chosen) || isAccepted(fill, entry)) {
+  const plain = { ...fetch, selecting: [] };
+  if (isOwnVariant(chosen) || isAccepted(fetch, entry)) {
     const form = { segments: entry.segments, isShelved: isOwnVariant(chosen) && entry.isShelved };
     const { store: put, ...listed } = listing(ports, plain, { answer, seen }, response, form);
     put(body);
-    ports.finished(fill.flight);
+    ports.finished(fetch.flight);
     return { kind: "kept", ...listed, entry: { ...listed.entry, body }, spool: undefined, answer };
   }
   const coding = codingOf(entry);
@@ -87,8 +88,8 @@ export async function fromDroppedFile(
   return keep(ports, plain, { answer: decoded, seen }, { ...response, fields });
 }
 
-function freshFiles({ store, now }: FillPorts, fill: Fill): HeldVariant[] {
-  return store.variantsOf(fill).filter(({ entry }) => {
+function freshFiles({ store, now }: FetchPorts, fetch: Fetch): HeldVariant[] {
+  return store.variantsOf(fetch).filter(({ entry }) => {
     const { terms } = entry.response;
     if (!entry.target.isImmutable || entry.part !== undefined) return false;
     return !terms.alwaysRevalidate && ttlOf(terms, now()) > 0 && store.verdictOf(entry) === "alive";
@@ -99,12 +100,12 @@ function freshFiles({ store, now }: FillPorts, fill: Fill): HeldVariant[] {
  * Whether a stored variant has what the origin would have sent for a fill. Its request may have had another coding, or
  * another Origin if the file's CORS fields serve this one too. Any other field may select other content.
  */
-function fits({ decode }: FillPorts, fill: Fill, { vary, variant, entry }: HeldVariant): boolean {
-  const { request, route, visitor, policy } = fill;
+function fits({ decode }: FetchPorts, fetch: Fetch, { vary, variant, entry }: HeldVariant): boolean {
+  const { request, route, visitor, policy } = fetch;
   if (!suits(entry.response, visitor, policy)) return false;
   if (variantKey(vary, request.fields) === variant) return true;
   // The segments of a large object are stored under its variant.
-  if (isHead(entry) || !(isAccepted(fill, entry) || (decode && codingOf(entry)))) return false;
+  if (isHead(entry) || !(isAccepted(fetch, entry) || (decode && codingOf(entry)))) return false;
   const allowed = entry.response.fields.get("access-control-allow-origin");
   const isAllowed = !visitor.isCrossOrigin || allowed === "*" || allowed === request.fields.get("origin");
   const isFree = (name: string): boolean => name === "accept-encoding" || (name === "origin" && isAllowed);
@@ -115,7 +116,7 @@ function fits({ decode }: FillPorts, fill: Fill, { vary, variant, entry }: HeldV
 /** The coding of an entry's body, if this runtime can decode it. */
 const codingOf = ({ response }: Entry) => CODINGS.find((coding) => coding === response.fields.get("content-encoding"));
 
-function isAccepted({ request }: Fill, { response }: Entry): boolean {
+function isAccepted({ request }: Fetch, { response }: Entry): boolean {
   const coding = response.fields.get("content-encoding");
   const accepted = acceptedForm(request.fields.get("accept-encoding") ?? "").split(", ");
   return coding === undefined || accepted.includes(coding);

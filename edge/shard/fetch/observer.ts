@@ -23,16 +23,16 @@ import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { FillResult, Flight } from "./flight.ts";
-import type { FillPorts } from "./keep.ts";
+import type { FetchResult, Flight } from "./flight.ts";
+import type { FetchPorts } from "./keep.ts";
 import { cacheable, isHeld, ofOwnAnswer, ofUnstoredFill } from "./observations.ts";
 import { needsOtherVariant } from "./selection.ts";
 
 type ObserverPorts = Pick<
-  FillPorts,
+  FetchPorts,
   "predictor" | "store" | "knowledge" | "now" | "after" | "digester" | "countComparison"
 >;
-type Kept = FillResult & { readonly kind: "kept" };
+type Kept = FetchResult & { readonly kind: "kept" };
 type Sent = Pick<Flight, "isWhole"> & { readonly sentAt: EpochMillis };
 
 /** How a comparison has ended. `failed`: the origin did not answer, or sent an error. */
@@ -90,7 +90,7 @@ export class Observer {
   }
 
   /** Observes a shared fill. `isWanted`: a visitor can use it. */
-  ofFill(request: ShardRequest, head: Promise<FillResult>, isWanted: boolean): void {
+  ofFill(request: ShardRequest, head: Promise<FetchResult>, isWanted: boolean): void {
     if (request.request.method !== "GET") return;
     const ended = head.then((result) => {
       if (result.kind === "kept") return this.#kept(request, result, isWanted);
@@ -148,7 +148,7 @@ export class Observer {
   }
 
   /** All that the header shows is observed before the first `await`, and so before any request that waited continues. */
-  async #ownEnded(request: ShardRequest, result: FillResult, { sentAt, isWhole }: Sent): Promise<Ending> {
+  async #ownEnded(request: ShardRequest, result: FetchResult, { sentAt, isWhole }: Sent): Promise<Ending> {
     if (result.kind === "failed") return "failed";
     if (result.kind === "kept") return this.#clearedAbove(request, result);
     const { answer, seen, content } = result;

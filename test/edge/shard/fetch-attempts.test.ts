@@ -1,4 +1,4 @@
-// A request fails after `fillAttempts` responses that could not be released. A response that only shows how the
+// A request fails after `fetchAttempts` responses that could not be released. A response that only shows how the
 // request has to travel is not one of them.
 
 import { expect, test } from "vitest";
@@ -41,6 +41,6 @@ test("after a broken body and a purge, a request that waited for a private respo
 test("a request whose every fill is purged fails", async () => {
   const world = new ShardWorld();
   const sent = world.send("/a");
-  for (let attempt = 0; attempt < SHARD_LIMITS.fillAttempts; attempt++) await purgeFill(world);
+  for (let attempt = 0; attempt < SHARD_LIMITS.fetchAttempts; attempt++) await purgeFill(world);
   expect(statusOf(await sent)).toContain("purged-while-filling");
 });

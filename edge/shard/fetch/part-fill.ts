@@ -16,8 +16,8 @@ import type { StoredResponse } from "../../http/terms.ts";
 import { mergeNotModified } from "../../http/validate.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
-import type { FillResult } from "./flight.ts";
-import { type Fetched, type Fill, type FillPorts, keep, keepInSegments, listing, relay, sourceOf } from "./keep.ts";
+import type { FetchResult } from "./flight.ts";
+import { type Fetch, type Fetched, type FetchPorts, keep, keepInSegments, listing, relay, sourceOf } from "./keep.ts";
 import { lessonOfAnswer } from "./observations.ts";
 import { type PartWanted, partToAsk } from "./part-wanted.ts";
 
@@ -35,25 +35,25 @@ interface FetchedPart extends Fetched {
 
 /** The result of a fill whose answer is 206 or 416 to the range that it asked for. */
 export async function concludePart(
-  ports: FillPorts,
-  fill: Fill & { readonly part: PartWanted },
+  ports: FetchPorts,
+  fetch: Fetch & { readonly part: PartWanted },
   fetched: FetchedPart,
-): Promise<FillResult | AskAgain> {
-  const { part, request } = fill;
+): Promise<FetchResult | AskAgain> {
+  const { part, request } = fetch;
   const { answer, seen, bornAt } = fetched;
   const where = answer.status === 206 ? readContentRange(answer.fields.get("content-range")) : undefined;
   if (answer.status === 416 && part.kind !== "rest" && (part.kind === "verbatim" || !request.fields.has("if-range"))) {
     // One client's range beyond the end says nothing about what others get.
-    ports.finished(fill.flight);
+    ports.finished(fetch.flight);
     return { kind: "relay", answer, seen, shared: false, reason: "status" };
   }
-  const relayed = (reason: string): Promise<FillResult> | AskAgain =>
-    part.kind === "verbatim" || isDropped(fill, answer)
-      ? relay(ports, fill, fetched, { reason, isShareable: false })
-      : fetchAgain(fill, answer, "verbatim");
-  if (where === undefined || answer.body.kind !== "stream" || fill.unsegmented) return relayed("status");
+  const relayed = (reason: string): Promise<FetchResult> | AskAgain =>
+    part.kind === "verbatim" || isDropped(fetch, answer)
+      ? relay(ports, fetch, fetched, { reason, isShareable: false })
+      : fetchAgain(fetch, answer, "verbatim");
+  if (where === undefined || answer.body.kind !== "stream" || fetch.unsegmented) return relayed("status");
   const fields = fieldsOfWhole(answer.fields, where.total);
-  const decision = decideWhole(fill, fields, answer, bornAt);
+  const decision = decideWhole(fetch, fields, answer, bornAt);
   if (decision.kind === "refuse" || answer.facts?.personal === true) {
     return relayed(decision.kind === "refuse" ? decision.reason : "personal");
   }
@@ -61,66 +61,66 @@ export async function concludePart(
   if (where.first === 0 && where.last === where.total - 1) {
     const body = { ...answer.body, length: where.total };
     const whole = { ...answer, status: 200, fields, body };
-    return keep(ports, { ...fill, part: undefined }, { answer: whole, seen }, response);
+    return keep(ports, { ...fetch, part: undefined }, { answer: whole, seen }, response);
   }
-  const listed = listing(ports, fill, fetched, response, { total: where.total });
+  const listed = listing(ports, fetch, fetched, response, { total: where.total });
   if (listed.settling) {
-    if (part.kind !== "verbatim") return fetchAgain(fill, answer, "verbatim");
-    ports.finished(fill.flight);
+    if (part.kind !== "verbatim") return fetchAgain(fetch, answer, "verbatim");
+    ports.finished(fetch.flight);
     return { kind: "relay", answer, seen, shared: false, reason: "settling" };
   }
-  if (listed.entry.segments !== undefined) return keepInSegments(ports, fill, listed, { answer, covered: where });
+  if (listed.entry.segments !== undefined) return keepInSegments(ports, fetch, listed, { answer, covered: where });
   if (where.total > ports.wholeUpTo) return relayed("part");
   switch (part.kind) {
     case "aligned":
-      return fetchAgain(fill, answer, "whole");
+      return fetchAgain(fetch, answer, "whole");
     case "verbatim":
-      return keepPart(ports, fill, fetched, { response, where });
+      return keepPart(ports, fetch, fetched, { response, where });
     case "rest":
-      return combine(ports, fill, fetched, { where, held: part.held });
+      return combine(ports, fetch, fetched, { where, held: part.held });
   }
 }
 
 /** Whether an answer is private, and its visitor will send their whole request in any case. */
-function isDropped(fill: Fill, answer: UpstreamAnswer): boolean {
-  const hasVisitor = fill.visitor.isFill ? fill.whole.context.fill?.like !== undefined : fill.expects !== undefined;
-  return hasVisitor && lessonOfAnswer(fill, answer).kind === "private";
+function isDropped(fetch: Fetch, answer: UpstreamAnswer): boolean {
+  const hasVisitor = fetch.visitor.isFill ? fetch.whole.context.fill?.like !== undefined : fetch.expects !== undefined;
+  return hasVisitor && lessonOfAnswer(fetch, answer).kind === "private";
 }
 
 /** Asks once more: for the client's range as it was written, or for everything. */
 function fetchAgain(
-  fill: Fill & { readonly part: PartWanted },
+  fetch: Fetch & { readonly part: PartWanted },
   answer: UpstreamAnswer,
   want: "verbatim" | "whole",
 ): AskAgain {
   discard(answer.body);
-  const part = want === "verbatim" && fill.part.kind !== "rest" ? partToAsk(fill.request, "all") : undefined;
+  const part = want === "verbatim" && fetch.part.kind !== "rest" ? partToAsk(fetch.request, "all") : undefined;
   return { kind: "again", part };
 }
 
 /** Whether the whole representation, of which this is a part, may be stored. */
-const decideWhole = (fill: Fill, fields: Fields, answer: UpstreamAnswer, bornAt: EpochMillis) =>
+const decideWhole = (fetch: Fetch, fields: Fields, answer: UpstreamAnswer, bornAt: EpochMillis) =>
   decideStore(
-    { method: "GET", fields: fill.request.fields, personal: fill.personal },
+    { method: "GET", fields: fetch.request.fields, personal: fetch.personal },
     { status: 200, fields, bornAt, receivedAt: answer.responseAt },
-    fill.policy,
+    fetch.policy,
   );
 
 /** Relays a part and stores as much of it as arrives. */
 function keepPart(
-  ports: FillPorts,
-  fill: Fill,
+  ports: FetchPorts,
+  fetch: Fetch,
   { answer, seen }: Fetched,
   { response, where }: { readonly response: StoredResponse; readonly where: Where },
-): FillResult {
+): FetchResult {
   if (answer.body.kind !== "stream") throw new Error("a part has a body");
   const part = { first: where.first, total: where.total };
-  const { entry, store } = listing(ports, fill, { answer, seen }, response, { part });
+  const { entry, store } = listing(ports, fetch, { answer, seen }, response, { part });
   const spool = new Spool("whole", ports.hold);
   const body = bodyFrom(spool, answer);
-  void pump(ports.after, sourceOf(ports, fill, answer.body), spool, answer.body.length).then(() => {
+  void pump(ports.after, sourceOf(ports, fetch, answer.body), spool, answer.body.length).then(() => {
     if (spool.whole && spool.held > 0 && spool.held <= lengthOf(where)) store(spool.bytes());
-    ports.finished(fill.flight);
+    ports.finished(fetch.flight);
     spool.release();
   });
   return { kind: "relay", answer: { ...answer, body }, seen: entry.seen, shared: false, reason: "part" };
@@ -128,35 +128,35 @@ function keepPart(
 
 /** Joins the part to the stored one, or fetches everything where that is not allowed. */
 async function combine(
-  ports: FillPorts,
-  fill: Fill & { readonly part: PartWanted },
+  ports: FetchPorts,
+  fetch: Fetch & { readonly part: PartWanted },
   { answer, seen, bornAt }: FetchedPart,
   { where, held }: { readonly where: Where; readonly held: Entry },
-): Promise<FillResult | AskAgain> {
+): Promise<FetchResult | AskAgain> {
   const { part, body: own, response: stored } = held;
   const isSame = equalsStrongly(stored.fields.get("etag") ?? "", answer.fields.get("etag") ?? "");
   const isPurged = ports.knowledge.purges.verdict(held.target, held.seen) === "hard";
   // The whole gets the older part's stamp. If neither stamp is older, no stamp would be true.
   const isYounger = coversAll(seen, held.seen);
   if (part === undefined || own === undefined || answer.body.kind !== "stream" || where.total !== part.total) {
-    return fetchAgain(fill, answer, "whole");
+    return fetchAgain(fetch, answer, "whole");
   }
   const touches = where.first === part.first + own.byteLength || where.last + 1 === part.first;
   const fills = lengthOf(where) + own.byteLength === part.total;
-  if (!isSame || isPurged || !isYounger || !touches || !fills) return fetchAgain(fill, answer, "whole");
+  if (!isSame || isPurged || !isYounger || !touches || !fills) return fetchAgain(fetch, answer, "whole");
 
   const spool = new Spool("whole", ports.hold);
-  await pump(ports.after, sourceOf(ports, fill, answer.body), spool, lengthOf(where));
+  await pump(ports.after, sourceOf(ports, fetch, answer.body), spool, lengthOf(where));
   const received = spool.whole ? spool.bytes() : undefined;
   spool.release();
   const fields = fieldsOfWhole(mergeNotModified(stored, answer), part.total);
-  const decision = decideWhole(fill, fields, answer, epochMillis(Math.min(bornAt, stored.terms.bornAt)));
+  const decision = decideWhole(fetch, fields, answer, epochMillis(Math.min(bornAt, stored.terms.bornAt)));
   if (received === undefined || decision.kind === "refuse") return { kind: "again", part: undefined };
   const bytes = new Uint8Array(part.total);
   bytes.set(own, part.first);
   bytes.set(received, where.first);
   const whole = { ...answer, status: 200, fields, body: { kind: "bytes", bytes } as const };
-  return keep(ports, fill, { answer: whole, seen: held.seen }, { status: 200, fields, terms: decision.terms });
+  return keep(ports, fetch, { answer: whole, seen: held.seen }, { status: 200, fields, terms: decision.terms });
 }
 
 const lengthOf = ({ first, last }: ByteRange): number => last - first + 1;

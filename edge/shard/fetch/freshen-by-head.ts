@@ -12,14 +12,14 @@ import { type Entry, purgeTargetOf } from "../../store/entry.ts";
 import { bornAtOfAnswer } from "../../upstream/origin-answer.ts";
 import { isSettling } from "../purges/settling.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { FillResult } from "./flight.ts";
-import type { FillPorts } from "./keep.ts";
+import type { FetchResult } from "./flight.ts";
+import type { FetchPorts } from "./keep.ts";
 
 /** Applies an answer to HEAD, if it is for all clients, to the stored response of its variant. */
 export function applyHead(
-  ports: Pick<FillPorts, "store" | "knowledge" | "now">,
+  ports: Pick<FetchPorts, "store" | "knowledge" | "now">,
   shardRequest: ShardRequest,
-  { answer, seen, vary }: FillResult & { kind: "relay" },
+  { answer, seen, vary }: FetchResult & { kind: "relay" },
 ): void {
   const { store, knowledge, now } = ports;
   const names = store.varyOf(shardRequest.key);
@@ -31,8 +31,8 @@ export function applyHead(
   const bornAt = bornAtOfAnswer(answer);
   // A response fetched by a GET since then is newer than this.
   if (bornAt < entry.response.terms.bornAt) return;
-  const place = { key: shardRequest.key, url: shardRequest.url, vary: names, variant };
-  const put = (update: Partial<Entry>): void => store.update(place, { ...entry, ...update });
+  const rowKey = { key: shardRequest.key, url: shardRequest.url, vary: names, variant };
+  const put = (update: Partial<Entry>): void => store.update(rowKey, { ...entry, ...update });
   const { response } = entry;
 
   switch (headSays(response, answer)) {
@@ -51,7 +51,7 @@ export function applyHead(
       );
       // The new fields may forbid storing it, or move it to another variant.
       if (decision.kind === "refuse" || !isAmong(varyOf(fields), names)) {
-        store.delete(place);
+        store.delete(rowKey);
       } else {
         const target = purgeTargetOf(shardRequest.url, { ...response, fields });
         put({ response: { ...response, fields, terms: decision.terms }, seen, target, storedAt: now() });

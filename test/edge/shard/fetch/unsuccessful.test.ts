@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { flightMemory } from "../../../../edge/body/flight-memory.ts";
-import { SHARED_ERROR_BYTES, SHARED_ERROR_MILLIS } from "../../../../edge/shard/fill/error-body.ts";
+import { SHARED_ERROR_BYTES, SHARED_ERROR_MILLIS } from "../../../../edge/shard/fetch/error-body.ts";
 import { CONFIG, ShardWorld, textOf } from "../../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../../fixtures/two-tiers.ts";
 

@@ -1,7 +1,7 @@
 // The first request for a static file goes whole, and nothing of its response is stored.
 
 import { describe, expect, test } from "vitest";
-import { COMPARED_FILE_BYTES } from "../../../../edge/shard/fill/compared-bodies.ts";
+import { COMPARED_FILE_BYTES } from "../../../../edge/shard/fetch/compared-bodies.ts";
 import { subresourceFields, withCookie } from "../../../fixtures/browser-fields.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../../fixtures/two-tiers.ts";

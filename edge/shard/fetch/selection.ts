@@ -22,7 +22,7 @@ import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseFacts } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
-import type { ErrorMadeFor, FillResult } from "./flight.ts";
+import type { ErrorMadeFor, FetchResult } from "./flight.ts";
 import { type PartWanted, partToAsk } from "./part-wanted.ts";
 
 /** Which fields of a request are sent to the origin. */
@@ -38,7 +38,7 @@ export interface SentFor {
 }
 
 /** A request that is being answered by the next tier. */
-interface FillQuestion extends SentFor {
+interface FetchQuestion extends SentFor {
   readonly request: TierRequest;
   readonly route: Route;
   readonly key: string;
@@ -81,7 +81,7 @@ const NOTHING: Withheld = { learned: [], unlisted: [], constant: [] };
  * The fields that the response varies by and that were not sent. Errors are ignored: they say little about variants and
  * do not justify a second request.
  */
-export function withheldOf({ route, request, own, selecting = [] }: FillQuestion, answer: UpstreamAnswer): Withheld {
+export function withheldOf({ route, request, own, selecting = [] }: FetchQuestion, answer: UpstreamAnswer): Withheld {
   // A shield has already sent what its origin needs. Only tiers add members to Cache-Status.
   if (own !== undefined || isOriginError(answer.status) || (answer.facts?.cacheStatus.length ?? 0) > 0) return NOTHING;
   const vary = varyOf(answer.fields);
@@ -92,18 +92,18 @@ export function withheldOf({ route, request, own, selecting = [] }: FillQuestion
  * The same fill, repeated with the withheld fields. If the origin then names yet another field, it is sent everything.
  */
 export function withWithheld<
-  Of extends FillQuestion & { readonly confirm: Entry | undefined; readonly part?: PartWanted | undefined },
->(fill: Of, { learned, unlisted }: Withheld): Of {
-  const { request, selecting = [], isAgain } = fill;
+  Of extends FetchQuestion & { readonly confirm: Entry | undefined; readonly part?: PartWanted | undefined },
+>(fetch: Of, { learned, unlisted }: Withheld): Of {
+  const { request, selecting = [], isAgain } = fetch;
   if (unlisted.length === 0 && !isAgain) {
-    return { ...fill, confirm: undefined, selecting: [...selecting, ...learned], isAgain: true };
+    return { ...fetch, confirm: undefined, selecting: [...selecting, ...learned], isAgain: true };
   }
-  return { ...fill, confirm: undefined, own: "vary", part: partToAsk(request, "all") };
+  return { ...fetch, confirm: undefined, own: "vary", part: partToAsk(request, "all") };
 }
 
 /** The fields that a response varies by and that shared fills do not send, if its request had any of them. */
 export function withheldToReport(
-  { own, route, request }: FillQuestion,
+  { own, route, request }: FetchQuestion,
   { fields, facts }: UpstreamAnswer,
   ofFill: Withheld,
 ): readonly string[] | undefined {
@@ -116,7 +116,7 @@ export function withheldToReport(
 
 /** Why a response belongs to one client because of what it varies by; undefined if it does not. */
 export function ownByVary(
-  { own, route, visitor }: FillQuestion & Pick<ShardRequest, "visitor">,
+  { own, route, visitor }: FetchQuestion & Pick<ShardRequest, "visitor">,
   answer: UpstreamAnswer,
 ): "vary-withheld" | "vary" | undefined {
   if (own === "vary") return "vary-withheld";
@@ -132,7 +132,7 @@ export function ownByVary(
  */
 export function selection(
   { store }: { readonly store: ShardStore },
-  { route, key, request, selecting = [], own, personal }: FillQuestion,
+  { route, key, request, selecting = [], own, personal }: FetchQuestion,
   { fields, facts }: Pick<UpstreamAnswer, "fields" | "facts">,
 ): { readonly vary: readonly string[]; readonly variant: string; readonly hasUnlisted: boolean } {
   const vary = varyOf(fields);
@@ -152,7 +152,7 @@ export function selection(
  * fields which the origin has not seen.
  */
 export function errorMadeFor(
-  { route, request, selecting = [] }: FillQuestion,
+  { route, request, selecting = [] }: FetchQuestion,
   { status, facts }: UpstreamAnswer,
   vary: readonly string[],
 ): ErrorMadeFor {
@@ -173,7 +173,7 @@ export const senderOf = ({ context }: TierRequest): string => context.client.add
 export function selectionFacts(
   { store }: { readonly store: ShardStore },
   { key, request, route }: ShardRequest,
-  result?: FillResult & { readonly kind: "kept" | "relay" },
+  result?: FetchResult & { readonly kind: "kept" | "relay" },
 ): Pick<ResponseFacts, "selectedBy" | "withheld" | "vetted"> {
   const withheld = result?.withheld;
   const vetted = route.forward === "all" ? true : undefined;

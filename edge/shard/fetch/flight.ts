@@ -1,4 +1,4 @@
-// A fill that several requests share. It belongs to the shard, not to the request that began it, whose client may
+// A fetch that several requests share. It belongs to the shard, not to the request that began it, whose client may
 // leave. A request joins unless a matching purge is newer than what the flight knew when it began; purges of other
 // objects never split a flight. Tags are known only from the answer, so each request checks them itself at release.
 
@@ -17,8 +17,8 @@ export interface ErrorMadeFor extends MadeFor {
   readonly sender?: string | undefined;
 }
 
-/** The result of a fill, known as soon as its answer's head is. */
-export type FillResult =
+/** The result of a fetch, known as soon as its answer's head is. */
+export type FetchResult =
   /** The response is being stored: all waiting requests may use it. `spool` is the body while it is still arriving. */
   | {
       readonly kind: "kept";
@@ -67,7 +67,7 @@ export interface Flight {
   readonly url: string;
   /** What was known of purges when it began: the stamp of what it fetches. */
   readonly vector: Vector;
-  readonly head: Promise<FillResult>;
+  readonly head: Promise<FetchResult>;
   /** Requests that wait for its head. */
   waiting: number;
   /** No request waited for it, so it was cancelled: no request joins any more. */
@@ -89,7 +89,7 @@ export interface Flight {
 }
 
 /** A result whose body has arrived whole meanwhile, with that body: the store may have evicted it already. */
-export function withWholeBody(result: FillResult): FillResult {
+export function withWholeBody(result: FetchResult): FetchResult {
   if (result.kind !== "kept" || result.spool === undefined || result.spool.joinable) return result;
   const body = result.wholeBody?.();
   return body === undefined ? result : { ...result, entry: { ...result.entry, body }, spool: undefined };

@@ -1,5 +1,5 @@
 // The latest purges of a purge set, small enough to travel with a response. Scopes become hashes, soft purges count
-// like hard ones, none spares immutable files, and older purges count like a purge of everything. So a digest may match
+// like hard ones, none spares immutable files, and older purges count like a purge of everything. So the list may match
 // more than was purged, never less. That costs an edge only a confirmation by the shard, which has the whole set.
 
 import { hash32 } from "../../config/runtime/hash.ts";
@@ -10,12 +10,12 @@ import { coversAll, EMPTY_VECTOR, type HubId, join, type Vector } from "./vector
 import type { PurgeRecord } from "./wire.ts";
 
 /**
- * Scopes in the digest that an edge judges its copies by: more than an hour of a purge each ten seconds, in 8 KB. A
+ * Scopes in the list that an edge judges its copies by: more than an hour of a purge each ten seconds, in 8 KB. A
  * copy that is older than these needs a confirmation.
  */
-export const DIGEST_SCOPES = 512;
+export const RECENT_SCOPES = 512;
 
-export interface PurgeDigest {
+export interface RecentPurges {
   /** It has all purges up to here. */
   readonly vector: Vector;
   /** The purges that are not listed are among these. */
@@ -39,24 +39,24 @@ export const scopeHashesOf = ({ url, tags, prefixes, hosts }: PurgeTarget): numb
   ...hosts.map((host) => scopeHash("host", host)),
 ];
 
-/** Keeps the digest of a growing purge set. Each purge is hashed once. */
-export class DigestWriter {
+/** Keeps the recent purges of a growing purge set. Each purge is hashed once. */
+export class RecentPurgesWriter {
   readonly #canonicalUrls: (url: string) => readonly string[];
   readonly #most: number;
   /** By the hash of a scope, the least recently purged first. */
   readonly #dots = new Map<number, Vector>();
   #floor = EMPTY_VECTOR;
-  #digest: PurgeDigest = { vector: EMPTY_VECTOR, floor: EMPTY_VECTOR, dots: {} };
+  #recent: RecentPurges = { vector: EMPTY_VECTOR, floor: EMPTY_VECTOR, dots: {} };
 
   /** `canonicalUrls`: as for a `PurgeSet`. `most`: how many scopes it lists. */
-  constructor(canonicalUrls: (url: string) => readonly string[], most: number = DIGEST_SCOPES) {
+  constructor(canonicalUrls: (url: string) => readonly string[], most: number = RECENT_SCOPES) {
     this.#canonicalUrls = canonicalUrls;
     this.#most = most;
   }
 
-  of(purges: PurgeSet): PurgeDigest {
-    if (coversAll(this.#digest.vector, purges.vector)) return this.#digest;
-    const { records, vector } = purges.newsSince(this.#digest.vector);
+  of(purges: PurgeSet): RecentPurges {
+    if (coversAll(this.#recent.vector, purges.vector)) return this.#recent;
+    const { records, vector } = purges.newsSince(this.#recent.vector);
     const latestLast = records.toSorted((one, other) => (one.at ?? 0) - (other.at ?? 0));
     for (const record of latestLast.slice(0, -this.#most)) this.#unlist(dotsOf(record));
     for (const record of latestLast.slice(-this.#most)) this.#list(record);
@@ -65,8 +65,8 @@ export class DigestWriter {
       this.#dots.delete(oldest);
       this.#unlist(dots);
     }
-    this.#digest = { vector, floor: this.#floor, dots: byHub(this.#dots) };
-    return this.#digest;
+    this.#recent = { vector, floor: this.#floor, dots: byHub(this.#dots) };
+    return this.#recent;
   }
 
   #list(record: PurgeRecord): void {
@@ -91,7 +91,7 @@ export class DigestWriter {
 
 const dotsOf = ({ hard, soft }: PurgeRecord): Vector => join(hard, soft);
 
-function byHub(byScope: ReadonlyMap<number, Vector>): PurgeDigest["dots"] {
+function byHub(byScope: ReadonlyMap<number, Vector>): RecentPurges["dots"] {
   const pairs: Record<HubId, number[]> = {};
   for (const [hash, dots] of byScope) {
     for (const [hub, counter] of Object.entries(dots)) {
@@ -103,7 +103,7 @@ function byHub(byScope: ReadonlyMap<number, Vector>): PurgeDigest["dots"] {
 }
 
 /** Whether a purge beyond `seen` may match a response with these scopes. */
-export function mayBePurged({ vector, floor, dots }: PurgeDigest, seen: Vector, scopes: readonly number[]): boolean {
+export function mayBePurged({ vector, floor, dots }: RecentPurges, seen: Vector, scopes: readonly number[]): boolean {
   if (coversAll(seen, vector)) return false;
   if (!coversAll(seen, floor)) return true;
   return Object.entries(dots).some(([hub, pairs]) => {

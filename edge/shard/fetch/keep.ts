@@ -34,13 +34,13 @@ import type { ShardRequest } from "../request/shard-request.ts";
 import type { LargeObjects } from "../segments/large-objects.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import { readErrorBody } from "./error-body.ts";
-import type { FillResult, Flight } from "./flight.ts";
+import type { FetchResult, Flight } from "./flight.ts";
 import { isErrorOfOrigin } from "./observations.ts";
 import type { PartWanted } from "./part-wanted.ts";
 import { errorMadeFor, type SentFor, selection } from "./selection.ts";
 
-/** One fill: for which request, and which stored response it may confirm. */
-export interface Fill extends SentFor, CacheKey, Pick<ShardRequest, "whole" | "visitor"> {
+/** One fetch: for which request, and which stored response it may confirm. */
+export interface Fetch extends SentFor, CacheKey, Pick<ShardRequest, "whole" | "visitor"> {
   readonly request: TierRequest;
   readonly route: Route;
   readonly policy: Policy;
@@ -71,7 +71,7 @@ export interface Expectation {
   readonly follows: "scout" | "success" | undefined;
 }
 
-export interface FillPorts {
+export interface FetchPorts {
   readonly config: Config;
   readonly store: ShardStore;
   readonly predictor: Predictor;
@@ -93,8 +93,8 @@ export interface FillPorts {
   /** Whether every edge reports a change of this URL by an unsafe method. */
   readonly isReported?: (url: string) => boolean;
   /** Called when the body has ended, successfully or not: no request joins this flight any more. */
-  readonly finished: (flight: Fill["flight"]) => void;
-  /** Called when a response has shown which fields its URL varies by, and the fill is repeated with them. */
+  readonly finished: (flight: Fetch["flight"]) => void;
+  /** Called when a response has shown which fields its URL varies by, and the fetch is repeated with them. */
   readonly learned?: (vary: readonly string[]) => void;
 }
 
@@ -109,29 +109,29 @@ export interface Fetched {
  * or too slow (error-body.ts); anything else belongs to one client.
  */
 export async function relay(
-  ports: FillPorts,
-  fill: Fill,
+  ports: FetchPorts,
+  fetch: Fetch,
   { answer, seen }: Fetched,
   { reason, isShareable }: { readonly reason: string; readonly isShareable: boolean },
-): Promise<FillResult> {
-  ports.finished(fill.flight);
-  const { vary, hasUnlisted } = selection(ports, fill, answer);
+): Promise<FetchResult> {
+  ports.finished(fetch.flight);
+  const { vary, hasUnlisted } = selection(ports, fetch, answer);
   // Neither one client's own response nor an error shows that the stored response is outdated.
-  const isForAll = fill.request.method === "GET" && fill.own === undefined && !fill.personal && !hasUnlisted;
+  const isForAll = fetch.request.method === "GET" && fetch.own === undefined && !fetch.personal && !hasUnlisted;
   // mutant: error-deletes-stored
-  if (isForAll && !isShareable && !isOriginError(answer.status) && !fill.flight.invalidated) {
-    const stored = ports.store.varyOf(fill.key) ?? vary;
-    const { key, url, request } = fill;
+  if (isForAll && !isShareable && !isOriginError(answer.status) && !fetch.flight.invalidated) {
+    const stored = ports.store.varyOf(fetch.key) ?? vary;
+    const { key, url, request } = fetch;
     ports.store.delete({ key, url, vary: stored, variant: variantKey(stored, request.fields) });
   }
-  const { withheld } = fill;
+  const { withheld } = fetch;
   if (hasUnlisted && withheld)
     return { kind: "relay", answer, seen, shared: false, reason: "vary-withheld", vary, withheld };
-  if (fill.own !== undefined && !isShareable) return { kind: "relay", answer, seen, shared: false, reason, withheld };
+  if (fetch.own !== undefined && !isShareable) return { kind: "relay", answer, seen, shared: false, reason, withheld };
   // A fill that forwards everything is not anonymous, so `no-store` may protect what its client has sent.
-  const isOfClient = reason === "no-store" && fill.route.forward === "all";
-  const isDeclined = reason === "shield-error" && fill.request.context.fill?.isSpare === true;
-  const isFirstError = isDeclined || (fill.expects?.follows === "success" && isErrorOfOrigin(answer));
+  const isOfClient = reason === "no-store" && fetch.route.forward === "all";
+  const isDeclined = reason === "shield-error" && fetch.request.context.fill?.isSpare === true;
+  const isFirstError = isDeclined || (fetch.expects?.follows === "success" && isErrorOfOrigin(answer));
   if (!isShareable || isOfClient) return { kind: "relay", answer, seen, shared: false, reason, isFirstError };
   const shared = {
     kind: "relay",
@@ -139,11 +139,11 @@ export async function relay(
     seen,
     shared: true,
     reason,
-    madeFor: errorMadeFor(fill, answer, vary),
+    madeFor: errorMadeFor(fetch, answer, vary),
     isFirstError,
   } as const;
   if (answer.body.kind !== "stream") return shared;
-  const body = await readErrorBody(sourceOf(ports, fill, answer.body), answer.body.length, ports);
+  const body = await readErrorBody(sourceOf(ports, fetch, answer.body), answer.body.length, ports);
   if (body === "broken") return { kind: "failed", failure: ORIGIN_FAILURES.errorBroken };
   if (body.kind === "stream") return { kind: "relay", answer: { ...answer, body }, seen, shared: false, reason };
   return { ...shared, answer: { ...answer, body } };
@@ -153,9 +153,9 @@ export async function relay(
  * Whether a response is an origin's error, and its key has a response that is not. Such an error is never stored, even
  * with a lifetime: it would replace that response, or all variants if it has another `Vary`.
  */
-export function wouldReplaceByError({ store, knowledge }: FillPorts, fill: Fill, status: number): boolean {
+export function wouldReplaceByError({ store, knowledge }: FetchPorts, fetch: Fetch, status: number): boolean {
   if (!isOriginError(status)) return false;
-  const stored = [fill.confirm ?? [], store.allAtHand(fill.key)].flat();
+  const stored = [fetch.confirm ?? [], store.allAtHand(fetch.key)].flat();
   return stored.some(
     ({ response, target, seen }) =>
       !isOriginError(response.status) && knowledge.purges.verdict(target, seen) !== "hard",
@@ -164,39 +164,39 @@ export function wouldReplaceByError({ store, knowledge }: FillPorts, fill: Fill,
 
 /** Stores a response. Requests may read along from now on; once the body is complete it becomes an entry. */
 export function keep(
-  ports: FillPorts,
-  fill: Fill,
+  ports: FetchPorts,
+  fetch: Fetch,
   fetched: Fetched,
   response: StoredResponse,
-): FillResult & { kind: "kept" } {
+): FetchResult & { kind: "kept" } {
   const { answer } = fetched;
   const total = answer.body.kind === "stream" ? answer.body.length : undefined;
-  const whole = listing(ports, fill, fetched, response, { total });
+  const whole = listing(ports, fetch, fetched, response, { total });
   const { entry, store, ...listed } = whole;
   if (answer.body.kind === "stream" && isHead(entry)) {
-    return keepInSegments(ports, fill, whole, { answer, covered: { first: 0, last: entry.segments.total - 1 } });
+    return keepInSegments(ports, fetch, whole, { answer, covered: { first: 0, last: entry.segments.total - 1 } });
   }
   if (answer.body.kind !== "stream") {
     const body = answer.body.kind === "bytes" ? answer.body.bytes : undefined;
     store(body);
-    ports.finished(fill.flight);
+    ports.finished(fetch.flight);
     return { kind: "kept", ...listed, entry: { ...entry, body }, spool: undefined, answer };
   }
   const { length } = answer.body;
   const isTooLarge = length !== undefined && length > EDGE_LIMITS.entryBytes;
   const spool = new Spool(isTooLarge ? "unread" : "whole", ports.hold);
-  fill.flight.spool = spool;
+  fetch.flight.spool = spool;
   // A "no-cache" response may answer the requests that wait for it, but none that arrives after the origin has answered
   // (RFC 9111 section 5.2.2.4). The same holds for responses from an origin that a purge gives time to settle.
-  if (response.terms.alwaysRevalidate || listed.settling) ports.finished(fill.flight);
-  const source = sourceOf(ports, fill, answer.body);
+  if (response.terms.alwaysRevalidate || listed.settling) ports.finished(fetch.flight);
+  const source = sourceOf(ports, fetch, answer.body);
   let body: Uint8Array | undefined;
   const ended = pump(ports.after, source, spool, length).then(() => {
     if (spool.whole) {
       body = spool.bytes();
       store(body);
     }
-    ports.finished(fill.flight);
+    ports.finished(fetch.flight);
     spool.release();
   });
   return { kind: "kept", ...listed, entry, isTooLarge, spool, wholeBody: () => body, ended, answer };
@@ -207,39 +207,39 @@ export function keep(
  * (`covered`).
  */
 export function keepInSegments(
-  ports: FillPorts,
-  fill: Fill,
+  ports: FetchPorts,
+  fetch: Fetch,
   { entry, store, ...listed }: Listing,
   { answer, covered }: { readonly answer: UpstreamAnswer; readonly covered: ByteRange },
-): FillResult & { kind: "kept" } {
+): FetchResult & { kind: "kept" } {
   store(undefined);
-  ports.finished(fill.flight);
-  const isUnranged = answer.status === 200 && fill.part?.kind === "aligned";
-  if (isHead(entry)) ports.large.take(fill, entry, { answer, covered, isUnranged });
+  ports.finished(fetch.flight);
+  const isUnranged = answer.status === 200 && fetch.part?.kind === "aligned";
+  if (isHead(entry)) ports.large.take(fetch, entry, { answer, covered, isUnranged });
   return { kind: "kept", ...listed, entry, settling: false, spool: undefined, answer };
 }
 
 /** The bytes of a body that is arriving. It fails if the origin is silent for too long. */
-export const sourceOf = (ports: FillPorts, { route }: Fill, body: Body & { kind: "stream" }): ByteSource =>
+export const sourceOf = (ports: FetchPorts, { route }: Fetch, body: Body & { kind: "stream" }): ByteSource =>
   received(body, route.origin, ports);
 
 export type Listing = ReturnType<typeof listing>;
 
 /** The entry that a response becomes, and how to store it; `form` has its total length, or the place of its body. */
 export function listing(
-  ports: FillPorts,
-  fill: Fill,
+  ports: FetchPorts,
+  fetch: Fetch,
   { answer, seen }: Fetched,
   response: StoredResponse,
   form: { readonly total?: number | undefined } & Pick<Entry, "segments" | "part" | "isShelved">,
 ) {
   const tags = tagsOf(response.fields);
-  const target = purgeTargetOf(fill.url, response);
-  const { vary, variant } = selection(ports, fill, { fields: response.fields, facts: answer.facts });
+  const target = purgeTargetOf(fetch.url, response);
+  const { vary, variant } = selection(ports, fetch, { fields: response.fields, facts: answer.facts });
   const settling = isSettling(ports.knowledge, target, response.fields, answer);
-  const isWhole = fill.unsegmented !== undefined || fill.request.context.content !== undefined;
-  const mayBeCut = !settling && response.status === 200 && !fill.personal && !isWhole;
-  const selecting = learnable(fill.route, vary);
+  const isWhole = fetch.unsegmented !== undefined || fetch.request.context.content !== undefined;
+  const mayBeCut = !settling && response.status === 200 && !fetch.personal && !isWhole;
+  const selecting = learnable(fetch.route, vary);
   const of = { variant, tags, selecting: selecting.length === 0 ? undefined : selecting };
   // An immutable file must reach the disk, which takes no larger body than a segment.
   const wholeUpTo = target.isImmutable ? SEGMENT_BYTES : ports.wholeUpTo;
@@ -254,19 +254,19 @@ export function listing(
     target,
     storedAt: ports.now(),
     checkedVersion: -1,
-    uses: inheritedUses(fill.request.context.demand),
+    uses: inheritedUses(fetch.request.context.demand),
     // A confirmed response is not written again: after a restart it is stale, and confirmed once more.
     isShelved: form.isShelved,
   };
   const store = (body: Uint8Array | undefined): void => {
-    if (ports.mayStore?.(fill.request.context.url) === false || wouldReplaceByError(ports, fill, response.status))
+    if (ports.mayStore?.(fetch.request.context.url) === false || wouldReplaceByError(ports, fetch, response.status))
       return;
-    if (settling || fill.flight.invalidated || ports.knowledge.purges.verdict(target, entry.seen) === "hard") return;
-    const { policy, request, key, url } = fill;
+    if (settling || fetch.flight.invalidated || ports.knowledge.purges.verdict(target, entry.seen) === "hard") return;
+    const { policy, request, key, url } = fetch;
     // Only tiers add members to Cache-Status.
     const isFromOrigin = (answer.facts?.cacheStatus.length ?? 0) === 0;
     const fetched = { policy, tier: request.context.tier, isFromOrigin };
     ports.store.put({ key, url, vary, variant }, { ...entry, body }, fetched);
   };
-  return { entry, vary, variant, settling, withheld: fill.withheld, store };
+  return { entry, vary, variant, settling, withheld: fetch.withheld, store };
 }

@@ -1,10 +1,10 @@
-// The fills that a shard has under way. A request joins one where it may, or begins its own, both within limits.
+// The fetches that a shard has under way. A request joins one where it may, or begins its own, both within limits.
 // Requests may join while the body is still arriving, and a body that will be stored is read to its end even when its
 // last reader has left. **Decided: a flight whose head has not arrived is cancelled once no request has waited for it
 // for `ABANDONED_AFTER_MILLIS`**, and frees its slot at the origin's gate. Until the head arrives it is
 // unknown whether the answer can be stored, and clients that leave could otherwise occupy the origin at no cost to
 // themselves. During the pause a client that tries again joins the flight. A background refresh goes on though no
-// request waits for it. **Decided: a shared fill gets the full time, whatever its first client has left**, because a
+// request waits for it. **Decided: a shared fetch gets the full time, whatever its first client has left**, because a
 // client that joins may have more. It ends early when the last of them has left.
 
 import { LIMITS } from "../../../config/limits.ts";
@@ -33,11 +33,11 @@ import type { Change } from "../../tier/wire.ts";
 import { siblingOf } from "../coding/siblings.ts";
 import type { Judge } from "../judge.ts";
 import { flightKeyOf, type ShardRequest, timeLeft, withBudget } from "../request/shard-request.ts";
-import { runFill } from "./fill.ts";
-import { type FillResult, type Flight, mayJoin } from "./flight.ts";
-import { type Expectation, type Fill, type FillPorts, keep } from "./keep.ts";
+import { type FetchResult, type Flight, mayJoin } from "./flight.ts";
+import { type Expectation, type Fetch, type FetchPorts, keep } from "./keep.ts";
 import { Observer } from "./observer.ts";
-import type { HowToFill } from "./part-wanted.ts";
+import type { HowToFetch } from "./part-wanted.ts";
+import { runFetch } from "./run-fetch.ts";
 import { needsOtherVariant, type SentFor, sentFor, withoutUnsent } from "./selection.ts";
 import { isDue, isSpare, SpareFills } from "./spare-fills.ts";
 
@@ -65,13 +65,13 @@ export interface JoinOptions {
   readonly flightKind: FlightKind;
   /** Fields that select variants, by an answer that is not in the store yet. */
   readonly learned?: readonly string[];
-  /** What the fill asks for, if not for everything. */
-  readonly how?: HowToFill;
+  /** What the fetch asks for, if not for everything. */
+  readonly how?: HowToFetch;
   /** The decision that has led to it. */
   readonly sharing?: SharingDecision;
 }
 
-type FlightPorts = Omit<FillPorts, "finished" | "learned">;
+type FlightPorts = Omit<FetchPorts, "finished" | "learned">;
 
 /** The time of a request that has just arrived at its edge. */
 const FULL_TIME = millis(LIMITS.requestBudgetMillis);
@@ -204,7 +204,7 @@ export class Flights {
     { flight, isLeader }: JoinedFlight,
     patience: Millis,
     signal?: CancelSignal,
-  ): Promise<FillResult | undefined> {
+  ): Promise<FetchResult | undefined> {
     const result = await waitFor(flight.head, patience, this.#ports.after, signal);
     flight.waiting -= 1;
     if (result !== undefined) return result;
@@ -225,9 +225,9 @@ export class Flights {
     vector: Vector,
     answer: UpstreamAnswer,
     terms: Terms,
-  ): FillResult & { kind: "kept" } {
+  ): FetchResult & { kind: "kept" } {
     const { status, fields } = answer;
-    const head = Promise.withResolvers<FillResult>();
+    const head = Promise.withResolvers<FetchResult>();
     const flight: Flight = {
       url: shardRequest.url,
       vector,
@@ -242,8 +242,8 @@ export class Flights {
     };
     this.#inFlight.add(flight);
     const ports = { ...this.#ports, finished: () => this.#inFlight.end(flight) };
-    const fill = { ...shardRequest, vector, confirm: undefined, flight };
-    const result = keep(ports, fill, { answer, seen: vector }, { status, fields, terms });
+    const fetch = { ...shardRequest, vector, confirm: undefined, flight };
+    const result = keep(ports, fetch, { answer, seen: vector }, { status, fields, terms });
     head.resolve(result);
     return result;
   }
@@ -266,7 +266,7 @@ export class Flights {
   #begin(
     shardRequest: ShardRequest,
     { key, names }: { readonly key: string | undefined; readonly names: readonly string[] },
-    how: HowToFill & SentFor & Pick<Fill, "confirm" | "expects">,
+    how: HowToFetch & SentFor & Pick<Fetch, "confirm" | "expects">,
   ): Flight {
     const state: Pick<Flight, "invalidated" | "abandoned" | "spool"> = {
       invalidated: this.#mayChangeUnreported(shardRequest),
@@ -277,17 +277,17 @@ export class Flights {
     const { now } = this.#ports;
     const shared = key !== undefined;
     const timed = shared ? { request: withBudget(shardRequest.request, FULL_TIME), arrivedAt: now() } : shardRequest;
-    const upstream: FillPorts["upstream"] = (request) =>
+    const upstream: FetchPorts["upstream"] = (request) =>
       this.#ports.upstream({ ...withBudget(request, timeLeft(timed, now())), signal });
     const vector = this.#ports.knowledge.joined(shardRequest.request.context.vector);
     const finished = () => this.#end(shardRequest.key, flight);
     const learned = (vary: readonly string[]) =>
       void (this.#inFlight.has(flight) && this.#learn(shardRequest.key, vary));
     // If the upstream call throws despite its contract, the flight must not stay joinable.
-    const head = runFill(
+    const head = runFetch(
       { ...this.#ports, upstream, finished, learned },
       { ...shardRequest, ...how, vector, flight: state },
-    ).catch((): FillResult => ({ kind: "failed", failure: FAILURES.broken }));
+    ).catch((): FetchResult => ({ kind: "failed", failure: FAILURES.broken }));
     let hasHead = false;
     const abandon = () => {
       // A body that has begun is stored or relayed at its readers' pace, and one without readers is cancelled there
@@ -357,7 +357,7 @@ function keyToJoin(
   const { key, route, request } = shardRequest;
   // One scout serves all codings and request directives.
   // mutant: a-scout-for-each
-  return `scout ${key}\n${sharing.audience}\n${variantKey(ownNames(route), request.fields)}`;
+  return `scout ${key}\n${sharing.cohort}\n${variantKey(ownNames(route), request.fields)}`;
 }
 
 /** The key of a flight whose body is arriving, among those that vary by `names`. */

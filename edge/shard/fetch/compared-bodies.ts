@@ -15,8 +15,8 @@ import { type ContentVerdict, isStrong, isTaggedFile, outlineOf, withContent } f
 import type { Disagreement } from "../../sharing/reasons.ts";
 import { doubtedTraits } from "../../sharing/suitability.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
-import type { FillResult } from "./flight.ts";
-import { type Expectation, type Fill, type FillPorts, sourceOf } from "./keep.ts";
+import type { FetchResult } from "./flight.ts";
+import { type Expectation, type Fetch, type FetchPorts, sourceOf } from "./keep.ts";
 
 /** Of a longer static file, the strong entity tag counts as its content. The store has no such body in one piece. */
 export const COMPARED_FILE_BYTES = 1 * MiB;
@@ -24,11 +24,11 @@ export const COMPARED_FILE_BYTES = 1 * MiB;
 const GATHERED_BYTES = 2 * MiB;
 
 /** A visitor's own cacheable response with the promise of its digest, if anything is compared with that. */
-export function digested(ports: FillPorts, fill: Fill, result: FillResult): FillResult {
+export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): FetchResult {
   if (result.kind !== "relay" || result.reason !== "scout") return result;
   const { answer } = result;
   const { status, fields, body } = answer;
-  const { visitor } = fill;
+  const { visitor } = fetch;
   const isWanted =
     visitor.cookies.length > 0 || isStrong(fields.get("etag")) || doubtedTraits(answer, visitor).length > 0;
   const most = isTaggedFile(answer) ? COMPARED_FILE_BYTES : EDGE_LIMITS.entryBytes;
@@ -41,7 +41,7 @@ export function digested(ports: FillPorts, fill: Fill, result: FillResult): Fill
   const spool = new Spool("unread", ports.hold);
   const relayed = bodyFrom(spool, answer);
   const digester = ports.digester(fields.get("content-encoding"));
-  const content = pump(ports.after, digesting(sourceOf(ports, fill, body), digester), spool, body.length).then(() =>
+  const content = pump(ports.after, digesting(sourceOf(ports, fetch, body), digester), spool, body.length).then(() =>
     spool.isComplete ? digester.end() : void digester.cancel(),
   );
   return { ...result, answer: { ...answer, body: relayed }, content };
@@ -49,11 +49,11 @@ export function digested(ports: FillPorts, fill: Fill, result: FillResult): Fill
 
 /** A fill's answer once it can be judged; undefined if it can be at once. Never rejects. */
 export function onceComparable(
-  ports: FillPorts,
-  fill: Fill,
+  ports: FetchPorts,
+  fetch: Fetch,
   answer: UpstreamAnswer,
 ): Promise<UpstreamAnswer> | undefined {
-  const { expects, request } = fill;
+  const { expects, request } = fetch;
   const { status, body } = answer;
   if (expects === undefined || request.method !== "GET" || status === 304) return undefined;
   if (isOriginError(status) || verdictOn(ports, expects, answer) !== "unknown") return undefined;
@@ -64,14 +64,18 @@ export function onceComparable(
 }
 
 /** Why the response to a fill is not what visitors would get; undefined if nothing shows that. */
-export function disagreementOf(ports: FillPorts, { expects }: Fill, answer: UpstreamAnswer): Disagreement | undefined {
+export function disagreementOf(
+  ports: FetchPorts,
+  { expects }: Fetch,
+  answer: UpstreamAnswer,
+): Disagreement | undefined {
   const { status, facts } = answer;
   if (expects === undefined) return undefined;
   if (isOriginError(status)) return expects.follows === "scout" || facts?.differs ? "fill-fails" : undefined;
   return verdictOn(ports, expects, answer) === "same" ? undefined : "fill-differs";
 }
 
-function verdictOn({ digester }: FillPorts, expects: Expectation, answer: UpstreamAnswer): ContentVerdict {
+function verdictOn({ digester }: FetchPorts, expects: Expectation, answer: UpstreamAnswer): ContentVerdict {
   const { status, fields, body, facts, madeOf } = answer;
   if (facts?.differs) return "different";
   // The next tier has judged what it stores.
