@@ -47,7 +47,7 @@ test("every call that a document names exists", () => {
 test("other CDNs' calls are those that their page describes", () => {
   // `{zone}`, `{key}{.+}` and `*` stand for any text.
   const plain = (route: string): string => route.replaceAll(/(?:\{[^}]*\})+|\*/g, "...").replace(/\/$/, "");
-  const page = textOf("docs/purging.md");
+  const page = textOf("docs/migration.md");
   const named = [...page.matchAll(/`((?:GET|POST|DELETE|PURGE) \/[^`]+)`/g)].map(([, call = ""]) => plain(call));
   const mounted = world.mounted.filter(isForeign).map(plain);
   expect(new Set(mounted)).toEqual(new Set(named.filter(isForeign)));
