@@ -1,5 +1,6 @@
 // The page of errors and of the causes of misses, docs/errors.md. Its texts are those that `top`, `tail` and `explain`
-// print. Only the errors of the local run's front door are described here, because no deployment sends them.
+// print. Only what they do not print is described here: the errors of the local run's front door, and the reasons for
+// an expired response.
 
 import {
   BYPASS_CAUSES,
@@ -17,6 +18,7 @@ import {
   REQUEST_ERRORS,
   SEGMENT_ERRORS,
 } from "../../../config/runtime/errors.ts";
+import { STALE_AFTER_MILLIS } from "../../../edge/shard/cached-request.ts";
 import { code, sentence, table } from "./markdown.ts";
 
 /** The page that lists errors and causes. */
@@ -64,6 +66,18 @@ const CAUSES = `\`npx meridian top\` counts misses by these causes. In \`Cache-S
 \`fwd\`; \`new\` and \`query\` are both \`fwd=uri-miss\`. A few, such as \`at-shield\` and \`origin-error\`, are only in \`top\`. The
 [settings](settings.md) are those of a route, except for \`memoryMiB\` and \`shelfMiB\`.`;
 
+const STALE = `If Meridian [serves an expired response](caching.md#lifetimes), \`Cache-Status\` has a hit with a negative \`ttl\`, and
+\`detail\` says why:
+
+| detail | meaning |
+|---|---|
+| \`refreshing\` | A new response is being fetched in the background (\`stale-while-revalidate\`). |
+| \`origin-503\`, or another status | The origin has answered with this error (\`stale-if-error\`). |
+| \`origin-error\` | Another visitor's request for this URL has just failed. |
+| \`late\` | The origin has not answered within ${STALE_AFTER_MILLIS / 1_000} seconds, or the request's time is up. |
+| the code of [an error](#errors) | The visitor would have got this error. |
+| \`cut-off\` | The region is [cut off](consistency.md#when-a-region-is-cut-off). This hides the other reasons. |`;
+
 /** Commands, the names of settings, and paths. */
 const CODE_IN_TEXT =
   /npx meridian (?:region \w+|purge list|\w+)(?: URL| --\w+ [\w.:]*\w)?|(?<![\w-])(?:[a-z]+(?:\.[a-zA-Z]+)+|[a-z]+[A-Z]\w*)(?:: "\w+")?|\.meridian\/\w+|\*/g;
@@ -102,5 +116,5 @@ export function errorsPage(): string {
   ]);
   const note = "<!-- `npm run pages` generates this page from config/runtime/errors.ts and causes.ts. -->";
   const parts = ["# Errors and misses", note, INTRODUCTION, "## Errors", ERRORS, ...errors];
-  return `${[...parts, "## Causes of misses", CAUSES, ...causes].join("\n\n")}\n`;
+  return `${[...parts, "## Causes of misses", CAUSES, ...causes, "## Expired responses", STALE].join("\n\n")}\n`;
 }
