@@ -8,9 +8,15 @@ import { type AddressInfo, connect, type Socket } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 
-/** The origin's open responses. Responses to `/silent/` never end; all others end at once. */
+/** The origin's open responses. Responses to `/silent/` wait for the test; all others end at once. */
 const open = new Set<ServerResponse>();
+const received: string[] = [];
+/** Silent paths that the origin answers from now on. */
+const released = new Set<string>();
+const answer = (response: ServerResponse) => response.writeHead(200, { "cache-control": "max-age=600" }).end("page");
 const origin = createServer((request, response) => {
+  received.push(request.url ?? "");
+  if (released.has(request.url ?? "")) return void answer(response);
   if (!request.url?.startsWith("/silent/")) {
     response.writeHead(200, { "cache-control": "no-store" }).end("page");
     return;
@@ -54,7 +60,7 @@ function ask(port: number, path: string): Socket {
 async function crowd(path: string, count: number): Promise<Socket[]> {
   const edge = cdn.cluster.edges.weur ?? "";
   const first = ask(Number(new URL(edge).port), path);
-  await expect.poll(() => open.size, { timeout: 20_000 }).toBe(1);
+  await expect.poll(() => open.size).toBe(1);
   const others = Array.from({ length: count - 1 }, () => ask(Number(new URL(edge).port), path));
   await Promise.all(others.map((socket) => once(socket, "connect")));
   await passEdge();
@@ -62,6 +68,7 @@ async function crowd(path: string, count: number): Promise<Socket[]> {
 }
 
 const passEdge = () => cdn.ask(`${cdn.cluster.edges.weur}/answered/own`);
+const passDoor = () => cdn.ask(`${cdn.cluster.frontDoor}/answered/own`);
 
 test("requests that wait at an edge get the response to the first one, whose client has reset its connection", async () => {
   const [leader, ...followers] = await crowd("/silent/crowd/page", 5);
@@ -81,7 +88,28 @@ test("their fill is given up when the last of them has left", async () => {
     socket.resetAndDestroy();
     await passEdge();
   }
-  await expect.poll(() => open.size, { timeout: 15_000 }).toBe(0);
+  await expect.poll(() => open.size).toBe(0);
+});
+
+test("a visitor who waits for a scout gets the page, although the scout's client has reset its connection", async () => {
+  const { frontDoor } = cdn.cluster;
+  const path = "/silent/scouted/page";
+  const leader = ask(Number(new URL(frontDoor).port), path);
+  await expect.poll(() => open.size).toBe(1);
+  const follower = ask(Number(new URL(frontDoor).port), path);
+  await once(follower, "connect");
+  await passDoor();
+  leader.resetAndDestroy();
+  await passDoor();
+  expect(received.filter((url) => url === path)).toHaveLength(1);
+
+  released.add(path);
+  for (const response of open) answer(response);
+  expect(`${(await once(follower, "data"))[0]}`).toMatch(/^HTTP\/1.1 200 /);
+  follower.destroy();
+  await cdn.filled();
+  // The scout of the client that has left, and the fill.
+  expect(received.filter((url) => url === path)).toHaveLength(2);
 });
 
 test.each([
@@ -95,9 +123,9 @@ test.each([
     const { frontDoor, edges } = cdn.cluster;
     const port = Number(new URL(door === "front" ? frontDoor : (edges.weur ?? "")).port);
     const sockets = Array.from({ length: 8 }, (_, index) => ask(port, `/silent/${door}-${index}/${kind}`));
-    await expect.poll(() => open.size, { timeout: 20_000 }).toBe(atOnce);
+    await expect.poll(() => open.size).toBe(atOnce);
     for (const socket of sockets) socket[leave]();
-    await expect.poll(() => open.size, { timeout: 20_000 }).toBe(0);
+    await expect.poll(() => open.size).toBe(0);
     expect((await cdn.ask(`${edges.weur}/answered/${door}/${kind}`)).status).toBe(200);
   },
 );

@@ -1,7 +1,6 @@
 // The whole CDN, nine regions in nine processes, used like a real deployment. Emulated distances are off, because no
 // test depends on time.
 
-import { connect } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { NAVIGATION_LINES } from "../../config/runtime/browser-fields.ts";
 import type { LiveRegion } from "../../config/runtime/explanation.ts";
@@ -83,18 +82,6 @@ describe("caching", () => {
     await Promise.all(NINE_REGIONS.map((region) => cdn.ask(`${cdn.cluster.edges[region]}/products/3`)));
     await cdn.visit("/products/3", "FR");
     expect(await cdn.originRequests("/products/3")).toBe(1);
-  });
-
-  test("clients that disconnect do not affect the others", async () => {
-    const socket = connect(Number(new URL(cdn.cluster.frontDoor).port), "127.0.0.1");
-    socket.write(`GET /slow?ms=600 HTTP/1.1\r\nHost: ${new URL(cdn.cluster.frontDoor).host}\r\n\r\n`);
-    await expect.poll(() => cdn.originRequests("/slow?ms=600")).toBeGreaterThan(0);
-    const staying = cdn.ask(`${cdn.cluster.frontDoor}/slow?ms=600`);
-    socket.resetAndDestroy();
-    expect((await staying).status).toBe(200);
-    await cdn.filled();
-    // The scout of the client that has left, and the fill.
-    expect(await cdn.originRequests("/slow?ms=600")).toBe(2);
   });
 
   test("a browser that already has the page gets 304", async () => {
@@ -383,7 +370,7 @@ describe("operations", () => {
     for (let query = 0; query < 30; query += 1) await cdn.visit(`/products/14?any=${query}`, "JP");
     const found = async () =>
       ((await cdn.api("/v1/top")).json as TopsAnswer).missed.find(({ name }) => name.endsWith("/products/14"));
-    await expect.poll(async () => (await found())?.requests, { timeout: 20_000 }).toBe(30);
+    await expect.poll(async () => (await found())?.requests).toBe(30);
     expect((await found())?.causes).toMatchObject([{ cause: "query", misses: 30 }]);
   });
 
@@ -391,13 +378,9 @@ describe("operations", () => {
     await cdn.visit("/products/10", "BR");
     expect((await cdn.api("/v1/regions/sam/drain", {})).status).toBe(200);
     // Edges learn of a drain from the next response of a shard that knows it.
-    await expect
-      .poll(async () => regionOf(await cdn.visit("/products/10", "BR")), { timeout: 10_000, interval: 200 })
-      .not.toBe("sam");
+    await expect.poll(async () => regionOf(await cdn.visit("/products/10", "BR")), { interval: 200 }).not.toBe("sam");
     expect((await cdn.api("/v1/regions/sam/undrain", {})).status).toBe(200);
-    await expect
-      .poll(async () => regionOf(await cdn.visit("/products/10", "BR")), { timeout: 10_000, interval: 200 })
-      .toBe("sam");
+    await expect.poll(async () => regionOf(await cdn.visit("/products/10", "BR")), { interval: 200 }).toBe("sam");
   });
 });
 
@@ -411,9 +394,7 @@ describe("losing a region", () => {
     const elsewhere = await cdn.ask(`${cdn.cluster.edges.weur}/products/11`, { headers: { "meridian-from": "JP" } });
     expect(elsewhere.status).toBe(200);
     await cdn.cluster.startRegion("apac");
-    await expect
-      .poll(async () => regionOf(await cdn.visit("/products/11", "JP")), { timeout: 15_000, interval: 200 })
-      .toBe("apac");
+    await expect.poll(async () => regionOf(await cdn.visit("/products/11", "JP")), { interval: 200 }).toBe("apac");
   });
 
   test("the shield's region too: fills use the next one, and nothing is lost", async () => {
@@ -429,11 +410,9 @@ describe("losing a region", () => {
     expect([200, 202]).toContain(status);
     await cdn.cluster.stopRegion("afr");
     const { id } = json as { id: string };
+    await expect.poll(async () => (await cdn.api(`/v1/purges/${id}`)).status, { interval: 200 }).toBe(200);
     await expect
-      .poll(async () => (await cdn.api(`/v1/purges/${id}`)).status, { timeout: 15_000, interval: 200 })
-      .toBe(200);
-    await expect
-      .poll(async () => opaqueTagOf(await cdn.visit("/products/13", "AU")), { timeout: 15_000, interval: 200 })
+      .poll(async () => opaqueTagOf(await cdn.visit("/products/13", "AU")), { interval: 200 })
       .toBe('"product-13-v2"');
     await cdn.cluster.startRegion("afr");
     await expect
