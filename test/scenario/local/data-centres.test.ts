@@ -1,11 +1,17 @@
 // The emulated data centres of the local run: each has its own copies, and is as far from regions and origins as its
-// place. A busy machine only adds time, so times are asserted from below, or of the fastest of many requests.
+// place. A busy machine only adds time, so real times are asserted only from below. That a request is spared a distance
+// shows in the waits that its edge reports, and in the way that it takes.
 
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import type { Socket } from "node:net";
+import { fileURLToPath } from "node:url";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { countryPlace } from "../../../config/runtime/world/country-places.ts";
 import { nearestDataCentre } from "../../../config/runtime/world/data-centres.ts";
 import { roundTrip } from "../../../config/runtime/world/distance.ts";
-import { REGIONS } from "../../../config/runtime/world/regions.ts";
+import { type Coordinates, REGIONS } from "../../../config/runtime/world/regions.ts";
+import { closeDoor, openOn } from "../../../control-plane/tools/local/door/door.node.ts";
+import { createFrontDoor } from "../../../control-plane/tools/local/door/doors.node.ts";
+import type { Handed } from "../../../control-plane/tools/local/door/proxy.node.ts";
 import { cacheStatusOf, type Running, startCdn } from "../../fixtures/cluster.node.ts";
 import { type PlainOrigin, startPlainOrigin } from "../../fixtures/plain-origin.node.ts";
 
@@ -14,6 +20,8 @@ const PATIENTLY = { timeout: 30_000, interval: 10 };
 
 let origin: PlainOrigin;
 let cdn: Running;
+/** The ports of the link to the origin at which requests for `/private` have arrived. */
+const privatePorts = new Set<number | undefined>();
 beforeAll(async () => {
   origin = await startPlainOrigin();
   for (const path of ["/near", "/own", "/counted", "/private"]) {
@@ -21,6 +29,8 @@ beforeAll(async () => {
   }
   cdn = await startCdn(26_327, {
     distances: "emulated",
+    waits: "endless",
+    workerEntry: fileURLToPath(new URL("./measured.worker.ts", import.meta.url)),
     input: {
       origins: { site: { url: origin.url, place: ORIGIN_PLACE } },
       regions: { weur: {} },
@@ -31,36 +41,80 @@ beforeAll(async () => {
       ],
     },
   });
+  for (const link of cdn.cluster.cables.links.values()) {
+    link.tap = (sent) =>
+      sent.on(
+        "data",
+        (bytes: Buffer) => bytes.includes("GET /private ") && privatePorts.add((sent as Socket).localPort),
+      );
+  }
 });
 afterAll(async () => {
   await cdn?.end();
   await origin?.stop();
 });
 
-async function get(path: string, from: string): Promise<{ readonly took: number; readonly cache: string }> {
+interface Got {
+  readonly took: number;
+  readonly cache: string;
+  /** The emulated distances that the edge has waited for, one way each. */
+  readonly waits: readonly number[];
+}
+
+async function get(path: string, from: string): Promise<Got> {
   const sentAt = performance.now();
   const answer = await cdn.ask(`${cdn.cluster.frontDoor}${path}`, { headers: { "meridian-from": from } });
   expect(answer.text).toBe("page");
-  return { took: performance.now() - sentAt, cache: cacheStatusOf(answer) };
+  const waits = JSON.parse(String(answer.headers["test-waits"]));
+  return { took: performance.now() - sentAt, cache: cacheStatusOf(answer), waits };
 }
 
-const until = (path: string, from: string, cache: RegExp, interval = PATIENTLY.interval) =>
-  vi.waitFor(async () => expect((await get(path, from)).cache).toMatch(cache), { ...PATIENTLY, interval });
-
+/** Repeats a request until it has this `Cache-Status`, and returns that response. */
+const until = (path: string, from: string, cache: RegExp, interval = PATIENTLY.interval): Promise<Got> =>
+  vi.waitFor(
+    async () => {
+      const got = await get(path, from);
+      expect(got.cache).toMatch(cache);
+      return got;
+    },
+    { ...PATIENTLY, interval },
+  );
 const centreOf = (country: string) => nearestDataCentre(countryPlace(country)?.coordinates ?? ORIGIN_PLACE);
 /** Less the timers' rounding. */
 const away = (country: string, place = REGIONS.weur.place): number => roundTrip(centreOf(country).place, place) - 3;
+
+/** Matches waits among which are the way from a country's data centre to a place, and the way back. */
+function waysTo(place: Coordinates, country: string): unknown {
+  const half = roundTrip(centreOf(country).place, place) / 2;
+  return expect.arrayContaining([Math.floor(half), Math.round(2 * half) - Math.floor(half)]);
+}
+
+test("the front door adds the way to the client's data centre, and not that to the region", async () => {
+  const client = countryPlace("BR")?.coordinates ?? ORIGIN_PLACE;
+  const handed = Promise.withResolvers<Handed>();
+  const door = createFrontDoor(
+    {
+      atlas: { home: client, country: () => undefined, address: () => undefined },
+      doors: () => [{ region: "weur", place: REGIONS.weur.place, state: "live" }],
+      edgePort: () => Number(new URL(origin.url).port),
+      controlPort: () => 0,
+      clusterKey: "k".repeat(43),
+      distances: "emulated",
+    },
+    (_request, result) => handed.resolve(result),
+  );
+  onTestFinished(() => closeDoor(door));
+  await cdn.ask(`http://127.0.0.1:${await openOn(door, 0)}/near`);
+  expect(await handed.promise).toMatchObject({ target: { roundTrip: roundTrip(client, centreOf("BR").place) } });
+});
 
 test("only a hit at the edge is spared the way to the region", async () => {
   await until("/near", "NL", /^meridian-shard;hit/);
   const fromRegion = await get("/near", "BR");
   expect(fromRegion.cache).toMatch(/^meridian-shard;hit/);
   expect(fromRegion.took).toBeGreaterThan(away("BR"));
-  await vi.waitFor(async () => {
-    const { cache, took } = await get("/near", "BR");
-    expect(cache).toMatch(/^meridian-edge;hit/);
-    expect(took).toBeLessThan(away("BR"));
-  }, PATIENTLY);
+  expect(fromRegion.waits).toEqual(waysTo(REGIONS.weur.place, "BR"));
+  expect((await until("/near", "BR", /^meridian-edge;hit;ttl=\d+$/)).waits).toEqual([]);
 });
 
 test("the first requests that name an address are all placed by it", async () => {
@@ -75,11 +129,11 @@ test("a data centre has neither the copies nor the store of another in the same 
 });
 
 test("a request that goes straight to the origin takes the way from its own data centre", async () => {
-  await get("/private", "AU");
-  await get("/private", "PT");
-  expect((await get("/private", "PT")).took).toBeGreaterThan(away("PT", ORIGIN_PLACE));
-  // Not by way of the region's place, either.
-  await vi.waitFor(async () => expect((await get("/private", "AU")).took).toBeLessThan(away("AU")), PATIENTLY);
+  const { took, waits } = await get("/private", "PT");
+  expect(took).toBeGreaterThan(away("PT", ORIGIN_PLACE));
+  expect(waits).toEqual(waysTo(ORIGIN_PLACE, "PT"));
+  // The link's short way does not add the distance from the region's place (link.test.ts).
+  expect([...privatePorts]).toEqual([cdn.cluster.region("weur").options.peers.SHORT_ORIGIN_SITE]);
 });
 
 test("the statistics tell hits at the edge, confirmed copies and hits in the region apart", async () => {
