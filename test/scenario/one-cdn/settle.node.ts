@@ -1,27 +1,17 @@
-// Purges of an origin that lags, on a whole CDN of two regions: after each purge the origin returns the old page until
+// Purges of an origin that lags, as clients in two regions see them: after each purge the origin returns the old page until
 // the test releases the new one. The page itself shows which version clients get.
 
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Answer, cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
-import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
+import { afterAll, describe, expect, test } from "vitest";
+import { type Answer, cacheStatusOf, HIT } from "../../fixtures/cluster.node.ts";
+import { startPlainOrigin } from "../../fixtures/plain-origin.node.ts";
+import { addSite, cdn } from "./cdn.node.ts";
 
-let cdn: Running;
-let origin: PlainOrigin;
-beforeAll(async () => {
-  origin = await startPlainOrigin();
-  cdn = await startCdn(21_787, {
-    regions: ["weur", "enam"],
-    input: {
-      origins: { site: { url: origin.url, shield: "enam" } },
-      regions: { weur: {}, enam: {} },
-      routes: [{ name: "all", origin: "site" }],
-    },
-  });
-});
-afterAll(async () => {
-  await cdn?.end();
-  await origin?.stop();
-});
+const origin = await startPlainOrigin();
+afterAll(() => origin.stop());
+
+addSite("lagging", { url: origin.url, shield: "enam" }, [
+  { name: "lagging", match: { paths: ["/early", "/settles", "/short", "/named"] } },
+]);
 
 const PLACES = ["DE", "US"];
 const publish = (path: string, version: string): void => {
@@ -47,10 +37,10 @@ async function purgedTooEarly(path: string, wishes: object): Promise<{ readonly 
 }
 
 test("without a settle time the old page is stored again, although the purge was complete", async () => {
-  await purgedTooEarly("/plain", {});
-  expect(texts(await everywhere("/plain"))).toEqual(["old", "old"]);
-  publish("/plain", "new");
-  const after = await everywhere("/plain");
+  await purgedTooEarly("/early", {});
+  expect(texts(await everywhere("/early"))).toEqual(["old", "old"]);
+  publish("/early", "new");
+  const after = await everywhere("/early");
   expect([texts(after), hits(after)]).toEqual([
     ["old", "old"],
     [true, true],
@@ -74,7 +64,7 @@ describe("with a settle time", () => {
   test("responses are stored again after the settle time", async () => {
     await purgedTooEarly("/short", { settleSeconds: 1 });
     publish("/short", "new");
-    await expect.poll(async () => hits(await everywhere("/short")), { timeout: 10_000 }).toEqual([true, true]);
+    await expect.poll(async () => hits(await everywhere("/short"))).toEqual([true, true]);
     expect(texts(await everywhere("/short"))).toEqual(["new", "new"]);
   });
 

@@ -2,13 +2,13 @@
 // reported without it. Also requests with empty content.
 
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { request } from "undici";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { Fields } from "../../edge/http/fields.ts";
-import { navigationFields } from "../fixtures/browser-fields.ts";
-import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
-import { SITES } from "../fixtures/framework-sites.ts";
+import { describe, expect, test } from "vitest";
+import { Fields } from "../../../edge/http/fields.ts";
+import { navigationFields } from "../../fixtures/browser-fields.ts";
+import { cacheStatusOf, HIT } from "../../fixtures/cluster.node.ts";
+import { SITES } from "../../fixtures/framework-sites.ts";
+import { addSite, cdn, listen } from "./cdn.node.ts";
 
 const { answer, visits } = SITES.next;
 const plain = (path: string): string => path.replace(/^\/plain/, "");
@@ -23,28 +23,12 @@ const origin = createServer((asked, response) => {
   const said = answer({ method: "GET", path: plain(asked.url ?? ""), fields: Fields.from(lines) });
   response.writeHead(200, said.fields).end(said.body);
 });
-let cdn: Running;
 
-beforeAll(async () => {
-  await new Promise<void>((resolve) => {
-    origin.listen(0, "127.0.0.1", resolve);
-  });
-  cdn = await startCdn(26_387, {
-    input: {
-      origins: { site: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}`, shield: "enam" } },
-      regions: { weur: {}, enam: {}, apac: {} },
-      routes: [
-        { name: "plain", origin: "site", match: { paths: ["/plain/*"] } },
-        { name: "posts", origin: "site", match: { paths: ["/posts/*"] }, mode: "bypass" },
-        { name: "pages", origin: "site", framework: "next" },
-      ],
-    },
-  });
-});
-afterAll(async () => {
-  await cdn?.end();
-  origin.close();
-});
+addSite("next", { url: await listen(origin), shield: "enam" }, [
+  { name: "plain", match: { paths: ["/plain/*"] } },
+  { name: "posts", match: { paths: ["/posts/*"] }, mode: "bypass" },
+  { name: "next", framework: "next" },
+]);
 
 const get = (region: "weur" | "apac", path: string, headers: Record<string, string>) =>
   cdn.prime(`${cdn.cluster.edges[region]}${path}`, undefined, { headers });
@@ -68,7 +52,7 @@ test("with the preset a Next.js site's data are answered from the cache; without
   expect(cacheStatusOf(await get("weur", "/plain/told", fields))).toContain("detail=vary-withheld");
   const explained = () => cdn.api(`/v1/explain?url=${encodeURIComponent(`${cdn.cluster.frontDoor}/plain/told`)}`);
   await expect
-    .poll(async () => (await explained()).json, { timeout: 20_000 })
+    .poll(async () => (await explained()).json)
     .toMatchObject({ varyWithheld: expect.arrayContaining(["next-router-state-tree", "rsc"]) });
 });
 

@@ -1,12 +1,10 @@
 // A length that the sender announced reaches the receiver, whichever way the message takes through the CDN. Clients
 // need it to show progress and to resume, and some origins refuse uploads without it.
 
-import { once } from "node:events";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { describe, expect, test } from "vitest";
+import { addSite, cdn, listen } from "./cdn.node.ts";
 
 const CONTENT = Buffer.alloc(300_000, "content ");
 const LENGTH = `${CONTENT.length}`;
@@ -24,25 +22,11 @@ const origin = createServer(async (request, response) => {
   else response.end(body);
 });
 
-let cdn: Running;
-beforeAll(async () => {
-  await once(origin.listen(0, "127.0.0.1"), "listening");
-  cdn = await startCdn(31_400, {
-    input: {
-      origins: { site: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}`, shield: "enam" } },
-      regions: { weur: {}, enam: {} },
-      routes: [
-        { name: "bypass", origin: "site", match: { paths: ["/bypass/*"] }, mode: "bypass" },
-        { name: "bound", origin: "site", match: { paths: ["/bound/*"] }, mode: "bypass", residency: ["enam"] },
-        { name: "all", origin: "site" },
-      ],
-    },
-  });
-});
-afterAll(async () => {
-  await cdn?.end();
-  origin.close().closeAllConnections();
-});
+addSite("lengths", { url: await listen(origin), shield: "enam" }, [
+  { name: "bypass", match: { paths: ["/bypass/*"] }, mode: "bypass" },
+  { name: "bound", match: { paths: ["/bound/*"] }, mode: "bypass", residency: ["enam"] },
+  { name: "lengths", match: { paths: ["/stored/*", "/own/*", "/private/*", "/error/*"] } },
+]);
 
 describe.each<[string, string, Record<string, string>]>([
   ["on a cached route", "/stored", {}],

@@ -3,13 +3,14 @@
 
 import { createHash, randomBytes } from "node:crypto";
 import { createServer } from "node:http";
-import { type AddressInfo, connect } from "node:net";
+import { connect } from "node:net";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { Agent, request } from "undici";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { afterAll, expect, test } from "vitest";
+import { HIT } from "../../fixtures/cluster.node.ts";
+import { addSite, cdn, listen } from "./cdn.node.ts";
 
 /** Every request that the origin got, as a line. */
 const received: string[] = [];
@@ -28,29 +29,15 @@ const origin = createServer(async (asked, response) => {
   response.writeHead(200, { "cache-control": "max-age=600", etag: '"1"', "cache-tag": "results" }).end(line);
 });
 
-let cdn: Running;
 const agent = new Agent();
-beforeAll(async () => {
-  await new Promise<void>((resolve) => {
-    origin.listen(0, "127.0.0.1", resolve);
-  });
-  cdn = await startCdn(26_487, {
-    input: {
-      origins: { api: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}`, shield: "enam" } },
-      regions: { weur: {}, enam: {} },
-      routes: [
-        { name: "graphql", origin: "api", match: { paths: ["/graphql"] }, safePost: "graphql" },
-        { name: "search", origin: "api", match: { paths: ["/search/*"] }, safePost: "always" },
-        { name: "rest", origin: "api" },
-      ],
-    },
-  });
-});
-afterAll(async () => {
-  await agent.destroy();
-  await cdn?.end();
-  origin.close();
-});
+
+afterAll(() => agent.destroy());
+
+addSite("api", { url: await listen(origin), shield: "enam" }, [
+  { name: "graphql", match: { paths: ["/graphql"] }, safePost: "graphql" },
+  { name: "search", match: { paths: ["/search/*"] }, safePost: "always" },
+  { name: "orders", match: { paths: ["/order"] } },
+]);
 
 interface Sent {
   readonly method?: string;

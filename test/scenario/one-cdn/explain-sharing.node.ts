@@ -2,39 +2,26 @@
 // prediction is compared with the `Cache-Status` that the request then gets, at the shield and in another region.
 
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { explainCause } from "../../config/runtime/causes.ts";
-import { explanationSchema } from "../../control-plane/api/observe/explanation.ts";
-import { register } from "../../control-plane/tools/cli/commands/explain.node.ts";
-import { runCommand } from "../control-plane/tools/cli/run-command.ts";
-import { navigationFields } from "../fixtures/browser-fields.ts";
-import { cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { describe, expect, test } from "vitest";
+import { explainCause } from "../../../config/runtime/causes.ts";
+import { explanationSchema } from "../../../control-plane/api/observe/explanation.ts";
+import { register } from "../../../control-plane/tools/cli/commands/explain.node.ts";
+import { runCommand } from "../../control-plane/tools/cli/run-command.ts";
+import { navigationFields } from "../../fixtures/browser-fields.ts";
+import { cacheStatusOf } from "../../fixtures/cluster.node.ts";
+import { addSite, cdn, listen } from "./cdn.node.ts";
 
 type Sent = Record<string, string>;
 
-let cdn: Running;
 // A query becomes the response's fields.
 const origin = createServer((request, response) => {
   const fields = Object.fromEntries(new URL(request.url ?? "", "http://site").searchParams);
   response.writeHead(200, { "content-type": "text/html", "cache-control": "max-age=600", ...fields }).end("page");
 });
 
-beforeAll(async () => {
-  await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
-  const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
-  cdn = await startCdn(28_727, {
-    input: {
-      regions: { weur: {}, apac: {} },
-      origins: { site: { url, shield: "weur" } },
-      routes: [{ name: "all", origin: "site" }],
-    },
-  });
-});
-afterAll(async () => {
-  await cdn?.end();
-  origin.close();
-});
+addSite("explained", { url: await listen(origin), shield: "weur" }, [
+  { name: "explained", match: { paths: ["/weur/*", "/apac/*", "/text"] } },
+]);
 
 const explain = async (path: string, ...words: string[]): Promise<string> => {
   const { frontDoor, control, token } = cdn.cluster;

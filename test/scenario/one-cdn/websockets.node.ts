@@ -2,13 +2,11 @@
 // has a page at every URL, and a socket for one subprotocol at the same URLs, as development servers do.
 
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
 import { createServer, get, type IncomingMessage } from "node:http";
-import type { AddressInfo } from "node:net";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { CLIENT_HANDSHAKE_TRIALS } from "../../edge/request/handshakes.ts";
-import { echoWebSocket } from "../../origin/example/websocket.node.ts";
-import { type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { expect, test } from "vitest";
+import { CLIENT_HANDSHAKE_TRIALS } from "../../../edge/request/handshakes.ts";
+import { echoWebSocket } from "../../../origin/example/websocket.node.ts";
+import { addSite, cdn, listen } from "./cdn.node.ts";
 
 let pages = 0;
 const options = {
@@ -20,18 +18,9 @@ const origin = createServer(options, (_, response) => {
   response.writeHead(200, { "cache-control": "public, max-age=600", "content-type": "text/html" }).end("a page");
 }).on("upgrade", echoWebSocket);
 
-let cdn: Running;
-beforeAll(async () => {
-  await once(origin.listen(0, "127.0.0.1"), "listening");
-  const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
-  cdn = await startCdn(27_187, {
-    input: { origins: { site: { url } }, regions: { weur: {} }, routes: [{ name: "pages", origin: "site" }] },
-  });
-});
-afterAll(async () => {
-  await cdn?.end();
-  origin.close();
-});
+addSite("sockets", { url: await listen(origin), shield: "weur" }, [
+  { name: "sockets", match: { paths: ["/both", "/page", "/shared"] } },
+]);
 
 /** "connected", or the text of the response to a handshake. */
 function shake(path: string, protocol: string): Promise<string> {
