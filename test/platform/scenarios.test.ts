@@ -6,6 +6,7 @@ import type { ServerResponse } from "node:http";
 import { brotliDecompressSync } from "node:zlib";
 import { afterEach, expect, test } from "vitest";
 import type { Explanation } from "../../config/runtime/explanation.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { SITE } from "./fixture/platform.node.ts";
 import { listen } from "./fixture/relay.node.ts";
 import { CACHEABLE, THREE_REGIONS, useSite } from "./fixture/site.node.ts";
@@ -167,6 +168,23 @@ test("a WebSocket reaches the origin, and the origin's message the client", asyn
   const socket = new WebSocket(`${site.platform.url.replace("http", "ws")}/socket`);
   expect(await once(socket, "message")).toMatchObject([{ data: "hello" }]);
   socket.close();
+});
+
+// The objects on the way are billed while they wait.
+test.each<[string, string, RegionId, Record<string, string>]>([
+  ["a scout in the shield's region", "/near", "weur", {}],
+  ["a scout from another region", "/far", "apac", {}],
+  ["a request for events", "/events", "apac", { accept: "text/event-stream" }],
+  ["a request for events under residency", "/bound/events", "apac", { accept: "text/event-stream" }],
+])("a silent event stream ends at the origin when its client leaves: %s", async (_name, path, from, headers) => {
+  const closed = Promise.withResolvers<unknown>();
+  site.serve(path, (_request, response) => {
+    closed.resolve(once(response, "close"));
+    response.writeHead(200, { "content-type": "text/event-stream" }).write("data: first\n\n");
+  });
+  const { text } = await site.platform.fetch(path, { from, headers, leavesAfterBytes: 1 });
+  expect(text).toBe("data: first\n\n");
+  await closed.promise;
 });
 
 test("a bound route is handled only within its jurisdiction, even if that cannot be reached", async () => {

@@ -1,4 +1,5 @@
-// A site's own purges in a deployment: its tags arrive in a route's `tagHeader`, and its BAN and PURGE through the relay.
+// Purges in a deployment. A site's tags arrive in a route's `tagHeader`, and its BAN and PURGE through the relay. The
+// zone's own cache is between the deployed script and its origins, and no purge of Meridian reaches it.
 
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -47,4 +48,28 @@ test("a BAN purges the tags of a route's tagHeader, which clients do not get, an
     const hasTags = answers.map(({ headers }) => JSON.stringify(headers).includes("node_list"));
     expect(hasTags).toEqual([false, false, true, true, false]);
   }
+});
+
+/** What a client gets for a file that has changed and was purged, and the fields of the origin's last request. */
+async function afterChange(path: string) {
+  const { platform } = site;
+  let version = "old";
+  const fields = { ...CACHEABLE, "content-type": "text/css" };
+  const requests = site.serve(path, (_, response) => response.writeHead(200, fields).end(version));
+  await platform.store(path);
+  version = "new";
+  expect(await platform.purge({ urls: [`${SITE}${path}`] })).toMatchObject({ state: "complete" });
+  return { text: (await platform.fetch(path)).text, asked: requests.at(-1) };
+}
+
+test("after a purge, a file comes from the origin and not from the zone's cache", async () => {
+  expect(await afterChange("/a.css")).toMatchObject({
+    text: "new",
+    asked: { "cache-control": "min-fresh=0", pragma: "0" },
+  });
+});
+
+test("a cache that cannot be bypassed returns the old file", async () => {
+  await site.platform.set({ rules: { cacheBypass: false } });
+  expect((await afterChange("/b.css")).text).toBe("old");
 });
