@@ -4,7 +4,7 @@
 import { mkdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import type { AxeResults } from "axe-core";
+import type { AxeResults, RunOptions } from "axe-core";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { bundleDashboard } from "../../control-plane/dashboard/build.node.ts";
@@ -25,13 +25,18 @@ const MISPLACED_DOTS = `[...document.querySelectorAll("td .dot, th .dot")].filte
   return Math.abs(own.width - own.height) > 0.5 || text.getBoundingClientRect().left < own.right;
 }).map((dot) => dot.parentElement.outerHTML)`;
 
+/** Each screen, with the colour schemes in which it is checked. */
 const SCREENS = [
-  ["a desk in daylight", 1280, "light"],
-  ["a desk at night", 1280, "dark"],
-  ["a tablet", 800, "light"],
-  ["a telephone in daylight", 390, "light"],
-  ["a telephone at night", 390, "dark"],
+  ["a desk", 1280, ["light", "dark"]],
+  ["a tablet", 800, ["light"]],
+  ["a telephone", 390, ["light", "dark"]],
 ] as const;
+type Scheme = "light" | "dark";
+/** The options of axe-core. The dark scheme changes only colours, so only the rules about colours can find more in it. */
+const AXE_OPTIONS: Record<Scheme, RunOptions> = {
+  light: { resultTypes: ["violations"] },
+  dark: { resultTypes: ["violations"], runOnly: ["color-contrast", "link-in-text-block"] },
+};
 
 describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () => {
   let browser: Browser;
@@ -40,6 +45,8 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
 
   beforeAll(async () => {
     browser = await startBrowser(executable ?? "");
+    // axe-core needs what the page's own policy forbids.
+    ({ page } = await watchedPage(browser, { bypassCSP: true }));
     api = await startFakeControlApi(await bundleDashboard());
     api.cluster.advance(1300);
     api.cluster.down.add("apac");
@@ -57,10 +64,11 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await api?.close();
   });
 
-  /** Opens the dashboard. axe-core needs what the page's own policy forbids. */
-  async function open(width = 1280, colorScheme: "light" | "dark" = "light"): Promise<void> {
-    ({ page } = await watchedPage(browser, { viewport: { width, height: 900 }, colorScheme, bypassCSP: true }));
-    page.setDefaultTimeout(10_000);
+  /** Loads the dashboard anew. */
+  async function open(width = 1280): Promise<void> {
+    await page.goto("about:blank");
+    await page.setViewportSize({ width, height: 900 });
+    await page.emulateMedia({ colorScheme: "light" });
     await page.goto(`${api.url}/#token=${FAKE_TOKEN}`);
     await page.getByRole("heading", { name: "apac is lost" }).waitFor();
   }
@@ -68,7 +76,7 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
   async function show(view: ViewName): Promise<void> {
     await page.getByRole("navigation").locator(`a[href="#${view}"]`).click();
     await page.locator(`.view-${view}`).waitFor();
-    await expect.poll(() => page.getByText("Loading.", { exact: true }).count(), { timeout: 10_000 }).toBe(0);
+    await expect.poll(() => page.getByText("Loading.", { exact: true }).count()).toBe(0);
     expect(await page.locator(".view .error").allInnerTexts()).toEqual([]);
     if (view === "requests") await ask();
   }
@@ -81,44 +89,50 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await page.getByText("GET shop.example/tea?size=2").waitFor();
   }
 
-  async function violations(): Promise<string[]> {
-    const { violations: found } = (await page.evaluate("axe.run()")) as AxeResults;
+  async function violations(colorScheme: Scheme): Promise<string[]> {
+    await page.emulateMedia({ colorScheme });
+    // Colours may change gradually.
+    await page.evaluate(
+      "document.getAnimations().filter((one) => one instanceof CSSTransition).forEach((one) => one.finish())",
+    );
+    const run = `axe.run(${JSON.stringify(AXE_OPTIONS[colorScheme])}).then(({ violations }) => violations)`;
+    const found = (await page.evaluate(run)) as AxeResults["violations"];
     return found.flatMap(({ id, nodes }) =>
       nodes.map(({ html, failureSummary }) => `${id}: ${html} ${failureSummary}`),
     );
   }
 
-  it.each(SCREENS)("fit %s, and people can use them with any device", async (name, width, colorScheme) => {
-    await open(width, colorScheme);
+  it.each(SCREENS)("fit %s, and people can use them with any device", async (name, width, schemes) => {
+    await open(width);
     await page.evaluate(AXE);
     for (const view of VIEW_NAMES) {
       await show(view);
       const wider = `[...document.querySelectorAll("html, body, main, section, table, td, .why")].filter((box) => box.scrollWidth > box.clientWidth + 1).map((box) => box.tagName + "." + box.className)`;
       expect([view, await page.evaluate(wider)]).toEqual([view, []]);
       expect([view, await page.evaluate(MISPLACED_DOTS)]).toEqual([view, []]);
-      expect([view, await violations()]).toEqual([view, []]);
       if (view === "purges") {
         const [form, list] = await Promise.all([".purge", ".purges"].map((panel) => page.locator(panel).boundingBox()));
         const isFirst = (form?.y ?? 0) < (list?.y ?? 0);
         const isRight = (form?.x ?? 0) > (list?.x ?? 0);
         expect({ isFirst, isRight }).toEqual({ isFirst: width <= 1000, isRight: width > 1000 });
       }
-      const folder = process.env.MERIDIAN_SCREENSHOTS;
-      if (folder === undefined) continue;
-      mkdirSync(folder, { recursive: true });
-      await page.screenshot({ path: join(folder, `${view}, ${name}.png`), fullPage: true });
+      for (const scheme of schemes) {
+        expect([view, scheme, await violations(scheme)]).toEqual([view, scheme, []]);
+        const folder = process.env.MERIDIAN_SCREENSHOTS;
+        if (folder === undefined) continue;
+        mkdirSync(folder, { recursive: true });
+        await page.screenshot({ path: join(folder, `${view}, ${name}, ${scheme}.png`), fullPage: true });
+      }
     }
     await page.getByRole("button", { name: "Sign out" }).click();
     await page.getByLabel("API token").waitFor();
-    expect(await violations()).toEqual([]);
-    await page.context().close();
+    for (const scheme of schemes) expect(await violations(scheme)).toEqual([]);
   });
 
   describe("of requests", () => {
     beforeEach(async () => {
       await open();
       await show("requests");
-      return () => page.context().close();
     });
 
     it("explain who would answer a URL, and what every region has stored", async () => {
@@ -150,7 +164,6 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await show("caching");
     expect(await page.getByText("each query is cached by itself").count()).toBe(3);
     expect(await page.getByText("See key.query.").count()).toBe(1);
-    await page.context().close();
   });
 
   it("name the cookies that cost hits, with the line to add", async () => {
@@ -158,7 +171,6 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await show("caching");
     expect(await page.locator(".cookies tbody tr").innerText()).toMatch(/^banner_closed\s+pages\s+310\s+290\s+0\s+20/);
     expect(await page.locator(".cookie-advice code").innerText()).toBe('ignoreCookies: ["banner_closed"]');
-    await page.context().close();
   });
 
   it("tell hits at the edge, confirmed copies and hits in the region apart", async () => {
@@ -170,7 +182,6 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
       expect.stringMatching(/confirmed by its shard.*\s1[23]/s),
       expect.stringMatching(/^in the region.*\s3[78]/s),
     ]);
-    await page.context().close();
   });
 
   it("say why a region changed its version: with the comment, unless it returned from a failed trial", async () => {
@@ -182,7 +193,6 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
       "a trial",
       "rollback to 0",
     ]);
-    await page.context().close();
   });
 
   it("can be reached with the keyboard, and the focus is visible", async () => {
@@ -193,6 +203,5 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await page.locator(".view-regions").waitFor();
     const outline = await page.evaluate("getComputedStyle(document.activeElement).outlineStyle");
     expect(outline).toBe("solid");
-    await page.context().close();
   });
 });

@@ -1,7 +1,7 @@
 // The dashboard in a real browser, with a simulated cluster: what a person sees and does, and that foreign text cannot
 // attack it. The test moves the page's clock, so that it never waits for a refresh.
 
-import type { Browser, BrowserContextOptions, Page } from "playwright-core";
+import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { bundleDashboard } from "../../control-plane/dashboard/build.node.ts";
 import { DASHBOARD_LIMITS } from "../../control-plane/dashboard/limits.ts";
@@ -30,6 +30,10 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
   beforeAll(async () => {
     html = await bundleDashboard();
     browser = await startBrowser(executable ?? "");
+    // A new session would start a process. Each test's API has another origin, so the page remembers nothing of the last.
+    watched = await watchedPage(browser);
+    page = watched.page;
+    await page.clock.install();
   });
   afterAll(() => browser?.close());
   beforeEach(async () => {
@@ -38,23 +42,21 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
     expected = [];
   });
   afterEach(async () => {
-    await watched.page.context().close();
+    await page.goto("about:blank");
     await api.close();
     const { origin } = new URL(api.url);
-    expect(watched.requests.filter((url) => !url.startsWith("data:") && new URL(url).origin !== origin)).toEqual([]);
-    expect(watched.complaints.filter((text) => !expected.some((pattern) => pattern.test(text)))).toEqual([]);
+    const [requests, complaints] = [watched.requests.splice(0), watched.complaints.splice(0)];
+    expect(requests.filter((url) => !url.startsWith("data:") && new URL(url).origin !== origin)).toEqual([]);
+    expect(complaints.filter((text) => !expected.some((pattern) => pattern.test(text)))).toEqual([]);
   });
 
-  async function open(path = "/", options: BrowserContextOptions = {}): Promise<void> {
-    watched = await watchedPage(browser, options);
-    page = watched.page;
-    page.setDefaultTimeout(10_000);
-    await page.clock.install();
+  async function open(path = "/"): Promise<void> {
+    await page.clock.setSystemTime(Date.now());
     await page.goto(api.url + path);
   }
 
-  async function openSignedIn(view = "overview", options: BrowserContextOptions = {}): Promise<void> {
-    await open(`/#token=${FAKE_TOKEN}`, options);
+  async function openSignedIn(view = "overview"): Promise<void> {
+    await open(`/#token=${FAKE_TOKEN}`);
     await page.getByText(/ 9 regions serve clients/).waitFor();
     if (view !== "overview") await page.goto(`${api.url}/#${view}`);
   }
