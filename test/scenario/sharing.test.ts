@@ -138,9 +138,9 @@ test.each([
     expect(await asWritten(path)).toEqual({ text: path, cache: expect.stringMatching(HIT) });
 });
 
-test("a crowd from all regions costs the origin one whole request, and one without any visitor's fields", async () => {
+test("for visitors from all regions, the origin gets one whole request and one without any visitor's fields", async () => {
   pages.set("/news", () => ({ fields: PUBLIC, body: PAGE }));
-  const answers = await crowd(150, "/news");
+  const answers = await crowd(PLACES.length, "/news");
   await cdn.filled();
   expect(new Set(answers.map(regionOf))).toEqual(new Set(REGIONS));
   expect(new Set(answers.map(({ text }) => text))).toEqual(new Set([PAGE]));

@@ -75,11 +75,6 @@ test("the origin's requests are listed with their headers, including those in th
   ]);
 });
 
-test("a crowd costs the origin two requests", async () => {
-  await Promise.all(Array.from({ length: 20 }, () => cdn.fetch("/crowd")));
-  expect(await cdn.originRequests("/crowd")).toHaveLength(2);
-});
-
 test("each visitor keeps its own cookies, and redirects are not followed", async () => {
   const [ada, bob] = [cdn.visitor({ from: "JP" }), cdn.visitor()];
   expect((await ada.fetch("/login", { method: "POST", body: new URLSearchParams({ user: "ada" }) })).status).toBe(303);
