@@ -11,10 +11,7 @@ const runtimeNow = Date.now;
 let aheadMillis = 0;
 Date.now = () => runtimeNow() + aheadMillis;
 
-/**
- * Sets the clock so much ahead of the runtime's.
- * @public A generated entry calls it, to open recorded state at the time of its recording.
- */
+/** Sets the clock so much ahead of the runtime's. */
 export function setAhead(millis: number): void {
   aheadMillis = millis;
 }

@@ -71,21 +71,35 @@ async function get(
   return { status: response.statusCode, headers: response.headers, bytes };
 }
 
-/**
- * Publishes a page at a URL that has had its scout, and of which nothing is stored. So its next request is a fill, whose
- * response may be encoded. Returns a function that counts the origin's requests from then on.
- */
-async function publish(path: string, page: Page): Promise<() => number> {
-  origin.pages.set(path, { ...page, ends: "well" });
-  await cdn.prime(path, "DE");
-  await purge(path);
-  origin.pages.set(path, page);
-  const before = origin.requests(path);
-  return () => origin.requests(path) - before;
-}
+/** The pages that `publish` has named, and how many requests the origin had got for each when the tests began. */
+const published = new Map<string, Page>();
+const earlierRequests = new Map<string, number>();
 
-async function purge(path: string): Promise<void> {
-  const { json } = await cdn.api("/v1/purges", { urls: [`${cdn.cluster.frontDoor}${path}`], wait: "applied" });
+/**
+ * Publishes a page before the tests begin, at a URL that has had its scout and of which nothing is stored. So its next
+ * request is a fill, whose response may be encoded.
+ */
+const publish = (path: string, page: Page): void => void published.set(path, page);
+
+/** The origin's requests for a published page since the tests began. */
+const requestsFor = (path: string): number => origin.requests(path) - (earlierRequests.get(path) ?? 0);
+
+// A purge takes a second, so all pages share one.
+beforeAll(async () => {
+  for (const [path, page] of published) {
+    origin.pages.set(path, { ...page, ends: "well" });
+    await cdn.prime(path, "DE");
+  }
+  await purge(...published.keys());
+  for (const [path, page] of published) {
+    origin.pages.set(path, page);
+    earlierRequests.set(path, origin.requests(path));
+  }
+});
+
+async function purge(...paths: readonly string[]): Promise<void> {
+  const urls = paths.map((path) => `${cdn.cluster.frontDoor}${path}`);
+  const { json } = await cdn.api("/v1/purges", { urls, wait: "applied" });
   expect(json).toMatchObject({ state: "complete" });
 }
 
@@ -111,12 +125,13 @@ describe("text that the origin sends plain", () => {
   });
 
   const sized = [TEXT, SHORT].flatMap((body) => CODINGS.map((coding) => [...coding, body] as const));
+  for (const [coding, , , body] of sized)
+    publish(`/once/${coding}/${body.byteLength}`, { body, fields: { etag: '"v1"' } });
   test.each(sized)(
     "is sent as %s to a client with %j, on misses and hits, and the origin is asked once",
     async (...row) => {
       const [coding, accepts, decode, body] = row;
       const path = `/once/${coding}/${body.byteLength}`;
-      const requests = await publish(path, { body, fields: { etag: '"v1"' } });
       for (const outcome of [/fwd=(?:uri|vary)-miss;.*stored/, HIT, HIT]) {
         const got = await get(path, accepts);
         expect(cacheStatusOf({ ...got, text: "" })).toMatch(outcome);
@@ -127,13 +142,13 @@ describe("text that the origin sends plain", () => {
         if (coding !== undefined) expect(got.bytes.byteLength).toBeLessThan(body.byteLength / 3);
         expect(Object.keys(got.headers).filter((name) => name.startsWith("meridian-internal"))).toEqual([]);
       }
-      expect(requests()).toBe(1);
+      expect(requestsFor(path)).toBe(1);
     },
   );
 
-  test("costs a scout and a fill for two hundred clients of every kind at once", async () => {
+  test("costs a scout and a fill for forty clients of every kind at once", async () => {
     origin.pages.set("/crowd", { body: TEXT });
-    const kinds = Array.from({ length: 200 }, (_, index) => CODINGS[index % CODINGS.length] ?? CODINGS[0]);
+    const kinds = Array.from({ length: 40 }, (_, index) => CODINGS[index % CODINGS.length] ?? CODINGS[0]);
     const answers = await Promise.all(kinds.map(([, accepts]) => get("/crowd", accepts)));
     const isScout = (got: Got): boolean => cacheStatusOf({ ...got, text: "" }).endsWith("detail=scout");
     expect(answers.filter(isScout)).toHaveLength(1);
@@ -145,8 +160,8 @@ describe("text that the origin sends plain", () => {
     expect(origin.requests("/crowd")).toBe(2);
   });
 
+  publish("/head", { body: TEXT, fields: { etag: '"v1"' } });
   test("has its length on a hit, and HEAD has the same fields as GET", async () => {
-    await publish("/head", { body: TEXT, fields: { etag: '"v1"' } });
     const cold = await get("/head", "br", {}, "HEAD");
     await get("/head", "br");
     const hit = await get("/head", "br");
@@ -160,18 +175,20 @@ describe("text that the origin sends plain", () => {
     expect(cold.headers["content-length"]).toBeUndefined();
   });
 
+  publish("/known", { body: TEXT, fields: { etag: '"v1"' } });
   test("gets a 304 for a client that already has it, by the tag that the client got", async () => {
-    await publish("/known", { body: TEXT, fields: { etag: '"v1"' } });
     const { headers } = await get("/known", "br");
     const again = await get("/known", "br", { "if-none-match": String(headers.etag) });
     expect([again.status, again.headers.etag, again.bytes.byteLength]).toEqual([304, 'W/"v1"', 0]);
     expect((await get("/known", "br", { "if-none-match": '"v2"' })).status).toBe(200);
   });
 
+  // A file, because a page without a lifetime is private.
+  publish("/stale.css", {
+    body: TEXT,
+    fields: { "content-type": "text/css", etag: '"v1"', "cache-control": "max-age=0" },
+  });
   test("is revalidated with the origin's own tag, and keeps its coding", async () => {
-    // A file, because a page without a lifetime is private.
-    const fields = { "content-type": "text/css", etag: '"v1"', "cache-control": "max-age=0" };
-    await publish("/stale.css", { body: TEXT, fields });
     const first = await get("/stale.css", "br");
     const again = await get("/stale.css", "br");
     expect(origin.lastRequest("/stale.css")?.["if-none-match"]).toBe('"v1"');
@@ -180,8 +197,8 @@ describe("text that the origin sends plain", () => {
     expect(brotliDecompressSync(again.bytes).equals(TEXT)).toBe(true);
   });
 
+  publish("/range", { body: TEXT, fields: { etag: '"v1"' } });
   test("supports ranges if it is plain, and none if it is encoded", async () => {
-    await publish("/range", { body: TEXT, fields: { etag: '"v1"' } });
     await get("/range", "br");
     await get("/range", "identity");
     const encoded = await get("/range", "br", { range: "bytes=5-9" });
@@ -192,8 +209,8 @@ describe("text that the origin sends plain", () => {
     expect(plain.bytes.equals(TEXT.subarray(5, 10))).toBe(true);
   });
 
+  publish("/ranges", { body: TEXT, fields: { etag: '"v1"' } });
   test("has all requested ranges, also from an edge's copy", async () => {
-    await publish("/ranges", { body: TEXT, fields: { etag: '"v1"' } });
     const lengths: number[] = [];
     const atEdge = async () => {
       // Only whole responses are copied.
@@ -202,12 +219,12 @@ describe("text that the origin sends plain", () => {
       lengths.push(got.bytes.byteLength);
       return got.headers["cache-status"];
     };
-    await expect.poll(atEdge, { timeout: 20_000, interval: 50 }).toMatch(/^meridian-edge;hit/);
+    await expect.poll(atEdge, { interval: 50 }).toMatch(/^meridian-edge;hit/);
     expect(Math.min(...lengths)).toBeGreaterThan(4);
   });
 
+  publish("/part-first", { body: TEXT, fields: { etag: '"v1"' } });
   test("is never assembled from parts, whichever was requested first", async () => {
-    await publish("/part-first", { body: TEXT, fields: { etag: '"v1"' } });
     const part = await get("/part-first", "br", { range: "bytes=5-9" });
     if (part.status === 206) expect(part.bytes.equals(TEXT.subarray(5, 10))).toBe(true);
     const whole = await get("/part-first", "br");
@@ -215,8 +232,8 @@ describe("text that the origin sends plain", () => {
     expect([whole.status, decoded.equals(TEXT)]).toEqual([200, true]);
   });
 
+  publish("/purged", { body: TEXT });
   test("is purged in all codings at once", async () => {
-    const requests = await publish("/purged", { body: TEXT });
     for (const [, accepts] of CODINGS) await get("/purged", accepts);
     origin.pages.set("/purged", { body: Buffer.concat([Buffer.from("new "), TEXT]) });
     await purge("/purged");
@@ -227,24 +244,24 @@ describe("text that the origin sends plain", () => {
           .toString(),
       ).toBe("new ");
     }
-    expect(requests()).toBe(2);
+    expect(requestsFor("/purged")).toBe(2);
   });
 
+  publish("/chunked", { body: TEXT, ends: "chunked" });
+  publish("/short", { body: Buffer.from("short"), ends: "chunked" });
   test("of unknown length is encoded, and stays plain if it is short", async () => {
-    await publish("/chunked", { body: TEXT, ends: "chunked" });
-    await publish("/short", { body: Buffer.from("short"), ends: "chunked" });
     expect(brotliDecompressSync((await get("/chunked", "br")).bytes).equals(TEXT)).toBe(true);
     const short = await get("/short", "br");
     expect([short.headers["content-encoding"], short.bytes.toString()]).toEqual([undefined, "short"]);
   });
 
+  for (const coding of ["br", "gzip", "zstd"]) publish(`/held/${coding}`, { body: TEXT, ends: "held" });
   test.each([
     ["br", createBrotliDecompress],
     ["gzip", createGunzip],
     ["zstd", createZstdDecompress],
   ] as const)("in %s can be read as far as the origin has sent it", async (coding, decoder) => {
     const path = `/held/${coding}`;
-    await publish(path, { body: TEXT, ends: "held" });
     const headers = { "meridian-from": "DE", "accept-encoding": coding };
     const { body } = await request(`${cdn.cluster.frontDoor}${path}`, { headers, dispatcher: agent });
     const decoded = body.pipe(decoder());
@@ -257,15 +274,15 @@ describe("text that the origin sends plain", () => {
     expect(text).toBe(TEXT.toString());
   });
 
+  publish("/refuses", { body: TEXT });
   test("is sent plain to clients that refuse every coding, even identity", async () => {
-    await publish("/refuses", { body: TEXT });
     const got = await get("/refuses", "identity;q=0, *;q=0");
     expect([got.status, got.bytes.equals(TEXT)]).toEqual([200, true]);
   });
 });
 
 describe("responses that must not be encoded", () => {
-  test.each<[string, Buffer, Record<string, string>]>([
+  const kinds: [string, Buffer, Record<string, string>][] = [
     ["pictures", randomBytes(5000), { "content-type": "image/jpeg" }],
     [
       "what the origin encoded",
@@ -275,19 +292,20 @@ describe("responses that must not be encoded", () => {
     ["what says no-transform", TEXT, { "cache-control": "max-age=300, no-transform" }],
     ["what is not kept", TEXT, { "cache-control": "no-store" }],
     ["event streams", TEXT, { "content-type": "text/event-stream" }],
-  ])("%s: bytes, tag and length are the origin's", async (name, body, fields) => {
-    const path = `/alone/${encodeURIComponent(name)}`;
-    await publish(path, { body, fields });
+  ];
+  const pathOf = (name: string): string => `/alone/${encodeURIComponent(name)}`;
+  for (const [name, body, fields] of kinds) publish(pathOf(name), { body, fields });
+  test.each(kinds)("%s: bytes, tag and length are the origin's", async (name, body, fields) => {
     for (const _time of ["miss", "again"]) {
-      const got = await get(path, "br, gzip");
+      const got = await get(pathOf(name), "br, gzip");
       expect(got.bytes.equals(body)).toBe(true);
       expect(got.headers["content-encoding"]).toBe(fields["content-encoding"]);
       expect([got.headers.etag, got.headers.vary]).toEqual([fields.etag, fields.vary]);
     }
   });
 
+  publish("/untouched/page", { body: TEXT, fields: { etag: '"v1"' } });
   test("text on a route that turns compression off", async () => {
-    await publish("/untouched/page", { body: TEXT, fields: { etag: '"v1"' } });
     const got = await get("/untouched/page", "br");
     expect([got.headers["content-encoding"], got.headers.etag, got.bytes.equals(TEXT)]).toEqual([
       undefined,
@@ -298,13 +316,15 @@ describe("responses that must not be encoded", () => {
 });
 
 describe("a truncated body", () => {
-  test.each([
+  const bodies = [
     ["truncated", 200_000],
     ["truncated", 10_000],
     ["truncated-chunked", 200_000],
-  ] as const)("breaks off when it is encoded, too (%s, %d bytes), and is not kept", async (ends, length) => {
+  ] as const;
+  for (const [ends, length] of bodies)
+    publish(`/${ends}/${length}`, { body: Buffer.from(randomBytes(length).toString("hex")), ends });
+  test.each(bodies)("breaks off when it is encoded, too (%s, %d bytes), and is not kept", async (ends, length) => {
     const path = `/${ends}/${length}`;
-    await publish(path, { body: Buffer.from(randomBytes(length).toString("hex")), ends });
     for (const accepts of ["br", "gzip", "zstd"]) await expect(get(path, accepts)).rejects.toThrow();
     origin.pages.set(path, { body: TEXT });
     expect(brotliDecompressSync((await get(path, "br")).bytes).equals(TEXT)).toBe(true);

@@ -4,9 +4,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import type { ConfigInput } from "../../config/schema/schema.ts";
 import { HeldPorts, holdFreePort } from "../../control-plane/tools/local/prepare/free-ports.node.ts";
-import { type Answer, cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { type Answer, type Asking, cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
 
 const MAIN = fileURLToPath(new URL("./failover/copy.node.ts", import.meta.url));
 
@@ -48,42 +49,61 @@ class Copy {
   }
 }
 
+/** So many tests there are. Each has a host and origins of its own, because breakers stay open until their next request. */
+const SITES = 9;
+// With such a timeout, no test passes by waiting for it.
+const LIMITS = { breakerFailures: 3, breakerOpenSeconds: 1, headerTimeoutSeconds: 3600 };
+
 let cdn: Running;
+const held = new HeldPorts();
+const unused: { readonly host: string; readonly a: Copy; readonly b: Copy }[] = [];
+let host: string;
 let a: Copy;
 let b: Copy;
 
-// Each test has its own CDN. Every shard has its own breakers, and they stay open until the shard gets a request.
-beforeEach(async () => {
-  const held = new HeldPorts();
+beforeAll(async () => {
   const taken = new Set<number>();
-  a = new Copy("a", await holdFreePort(held, taken));
-  b = new Copy("b", await holdFreePort(held, taken));
+  const origins: ConfigInput["origins"] = {};
+  const routes: ConfigInput["routes"][number][] = [];
+  for (let site = 0; site < SITES; site += 1) {
+    const [a, b] = [new Copy("a", await holdFreePort(held, taken)), new Copy("b", await holdFreePort(held, taken))];
+    const hosts = [`site-${site}.test`];
+    unused.push({ host: `site-${site}.test`, a, b });
+    Object.assign(origins, {
+      [`a-${site}`]: { url: `http://127.0.0.1:${a.port}`, shield: "enam", backups: [`b-${site}`], ...LIMITS },
+      [`b-${site}`]: { url: `http://127.0.0.1:${b.port}`, ...LIMITS },
+      [`proven-${site}`]: { url: `http://127.0.0.1:${a.port}`, shadow: { origin: `new-${site}`, percent: 100 } },
+      [`new-${site}`]: { url: `http://127.0.0.1:${b.port}` },
+    });
+    const origin = `a-${site}`;
+    routes.push(
+      { name: `own-${site}`, match: { hosts, paths: ["/own/*"] }, origin, mode: "bypass" },
+      // A WebSocket's client cannot choose its Host.
+      { name: `socket-${site}`, match: { paths: [`/${hosts[0]}/ws`] }, origin, mode: "bypass", websocket: true },
+      { name: `tried-${site}`, match: { hosts, paths: ["/tried/*"] }, origin: `proven-${site}` },
+      { name: `pages-${site}`, match: { hosts }, origin },
+    );
+  }
+  cdn = await startCdn(22_107, { input: { origins, regions: { weur: {}, enam: {} }, routes } });
+});
+afterAll(async () => {
+  await cdn?.end();
+  await held.release();
+});
+
+beforeEach(async () => {
+  const site = unused.shift();
+  if (site === undefined) throw new Error("there are more tests than SITES");
+  ({ host, a, b } = site);
   await held.release(a.port, b.port);
   await Promise.all([a.start(), b.start()]);
-  // With such a timeout, no test passes by waiting for it.
-  const limits = { breakerFailures: 3, breakerOpenSeconds: 1, headerTimeoutSeconds: 3600 };
-  cdn = await startCdn(22_107, {
-    input: {
-      origins: {
-        a: { url: `http://127.0.0.1:${a.port}`, shield: "enam", backups: ["b"], ...limits },
-        b: { url: `http://127.0.0.1:${b.port}`, ...limits },
-        proven: { url: `http://127.0.0.1:${a.port}`, shadow: { origin: "new", percent: 100 } },
-        new: { url: `http://127.0.0.1:${b.port}` },
-      },
-      regions: { weur: {}, enam: {} },
-      routes: [
-        { name: "own", match: { paths: ["/own/*"] }, origin: "a", mode: "bypass" },
-        { name: "socket", match: { paths: ["/ws"] }, origin: "a", mode: "bypass", websocket: true },
-        { name: "tried", match: { paths: ["/tried/*"] }, origin: "proven" },
-        { name: "pages", origin: "a" },
-      ],
-    },
-  });
 });
-afterEach(async () => {
-  await cdn?.end();
-  await Promise.all([a?.kill(), b?.kill()]);
-});
+afterEach(() => Promise.all([a?.kill(), b?.kill()]));
+
+/** A request for the test's site, by a visitor in Germany. */
+const visit = (path: string, asking: Asking = {}): Promise<Answer> =>
+  cdn.visit(path, "DE", { ...asking, headers: { ...asking.headers, host } });
+const prime = (path: string): Promise<Answer> => cdn.prime(path, "DE", { headers: { host } });
 
 let page = 0;
 /** A page that was never requested before: cached, or for one client alone. */
@@ -99,7 +119,7 @@ function steadyLoad() {
   let isOver = false;
   const client = async (kind: "cached" | "own") => {
     while (!isOver) {
-      const answer = copyOf(await cdn.visit(newPage(kind), "DE"));
+      const answer = copyOf(await visit(newPage(kind)));
       got.set(answer, (got.get(answer) ?? 0) + 1);
     }
   };
@@ -131,24 +151,24 @@ test("an origin that is killed under steady load costs no safe request, and gets
   const metrics = await cdn.ask(`${cdn.cluster.control}/metrics`, {
     headers: { authorization: `Bearer ${cdn.cluster.token}` },
   });
-  expect(metrics.text).toMatch(/^meridian_origin_failovers_total\{.*origin="a".*\} [1-9]/m);
+  expect(metrics.text).toMatch(/^meridian_origin_failovers_total\{.*origin="a-\d".*\} [1-9]/m);
 });
 
 test("the response names the other origin, and the cache key does not depend on it", async () => {
   await a.kill();
   const path = newPage("cached");
-  const answer = await cdn.prime(path, "DE");
+  const answer = await prime(path);
   expect([copyOf(answer), cacheStatusOf(answer)]).toEqual(["200 b", expect.stringContaining("meridian-origin=b")]);
   await a.start();
-  expect(cacheStatusOf(await cdn.visit(path, "DE"))).toMatch(/meridian-shard;(?:hit|fwd=stale)/);
+  expect(cacheStatusOf(await visit(path))).toMatch(/meridian-shard;(?:hit|fwd=stale)/);
 });
 
 describe("uploads", () => {
-  const upload = () => cdn.visit("/own/form", "DE", { method: "POST", body: "x".repeat(1000) });
+  const upload = () => visit("/own/form", { method: "POST", body: "x".repeat(1000) });
 
   test("go to the other origin while the first one is down, and each arrives once", async () => {
     // The origin has just answered, so it gets no check. It closes that connection, so the next one is refused.
-    expect(copyOf(await cdn.visit("/own/last", "DE"))).toBe("200 a");
+    expect(copyOf(await visit("/own/last"))).toBe("200 a");
     await a.kill();
     for (let index = 0; index < 20; index += 1) {
       const answer = await upload();
@@ -159,14 +179,14 @@ describe("uploads", () => {
 
   test("that an origin received before it failed are not sent to the other one", async () => {
     expect(copyOf(await upload())).toBe("200 a");
-    const lost = await cdn.visit("/own/fatal", "DE", { method: "POST", body: "x" });
+    const lost = await visit("/own/fatal", { method: "POST", body: "x" });
     expect([lost.status, await b.uploads()]).toEqual([502, 0]);
   });
 });
 
 test("a WebSocket is opened to the other origin while the first one is down", async () => {
   await a.kill();
-  const socket = new WebSocket(`${cdn.cluster.frontDoor.replace("http", "ws")}/ws`);
+  const socket = new WebSocket(`${cdn.cluster.frontDoor.replace("http", "ws")}/${host}/ws`);
   const said = await new Promise((resolve, reject) => {
     socket.onopen = () => socket.send("ahoy");
     socket.onmessage = ({ data }) => resolve(data);
@@ -178,7 +198,7 @@ test("a WebSocket is opened to the other origin while the first one is down", as
 
 test("an origin that accepts connections and never answers is given up long before its timeout", async () => {
   a.pause();
-  expect(copyOf(await cdn.visit(newPage("cached"), "DE"))).toBe("200 b");
+  expect(copyOf(await visit(newPage("cached")))).toBe("200 b");
 });
 
 test("an origin that is tried out gets copies of requests, and clients do not wait for it", async () => {
@@ -188,28 +208,28 @@ test("an origin that is tried out gets copies of requests, and clients do not wa
     return text.split("\n").find((line) => line.startsWith("meridian_shadow_requests_total{")) ?? "";
   };
   // Of a scout and its fill, the second is copied only if the first copy has ended.
-  expect(copyOf(await cdn.visit("/tried/1.css", "DE"))).toBe("200 a");
+  expect(copyOf(await visit("/tried/1.css"))).toBe("200 a");
   await expect.poll(compared).toMatch(/compared="same".*\} [12]$/);
   b.pause();
-  expect(copyOf(await cdn.visit("/tried/2", "DE"))).toBe("200 a");
+  expect(copyOf(await visit("/tried/2"))).toBe("200 a");
 });
 
 test("with both origins down, stored pages are served stale, and others get an error that names the reason", async () => {
   const path = newPage("cached");
-  expect((await cdn.prime(path, "DE")).status).toBe(200);
+  expect((await prime(path)).status).toBe(200);
   await Promise.all([a.kill(), b.kill()]);
-  await expect.poll(async () => cacheStatusOf(await cdn.visit(path, "DE"))).toMatch(/hit;ttl=-\d/);
+  await expect.poll(async () => cacheStatusOf(await visit(path))).toMatch(/hit;ttl=-\d/);
   // First the connections fail, and then a shard's breaker is open.
   const statuses = new Set<number>();
-  const visitOther = async () => [...statuses.add((await cdn.visit(newPage("cached"), "DE")).status)].sort();
+  const visitOther = async () => [...statuses.add((await visit(newPage("cached"))).status)].sort();
   await expect.poll(visitOther, { interval: 5 }).toEqual([502, 503]);
   await Promise.all([a.start(), b.start()]);
-  await expect.poll(async () => (await cdn.visit(newPage("cached"), "DE")).status).toBe(200);
+  await expect.poll(async () => (await visit(newPage("cached"))).status).toBe(200);
 });
 
 test("segments of a large object never come from both origins: a response in progress breaks off, and later ones are complete", async () => {
   const get = async (range: string) => {
-    const { status, text, headers } = await cdn.visit("/file", "DE", { headers: { range } });
+    const { status, text, headers } = await visit("/file", { headers: { range } });
     return status === 206 ? { status, letters: [...new Set(text)].join(""), etag: headers.etag } : status;
   };
   for (const _ of ["scout", "fill"]) expect(await get("bytes=0-9")).toMatchObject({ status: 206, letters: "a" });

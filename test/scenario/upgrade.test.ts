@@ -11,8 +11,8 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { configSchema } from "../../config/schema/schema.ts";
 import type { Cluster } from "../../control-plane/tools/local/cluster.node.ts";
 import { launch } from "../../control-plane/tools/local/launcher.node.ts";
-import { LOCAL_ENTRY } from "../../control-plane/tools/local/prepare/bundle.node.ts";
-import { moduleFile } from "../../control-plane/tools/package/locations.node.ts";
+import { bePatient } from "../../edge/local/patience.ts";
+import { bundleOnce } from "../fixtures/bundle-once.node.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { CONFIG, PURGE, type Receipt, type Recorded, Site, startOrigin } from "../releases/state/site.node.ts";
 
@@ -23,6 +23,7 @@ const realNow = Date.now;
 let work: string;
 let origin: Server;
 beforeAll(async () => {
+  bePatient();
   work = mkdtempSync(join(tmpdir(), "meridian-upgrade-"));
   origin = await startOrigin("after the upgrade");
 });
@@ -49,12 +50,6 @@ interface Run {
 async function start(stateFolder: string, { stoppedAt }: Recorded): Promise<Run> {
   const ahead = stoppedAt + 60_000 - realNow();
   vi.spyOn(Date, "now").mockImplementation(() => realNow() + ahead);
-  const workerEntry = `${stateFolder}.js`;
-  const [entry, clock] = [LOCAL_ENTRY, moduleFile("edge/local/local-clock.worker.ts")].map((file) =>
-    JSON.stringify(file),
-  );
-  const script = `export * from ${entry}; export { default } from ${entry}; import { setAhead } from ${clock};`;
-  writeFileSync(workerEntry, `${script} setAhead(${ahead});`);
   const frontDoor = await freeFrontDoor(28_200);
   const notices: string[] = [];
   const cluster = await launch({
@@ -63,7 +58,8 @@ async function start(stateFolder: string, { stoppedAt }: Recorded): Promise<Run>
     distances: "none",
     frontDoor,
     stateFolder,
-    workerEntry,
+    workerEntry: join(import.meta.dirname, "upgrade/earlier.worker.ts"),
+    bundle: async (entry) => (await bundleOnce(entry)).replace("MILLIS_AHEAD", `${ahead}`),
     onEvent: (event) => event.kind === "notice" && notices.push(event.text),
   });
   return { cluster, site: new Site(frontDoor), notices };

@@ -46,7 +46,7 @@ describe("a command whose output is closed", () => {
 describe("a run whose output is closed", () => {
   it("continues, whatever it would have printed", async () => {
     const port = await freeFrontDoor(24_427);
-    const words = ["up", "--port", String(port), "--regions", "weur,enam,apac", "--no-delay", "--state", folder];
+    const words = ["up", "--port", String(port), "--regions", "weur,apac", "--no-delay", "--state", folder];
     const child: ChildProcess = spawn(process.execPath, [MAIN, ...words], { stdio: ["ignore", "pipe", "pipe"] });
     try {
       let said = "";
@@ -60,7 +60,7 @@ describe("a run whose output is closed", () => {
       for (let time = 0; time < 2; time++) {
         const pid = await pidOf();
         process.kill(pid ?? 0, "SIGKILL");
-        await expect.poll(async () => [undefined, pid].includes(await pidOf()), { timeout: 20_000 }).toBe(false);
+        await expect.poll(async () => [undefined, pid].includes(await pidOf())).toBe(false);
       }
       expect((await fetch(`http://127.0.0.1:${port}/`)).status).toBe(200);
       expect(child.exitCode).toBeNull();

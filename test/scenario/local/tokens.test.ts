@@ -47,26 +47,23 @@ it("a token works in every region once it is created, and in none a second after
   expect(await statuses(cdn.cluster.token)).toEqual([200, 200, 200]);
 });
 
-it("tokens and the audit log survive a restart of all regions", async () => {
-  const made = await token("create", "--name", "kept", "--scopes", "read");
-  for (const region of REGIONS) await cdn.cluster.stopRegion(region);
-  for (const region of REGIONS) await cdn.cluster.startRegion(region);
-  expect(await statuses(made.out)).toEqual([200, 200, 200]);
-  const { out } = await runCommand(registerAudit, ["audit", "--action", "token", "--json"], { folder });
-  expect(out.split("\n").map((line) => JSON.parse(line).about)).toEqual([["kept: read"], ["ci: read"]]);
-});
-
-it("tokens.json of release 5392365 is imported once, so that a revocation lasts", async () => {
+it("tokens and the audit log survive restarts, and tokens.json of release 5392365 is imported only once", async () => {
   const stateFolder = join(folder, ".meridian");
   const restart = async (): Promise<void> => {
     await cdn.end();
     cdn = await startCdn(24_827, { stateFolder, regions: [...REGIONS] });
   };
+  const made = await token("create", "--name", "kept", "--scopes", "read");
   const staying = makeToken({ name: "staying", scopes: ["read"] });
   const leaving = makeToken({ name: "ann@shop", scopes: ["read"] });
   await writeFile(join(stateFolder, "tokens.json"), JSON.stringify([staying.record, leaving.record]));
   await restart();
-  expect(await statuses(leaving.token)).toEqual([200, 200, 200]);
+  for (const text of [made.out, leaving.token]) expect(await statuses(text)).toEqual([200, 200, 200]);
+  const { out } = await runCommand(registerAudit, ["audit", "--action", "token", "--json"], { folder });
+  const entries = out.split("\n").map((line) => JSON.parse(line).about);
+  expect(entries.slice(-2)).toEqual([["kept: read"], ["ci: read"]]);
+
+  // A second import would undo this.
   expect((await token("revoke", "ann@shop")).exit).toBe(0);
   await restart();
   expect(await statuses(staying.token)).toEqual([200, 200, 200]);

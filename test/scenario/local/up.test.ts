@@ -21,6 +21,8 @@ import { FILLED_VERSIONS } from "../../fixtures/filled-versions.ts";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 
 const MAIN = fileURLToPath(new URL("../../../control-plane/cli/main.node.ts", import.meta.url));
+const TWO_REGIONS = ["--regions", "weur,enam"];
+
 let port: number;
 let folder: string;
 let child: ChildProcess | undefined;
@@ -36,7 +38,7 @@ afterEach(async () => {
 
 /** Starts `meridian up` in its own process group, and returns its lines up to the first that satisfies `isLast`. */
 async function up(isLast: (line: string) => boolean, ...parameters: readonly string[]): Promise<string[]> {
-  const all = ["up", "--port", String(port), "--regions", "weur,enam", "--state", folder, ...parameters];
+  const all = ["up", "--port", String(port), "--state", folder, ...parameters];
   child = spawn(process.execPath, [MAIN, ...all], { stdio: ["ignore", "pipe", "inherit"], detached: true });
   const lines: string[] = [];
   if (child.stdout === null) throw new Error("the child has no output");
@@ -53,9 +55,23 @@ async function pidsOfRun(): Promise<number[]> {
   return pids.map((pid) => pid ?? 0);
 }
 
+/** Sends a signal to every process of the run, as a terminal does. */
+async function expectCleanEnd(signal: "SIGINT" | "SIGTERM"): Promise<void> {
+  const pids = await pidsOfRun();
+  expect(pids).not.toContain(0);
+  // The bundler's process is not among them.
+  const children = (await listProcesses()).filter(({ parent }) => parent === child?.pid);
+  expect(new Set(children.map(({ pid }) => pid))).toEqual(new Set(pids));
+  const ended = once(child as ChildProcess, "exit");
+  process.kill(-(child?.pid ?? 0), signal);
+  expect(await ended).toEqual([0, null]);
+  await expect.poll(() => pids.filter(isAlive)).toEqual([]);
+  expect(await readdir(folder)).not.toContain("run.json");
+}
+
 describe("meridian up", () => {
-  it.each(["SIGINT", "SIGTERM"] as const)("serves until %s, and then leaves nothing behind", async (signal) => {
-    const said = await up((line) => line === "Meridian is ready");
+  it("serves until SIGINT, and then leaves nothing behind", async () => {
+    const said = await up((line) => line === "Meridian is ready", ...TWO_REGIONS);
     expect(said.join("\n")).toContain("of two regions neither is a majority");
     const first = await fetch(`http://127.0.0.1:${port}/products/3`, { headers: { "Meridian-From": "DE" } });
     expect(first.status).toBe(200);
@@ -68,21 +84,12 @@ describe("meridian up", () => {
       await next.text();
     }
 
-    const pids = await pidsOfRun();
-    expect(pids).not.toContain(0);
-    // The bundler's process is not among them.
-    const children = (await listProcesses()).filter(({ parent }) => parent === child?.pid);
-    expect(new Set(children.map(({ pid }) => pid))).toEqual(new Set(pids));
-    const ended = once(child as ChildProcess, "exit");
-    process.kill(-(child?.pid ?? 0), signal);
-    expect(await ended).toEqual([0, null]);
-    await expect.poll(() => pids.filter(isAlive)).toEqual([]);
-    expect(await readdir(folder)).not.toContain("run.json");
+    await expectCleanEnd("SIGINT");
   });
 
   it("does not finish its start when it is interrupted, and leaves nothing behind", async () => {
     // At this point, the regions are starting.
-    await up((line) => line.includes("started the example origin"));
+    await up((line) => line.includes("started the example origin"), ...TWO_REGIONS);
     const ended = once(child as ChildProcess, "exit");
     const rest = text(child?.stdout as Readable);
     process.kill(-(child?.pid ?? 0), "SIGINT");
@@ -92,16 +99,15 @@ describe("meridian up", () => {
     // A process that was left behind would still use its port.
     const { exampleOrigin, edges } = portPlan(port);
     for (const taken of [exampleOrigin, edges.weur, edges.enam]) {
-      await expect.poll(() => isFree(taken), { timeout: 5_000 }).toBe(true);
+      await expect.poll(() => isFree(taken)).toBe(true);
     }
   });
 
   it("names the unsafe defaults that an earlier release has stored, and stores none itself", async () => {
     const written = { origins: { site: { url: "http://127.0.0.1:9" } }, routes: [{ name: "all", origin: "site" }] };
     const file = join(folder, "site.json");
-    await writeFile(file, JSON.stringify({ ...written, regions: { weur: {}, enam: {} } }));
-    const start = async () =>
-      (await up((line) => line === "Meridian is ready", "--config", file, "--no-delay")).join("\n");
+    await writeFile(file, JSON.stringify({ ...written, regions: { weur: {} } }));
+    const start = async () => (await up((line) => line === "Meridian is ready", "--config", file)).join("\n");
     const stop = async () => {
       const ended = once(child as ChildProcess, "exit");
       child?.kill("SIGINT");
@@ -128,8 +134,8 @@ describe("meridian up", () => {
     await stop();
   });
 
-  it("prints one JSON object per line on request, the last one with every address", async () => {
-    const lines = await up((line) => JSON.parse(line).kind === "ready", "--json", "--no-delay");
+  it("prints one JSON object per line on request, the last one with every address, and ends on SIGTERM too", async () => {
+    const lines = await up((line) => JSON.parse(line).kind === "ready", "--json", "--no-delay", ...TWO_REGIONS);
     const ready = JSON.parse(lines.at(-1) ?? "");
     expect(ready).toMatchObject({ frontDoor: `http://127.0.0.1:${port}`, control: `http://127.0.0.1:${port - 1}` });
     expect(ready.regions.map((region: { region: string }) => region.region)).toEqual(["weur", "enam"]);
@@ -137,8 +143,6 @@ describe("meridian up", () => {
     const health = await fetch(`${ready.control}/v1/health`);
     expect(health.status).toBe(200);
     await health.text();
-    const ended = once(child as ChildProcess, "exit");
-    child?.kill("SIGINT");
-    expect(await ended).toEqual([0, null]);
+    await expectCleanEnd("SIGTERM");
   });
 });

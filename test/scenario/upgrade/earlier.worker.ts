@@ -1,0 +1,9 @@
+// The local run's script for tests, with its clock set to another time. The test replaces the text below by a number
+// of milliseconds, so that all recordings share one bundle.
+
+import { setAhead } from "../../../edge/local/local-clock.worker.ts";
+
+export * from "../../../edge/local/patient.worker.ts";
+export { default } from "../../../edge/local/patient.worker.ts";
+
+setAhead(JSON.parse("MILLIS_AHEAD"));
