@@ -1,9 +1,12 @@
-// The guarantee on real processes: while clients in several places send requests without pause, pages change and are
+// The guarantee on real processes: while clients in several places keep sending requests, pages change and are
 // purged in every region, links are cut and a region is lost. A request that begins after a purge was reported as
 // complete never gets an older page. Pages contain their version. The routes revalidate while they are cut off.
 // Every purge must complete while the fault lasts, because only a complete one promises anything. The nodes have the
-// deployed timeouts, so a stopped region takes a hearing and a lease. `npm run soak` does the same for longer.
+// deployed timeouts and a short hearing, so a stopped region takes that hearing and a lease. `npm run soak` does the
+// same for longer, with the deployed hearing.
 
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LIMITS } from "../../config/limits.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
@@ -13,6 +16,9 @@ import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.nod
 const REGIONS: readonly RegionId[] = ["weur", "enam", "apac", "sam"];
 const PLACES = ["DE", "US", "JP", "BR"];
 const PAGES = 12;
+/** Clients hurry for so many requests after a purge is complete. Others only keep leases and copies alive. */
+const HURRIED_REQUESTS = 10 * PAGES;
+const PAUSE_MILLIS = 200;
 
 let cdn: Running;
 let origin: PlainOrigin;
@@ -22,6 +28,7 @@ beforeAll(async () => {
     regions: REGIONS,
     distances: "emulated",
     waits: "as-deployed",
+    workerEntry: fileURLToPath(new URL("./short-hearing/local.worker.ts", import.meta.url)),
     input: {
       origins: { site: { url: origin.url, place: "enam", shield: "enam" } },
       regions: Object.fromEntries(REGIONS.map((region) => [region, {}])),
@@ -52,6 +59,8 @@ class Book {
   readonly #least = new Map<number, number>();
   readonly old: string[] = [];
   checked = 0;
+  #hurriesUntil = 0;
+  #nextCompletion = Promise.withResolvers<void>();
 
   publish(page: number): number {
     const version = (this.#versions.get(page) ?? 0) + 1;
@@ -63,9 +72,13 @@ class Book {
 
   complete(page: number, version: number): void {
     this.#least.set(page, Math.max(version, this.#least.get(page) ?? 0));
+    this.#hurriesUntil = this.checked + HURRIED_REQUESTS;
+    this.#nextCompletion.resolve();
+    this.#nextCompletion = Promise.withResolvers();
   }
 
   async visit(page: number, place: string): Promise<void> {
+    if (this.checked > this.#hurriesUntil) await Promise.race([this.#nextCompletion.promise, sleep(PAUSE_MILLIS)]);
     const least = this.#least.get(page) ?? 0;
     const answer = await cdn.visit(pathOf(page), place);
     if (answer.status !== 200) return;
@@ -100,7 +113,7 @@ async function publishAndPurge(book: Book, phase: string, hubs = REGIONS): Promi
     }),
   );
   expect(states, phase).toEqual(Array(PAGES).fill("complete"));
-  const enough = book.checked + 10 * PAGES;
+  const enough = book.checked + HURRIED_REQUESTS;
   await expect.poll(() => book.checked).toBeGreaterThan(enough);
   expect(book.old, phase).toEqual([]);
 }

@@ -3,6 +3,7 @@
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { findBrowser } from "../../control-plane/tools/cli/doctor/find-browser.node.ts";
@@ -10,6 +11,7 @@ import { startBrowser, type WatchedPage, watchedPage } from "../fixtures/browser
 import { cacheStatusOf, HIT, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
 const FRONT_DOOR = 21_700;
+const SHORT_HEARING = fileURLToPath(new URL("./short-hearing/local.worker.ts", import.meta.url));
 /** Edges learn of a listener within some seconds. */
 const LISTENED = { timeout: 30_000, interval: 500 };
 const executable = findBrowser();
@@ -23,11 +25,11 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
 
   beforeAll(async () => {
     [cdn, browser] = await Promise.all([
-      startCdn(FRONT_DOOR, { regions: ["weur", "enam", "apac"], waits: "as-deployed" }),
+      startCdn(FRONT_DOOR, { regions: ["weur", "enam", "apac"], waits: "as-deployed", workerEntry: SHORT_HEARING }),
       startBrowser(executable ?? ""),
     ]);
     watched = await watchedPage(browser);
-    // A hub notices that another one is silent when it next renews its hearing, after ten seconds.
+    // A hub notices that another one is silent when it next renews its hearing, after seconds.
     watched.page.setDefaultTimeout(60_000);
     await watched.page.goto(`${cdn.cluster.control}/#token=${cdn.cluster.token}`);
   });
@@ -124,11 +126,11 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
     await page.getByRole("dialog").getByRole("button", { name: "Drain", exact: true }).click();
     await page.getByRole("button", { name: "Undrain apac" }).waitFor();
     await verdict("2 of 3 regions serve clients (drained: apac)");
-    await expect.poll(async () => regionOf(await cdn.visit("/", "JP")), { timeout: 10_000 }).not.toBe("apac");
+    await expect.poll(async () => regionOf(await cdn.visit("/", "JP"))).not.toBe("apac");
     await page.getByRole("button", { name: "Undrain apac" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Undrain", exact: true }).click();
     await verdict("All 3 regions serve clients");
-    await expect.poll(async () => regionOf(await cdn.visit("/", "JP")), { timeout: 10_000 }).toBe("apac");
+    await expect.poll(async () => regionOf(await cdn.visit("/", "JP"))).toBe("apac");
   });
 
   it("shows a cut link until it is healed", async () => {
