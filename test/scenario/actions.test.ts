@@ -175,7 +175,7 @@ test("every request is in the request log, which the local run writes to a file"
     const lines = text.split("\n").filter((line) => line.includes("log="));
     return lines.map((line) => JSON.parse(line));
   };
-  await expect.poll(logged, { timeout: 20_000, interval: 250 }).toEqual([
+  await expect.poll(logged, { interval: 250 }).toEqual([
     { path: "/products/5?log=1", status: 200, region: "weur", route: "pages", userAgent: "logged/1" },
     { path: "/product/5?log=2", status: 301, region: "weur", route: "pages" },
   ]);

@@ -74,7 +74,7 @@ describe("the client `cloudflare`", () => {
 
   test("without waiting has a receipt that becomes applied", async () => {
     const purged = await cloudflare.cache.purge({ zone_id: "any", tags: ["product-7"] });
-    await expect.poll(async () => (await receiptOf(purged?.id)).state, { timeout: 10_000 }).toBe("complete");
+    await expect.poll(async () => (await receiptOf(purged?.id)).state).toBe("complete");
   });
 
   test("soft-purges stored responses", async () => {

@@ -33,7 +33,7 @@ async function platform(request: Request): Promise<Response> {
   return new Response(`${method} ${url} ${body ?? ""}`.trim(), { headers: fields });
 }
 
-const cdn: Miniflare = await launchScript(new URL("../../edge/worker.ts", import.meta.url), config, {
+const cdn: Miniflare = await launchScript(new URL("../platform/fixture/patient.worker.ts", import.meta.url), config, {
   bindings: {
     VERSION: { id: "version-1" },
     MERIDIAN_ROUTES: JSON.stringify([{ pattern: "shop.example.com/*", kind: "route" }]),

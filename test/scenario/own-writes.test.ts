@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import { OWED_BURST } from "../../control-plane/hub/owed-changes.ts";
+import { OWED_BURST, OWED_PER_SECOND } from "../../control-plane/hub/owed-changes.ts";
 import { type Answer, cacheStatusOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
 const changed = new Set<string>();
@@ -60,7 +60,9 @@ async function write(page: string, target = page, method = "POST"): Promise<stri
 async function store(...pages: string[]): Promise<void> {
   for (const edge of Object.values(cdn.cluster.edges)) {
     for (const page of pages) {
-      await expect.poll(async () => cacheStatusOf(await cdn.ask(edge + page)), PATIENTLY).toMatch(/^[\w-]+;hit[^,]*$/);
+      await expect
+        .poll(async () => cacheStatusOf(await cdn.ask(edge + page)), { interval: 1 })
+        .toMatch(/^[\w-]+;hit[^,]*$/);
     }
   }
 }
@@ -108,11 +110,13 @@ test("many writes while the shield is stopped take few purges, and none is undon
   await store("/before", "/untouched", ...pages);
   await write("/before");
   await cdn.cluster.stopRegion("weur");
+  const stoppedAt = performance.now();
   // The fallback shield had the old page, too.
   expect((await read("/before")).text).toBe("new");
   for (const page of pages) expect(await write(page)).toContain("detail=invalidation-delayed");
   expect((await read("/many/29")).text).toBe("new");
-  expect((await purges()).length).toBeLessThan(OWED_BURST + 5);
+  const { length } = await purges();
+  expect(length).toBeLessThanOrEqual(OWED_BURST + 1 + (OWED_PER_SECOND * (performance.now() - stoppedAt)) / 1000);
   // The hub that owes the rest restarts meanwhile.
   await cdn.cluster.stopRegion("apac");
   await cdn.cluster.startRegion("apac");

@@ -2,14 +2,13 @@
 // with the shortest round trip from there serves the client. An explanation agrees, and names the basis of each round
 // trip.
 
-import { fileURLToPath } from "node:url";
-import { convertV4MiniflareOptions, Miniflare } from "miniflare";
+import type { Miniflare } from "miniflare";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import projectConfig from "../../config/example.config.ts";
-import { compiledText } from "../../config/version/compiled.ts";
+import type { ConfigInput } from "../../config/schema/schema.ts";
 import { makeToken } from "../../control-plane/tools/cli/new-token.node.ts";
-import { bundleWorker, COMPATIBILITY } from "../../control-plane/tools/local/prepare/bundle.node.ts";
 import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
+import { launchScript } from "../fixtures/whole-script.node.ts";
 
 const { token, record } = makeToken({ name: "test", scopes: ["read"] });
 
@@ -18,36 +17,16 @@ let miniflare: Miniflare;
 beforeAll(async () => {
   origin = await startPlainOrigin();
   origin.pages.set("/page", { body: Buffer.from("page"), fields: { "cache-control": "max-age=600" } });
-  const config = {
+  const config: ConfigInput = {
     origins: { site: { url: origin.url } },
     regions: projectConfig.regions,
     // Only requests that reach a region measure the way to it.
     routes: [{ name: "all", origin: "site", edgeCache: "never" }],
     controlHost: "control.test",
   };
-  const object = (className: string) => ({ className, useSQLite: true });
-  miniflare = new Miniflare(
-    convertV4MiniflareOptions({
-      modules: [
-        {
-          type: "ESModule",
-          path: "worker.js",
-          contents: await bundleWorker(fileURLToPath(new URL("../../edge/worker.ts", import.meta.url))),
-        },
-      ],
-      compatibilityDate: COMPATIBILITY.date,
-      compatibilityFlags: [...COMPATIBILITY.flags],
-      cf: false,
-      host: "127.0.0.1",
-      port: 0,
-      bindings: {
-        MERIDIAN_CONFIG: compiledText(config),
-        CLUSTER_KEY: "x".repeat(43),
-        API_TOKENS: JSON.stringify([record]),
-      },
-      durableObjects: { HUB: object("Hub"), SHARD: object("Shard"), METER: object("Meter") },
-    }),
-  );
+  miniflare = await launchScript(new URL("../platform/fixture/patient.worker.ts", import.meta.url), config, {
+    tokens: [record],
+  });
   await miniflare.ready;
 });
 afterAll(async () => {

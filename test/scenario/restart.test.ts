@@ -110,7 +110,7 @@ test("files that one visitor requested outlast a deployment and a restart, in ev
     origin.pages.set(path, page);
     await cdn.prime(path, CLIENTS.enam);
   }
-  for (const path of files.keys()) await expect.poll(() => isOnDisk(path, cdn, "enam"), { timeout: 20_000 }).toBe(true);
+  for (const path of files.keys()) await expect.poll(() => isOnDisk(path, cdn, "enam")).toBe(true);
 
   for (const path of files.keys()) origin.pages.delete(path);
   origin.pages.set("/build/", { body: Buffer.from("new") });
@@ -149,7 +149,7 @@ test("a page that changed while shards stored nothing on disk does not return wi
         await running.visit(path);
         return isOnDisk(path, running);
       };
-      await expect.poll(visit, { timeout: 20_000 }).toBe(true);
+      await expect.poll(visit).toBe(true);
     });
     await release(0, async (running) => {
       publish("new");

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { createGunzip } from "node:zlib";
 import type { Miniflare } from "miniflare";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, test } from "vitest";
 import { MetricStreams } from "../fixtures/otlp-metrics.ts";
 import { launchScript } from "../fixtures/whole-script.node.ts";
 
@@ -48,7 +48,7 @@ async function open(server: Server): Promise<string> {
 let miniflare: Miniflare;
 beforeAll(async () => {
   const to = await open(collector);
-  miniflare = await launchScript(new URL("../../edge/worker.ts", import.meta.url), {
+  miniflare = await launchScript(new URL("../platform/fixture/patient.worker.ts", import.meta.url), {
     origins: { shop: { url: await open(origin), shield: "enam" } },
     regions: { weur: {}, enam: {} },
     telemetry: {
@@ -79,7 +79,7 @@ async function visit(path: string, traceparent?: string): Promise<string> {
   return answer.headers.get("meridian-request-id") ?? "";
 }
 
-test("a collector receives each request's tiers, and the origin continues the trace", async () => {
+test.concurrent("a collector receives each request's tiers, and the origin continues the trace", async ({ expect }) => {
   const [trace, caller] = ["0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"];
   const miss = await visit("/page");
   // Joins the fill that follows the scout, unless it has ended.
@@ -121,7 +121,7 @@ test("a collector receives each request's tiers, and the origin continues the tr
   expect(posts[0]).toMatchObject({ url: "/v1/traces", headers: { "content-type": "application/json" } });
 });
 
-test("a collector receives each region's metrics, also the last ones before a pause", async () => {
+test.concurrent("a collector receives each region's metrics, also the last ones before a pause", async ({ expect }) => {
   // The edge answers most of them itself.
   const sent = 30;
   for (let request = 0; request < sent; request += 1) await visit("/copied/page");

@@ -6,8 +6,8 @@ import { type Cdn, startCdn } from "../../control-plane/tools/testing/cdn.node.t
 
 let cdn: Cdn;
 beforeAll(async () => {
-  // One visitor in 10 s: the first two enter, because the room was unused before.
-  const waitingRoom = { visitorsPerMinute: 6, page: "<p>{{wait}}</p>" };
+  // The first visitor enters at once. The next turn is 50 seconds later, because the room was unused before.
+  const waitingRoom = { visitorsPerMinute: 1, page: "<p>{{wait}}</p>" };
   const config = { ...projectConfig, routes: [{ name: "shop", origin: "shop", actions: { waitingRoom } }] };
   cdn = await startCdn({ config, regions: ["weur", "enam"] });
 });
@@ -16,11 +16,10 @@ afterAll(() => cdn?.stop());
 it("visitors beyond the rate wait on a page, wherever they are, and those inside stay", async () => {
   const [inside, late] = [cdn.visitor(), cdn.visitor()];
   expect((await inside.fetch("/", { from: "DE" })).status).toBe(200);
-  expect((await cdn.fetch("/", { from: "US" })).status).toBe(200);
   const waiting = await late.fetch("/", { from: "US" });
   expect([waiting.status, await waiting.text()]).toEqual([
     503,
-    expect.stringMatching(/^<p>(?:[1-9]|10) seconds?<\/p>$/),
+    expect.stringMatching(/^<p>(?:[1-4]?\d|50) seconds?<\/p>$/),
   ]);
   expect(Number(waiting.headers.get("retry-after"))).toBeGreaterThan(0);
   // The place is kept, and a program gets a document.
@@ -40,6 +39,6 @@ it("a visitor who waits is not counted as an error, which would page the team", 
     return (json as { regions: { requests: number; errorRatio: number }[] }).regions;
   };
   const total = async () => (await counted()).reduce((sum, { requests }) => sum + requests, 0);
-  await expect.poll(total, { timeout: 20_000 }).toBe(6);
+  await expect.poll(total).toBe(5);
   expect((await counted()).map(({ errorRatio }) => errorRatio)).toEqual([0, 0]);
 });

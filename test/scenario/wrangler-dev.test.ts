@@ -130,5 +130,5 @@ it("the example origin that wrangler dev started exits with it", async () => {
   await once(wrangler as ChildProcess, "exit");
   const left = async () =>
     (await listProcesses()).filter(({ command }) => command.includes(`${folder}/origin/example`));
-  await expect.poll(left, { timeout: 10_000 }).toEqual([]);
+  await expect.poll(left).toEqual([]);
 });

@@ -6,10 +6,12 @@ import type { Explanation } from "../../../config/runtime/explanation.ts";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 import { API_LIMITS } from "../../../control-plane/api/limits.ts";
 import { controlFetch, loadedWhenCreated, loadMeter } from "../../../control-plane/worker.ts";
+import { bePatient } from "../../../edge/local/patience.ts";
 
 export { Hub } from "../../../control-plane/worker.ts";
 export const Meter = loadedWhenCreated(loadMeter);
 
+bePatient();
 // A token regains no request during a test, however slow the machine is.
 Object.assign(API_LIMITS, { apiRequestsPerSecond: 1 / 3_600 });
 

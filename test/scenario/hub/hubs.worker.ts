@@ -8,6 +8,7 @@ import { Ledger } from "../../../control-plane/hub/log/ledger.ts";
 import { SqlLog } from "../../../control-plane/hub/log/log.worker.ts";
 import type { PurgeEvent } from "../../../control-plane/purge/event.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import { bePatient } from "../../../edge/local/patience.ts";
 import { LOG_SUITE } from "../../control-plane/hub/log-suite.ts";
 
 interface DoorEnvironment {
@@ -15,6 +16,8 @@ interface DoorEnvironment {
   readonly LOG_CASE: DurableObjectNamespace;
   readonly LEDGER_CASE: DurableObjectNamespace;
 }
+
+bePatient();
 
 const deaf = new Set<string>();
 

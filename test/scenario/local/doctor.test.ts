@@ -22,6 +22,7 @@ beforeAll(async () => {
     stateFolder: join(folder, ".meridian"),
     regions: ["weur", "enam", "apac"],
     distances: "emulated",
+    waits: "endless",
   });
 });
 afterAll(async () => {
@@ -35,6 +36,8 @@ async function doctor(
   const { out, exit } = await runCommand(register, ["doctor", "--json", ...words], { folder });
   return { exit, ...JSON.parse(out) };
 }
+/** Without it, the command compares the whole example shop over emulated distances. */
+const ONE_FILE = ["--url", "/style.css"];
 const regionsIn = (results: readonly CheckResult[]) =>
   results.filter(({ check }) => check.startsWith("region ")).map(({ severity, check }) => `${check} ${severity}`);
 
@@ -70,8 +73,8 @@ it("a cookie without a name is bad usage, and is not printed", async () => {
 
 it("a BAN at the site's address becomes a warning that names the relay", async () => {
   expect((await fetch(cdn.cluster.frontDoor, { method: "BAN" })).status).toBe(405);
-  await expect.poll(async () => (await cdn.api("/v1/top")).json, { timeout: 30_000 }).toHaveProperty("refusedPurges");
-  expect((await doctor()).results.find(({ check }) => check === "purges")).toMatchObject({
+  await expect.poll(async () => (await cdn.api("/v1/top")).json).toHaveProperty("refusedPurges");
+  expect((await doctor(...ONE_FILE)).results.find(({ check }) => check === "purges")).toMatchObject({
     severity: "warning",
     detail: expect.stringContaining("BAN"),
     advice: expect.stringContaining("meridian relay"),
@@ -83,7 +86,7 @@ it("a region that was stopped is a problem, and the exit code says so", async ()
   const port = portPlan(Number(new URL(cdn.cluster.frontDoor).port)).edges.apac;
   const squatter = createServer((socket) => socket.destroy()).listen(port, "127.0.0.1");
   await once(squatter, "listening");
-  const { exit, results } = await doctor().finally(() => squatter.close());
+  const { exit, results } = await doctor(...ONE_FILE).finally(() => squatter.close());
   expect(results.find(({ check }) => check === "ports")?.detail).toBe(`used by other programs: ${port} (edge of apac)`);
   expect(exit).toBe(1);
   expect(regionsIn(results)).toEqual(["region enam ok", "region weur ok", "region apac problem"]);
@@ -100,7 +103,7 @@ it.each(["shop", "//localhost/", "ftp://localhost/"])("--url %s is bad usage", a
 });
 
 it("a file that is no configuration is a problem", async () => {
-  const { exit, results } = await doctor("--config", join(folder, "missing.ts"));
+  const { exit, results } = await doctor("--config", join(folder, "missing.ts"), ...ONE_FILE);
   expect(exit).toBe(1);
   expect(results.find(({ check }) => check === "configuration")).toMatchObject({ severity: "problem" });
 });

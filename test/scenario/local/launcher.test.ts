@@ -210,7 +210,7 @@ describe("a region", () => {
     // Another region answers, at whatever moment the request arrives.
     expect((await ask("/", "JP")).region).not.toBe("apac");
     await expect.poll(() => heard("lost", "region apac")).toBe(true);
-    await expect.poll(() => heard("restarted", "region apac"), { timeout: 20_000 }).toBe(true);
+    await expect.poll(() => heard("restarted", "region apac")).toBe(true);
     expect(isAlive(pid)).toBe(false);
     expect((await ask("/", "JP")).region).toBe("apac");
     expect(await count("apac")).toBe("2");
@@ -235,7 +235,7 @@ describe("a region", () => {
 
   it("uses an example origin that is restarted when it is killed", async () => {
     process.kill(cluster.origin?.pid ?? 0, "SIGKILL");
-    await expect.poll(() => heard("restarted", "the example origin"), { timeout: 20_000 }).toBe(true);
+    await expect.poll(() => heard("restarted", "the example origin")).toBe(true);
     expect((await fetch(`${cluster.origin?.url}/eu/records/7`)).status).toBe(200);
   });
 

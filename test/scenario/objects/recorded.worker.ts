@@ -1,11 +1,16 @@
-// The deployed script, which also records each request to a shard or hub, and lets one of them refuse requests as an
-// overloaded object does on the platform, let requests queue, or keep a change waiting. Doors: `/recorded` returns and
-// clears the record; `/overload/NAME`, `/delay/NAME`, `/hold/NAME` and `/relieve/NAME`.
+// The deployed script with endless patience, which also records each request to a shard or hub, and lets one of them
+// refuse requests as an overloaded object does on the platform, let requests queue, or keep a change waiting. Doors:
+// `/recorded` returns and clears the record; `/overload/NAME`, `/delay/NAME`, `/hold/NAME` and `/relieve/NAME`.
 
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
+import { EDGE_LIMITS } from "../../../edge/limits.ts";
+import { bePatient } from "../../../edge/local/patience.ts";
 import edge, { Hub as RealHub, Shard as RealShard } from "../../../edge/worker.ts";
 
 export { Meter } from "../../../edge/worker.ts";
+
+const { queuedMillis } = EDGE_LIMITS;
+bePatient();
 
 let requests: string[] = [];
 const overloaded = new Set<string>();
@@ -51,6 +56,8 @@ export default {
         overloaded.add(name);
         return new Response("done\n");
       case "delay":
+        // From now on, the edge notices queues as it does when it is deployed.
+        Object.assign(EDGE_LIMITS, { queuedMillis });
         delayed.add(name);
         return new Response("done\n");
       case "hold":
