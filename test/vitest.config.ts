@@ -12,7 +12,7 @@ const root = fileURLToPath(new URL("..", import.meta.url));
  */
 const ISOLATED = ["test/**/*.worker.test.ts", "test/**/{held-bytes,spool}.test.ts"];
 /** The simulator with all its seeds, mutants and orders, and the cost table. This takes minutes on every core. */
-const PROOFS = ["test/sim/{simulate,exhaustive,gossip-scale}.test.ts", "test/cost/current.test.ts"];
+const PROOFS = ["test/sim/{simulate,mutants,exhaustive,gossip-scale}.test.ts", "test/cost/current.test.ts"];
 /** One scenario from end to end: the whole CDN with nine regions, as its users see it. */
 const FIRST = ["test/scenario/cdn.test.ts"];
 /** Waits for Prometheus most of the time, so it may run beside another scenario. */

@@ -24,6 +24,7 @@ export function emulatedStore(time: Scheduler): DataCentreStore {
         from: time.now + WRITE_MILLIS,
         until: time.now + Math.min(keptFor, SITE.keptMillis),
       });
+      return true;
     },
     async delete(name) {
       records.delete(name);

@@ -2,18 +2,18 @@
 // requests with bodies of their own, or two with two purges, have more than 100,000 orders.
 
 import type { Scope } from "../../control-plane/purge/event.ts";
-import { flightMemory } from "../../edge/body/flight-memory.ts";
-import type { Case } from "./interleavings.ts";
-import { type LeasePlan, leaseRace } from "./lease-race.ts";
-import { type RacePlan, race } from "./race.ts";
+import type { Check } from "./findings.ts";
+import type { LeasePlan } from "./lease-race.ts";
+import type { RacePlan } from "./race.ts";
 
-/** One case. */
-export interface SmallCase {
-  readonly name: string;
-  readonly begin: () => Promise<Case>;
-  /** The mutants that some order reveals, by name. */
-  readonly catches: readonly string[];
-}
+/** The mutants that some order reveals, each with the check that must catch it. */
+type Catches = Readonly<Record<string, Check>>;
+
+/** One case. It is plain data, so that it can be sent to the process that explores it. */
+export type SmallCase = { readonly name: string; readonly catches: Catches } & (
+  | { readonly kind: "fills"; readonly plan: RacePlan }
+  | { readonly kind: "leases"; readonly plan: LeasePlan }
+);
 
 const URL: Scope = { kind: "url", url: "http://site.test/page" };
 const TAG: Scope = { kind: "tag", tag: "page" };
@@ -22,44 +22,59 @@ const EVERYTHING: Scope = { kind: "everything" };
 const hard = (scope: Scope, from: "shard" | "shield" = "shield") => ({ scope, severity: "hard", from }) as const;
 const soft = (scope: Scope) => ({ scope, severity: "soft", from: "shield" }) as const;
 
-/** The search abandons many orders half-way. Their requests never return the memory that they hold in the isolate. */
-function afresh(begin: () => Promise<Case>): Promise<Case> {
-  flightMemory.hold(-flightMemory.held);
-  return begin();
-}
-
-const fills = (name: string, plan: Partial<RacePlan>, ...catches: string[]): SmallCase => ({
+const fills = (name: string, plan: Partial<RacePlan>, catches: Catches): SmallCase => ({
   name: `fills: ${name}`,
-  begin: () =>
-    afresh(() => race({ stored: "nothing", bodies: "with-head", requests: 2, purges: [hard(TAG)], ...plan })),
+  kind: "fills",
+  plan: { stored: "nothing", bodies: "with-head", requests: 2, purges: [hard(TAG)], ...plan },
   catches,
 });
 
-const leases = (name: string, plan: LeasePlan, ...catches: string[]): SmallCase => ({
+/** Leases keep one promise, so one check must catch all their mutants. */
+const leases = (name: string, plan: LeasePlan, ...mutants: string[]): SmallCase => ({
   name: `leases: ${name}`,
-  begin: () => afresh(() => leaseRace(plan)),
-  catches,
+  kind: "leases",
+  plan,
+  catches: Object.fromEntries(mutants.map((mutant) => [mutant, "old-after-complete"])),
 });
 
 /** All of them. */
 export const CASES: readonly SmallCase[] = [
-  fills("two requests and a purge of the URL", { purges: [hard(URL, "shard")] }, "join-any-flight"),
-  fills("two requests and a purge by tag", {}, "store-time-stamps", "no-check-at-release"),
-  fills("three requests and a purge by tag", { requests: 3 }, "followers-check-no-tags"),
-  fills("three requests and a purge of everything", { requests: 3, purges: [hard(EVERYTHING)] }, "join-any-flight"),
-  fills("two requests for a stale page with a tag", { stored: "stale-by-tag" }, "no-vector-to-the-shield"),
+  fills(
+    "two requests and a purge of the URL",
+    { purges: [hard(URL, "shard")] },
+    { "join-any-flight": "waits-for-purged" },
+  ),
+  fills(
+    "two requests and a purge by tag",
+    {},
+    { "store-time-stamps": "older-than-purge", "no-check-at-release": "older-than-purge" },
+  ),
+  fills("three requests and a purge by tag", { requests: 3 }, { "followers-check-no-tags": "older-than-purge" }),
+  fills(
+    "three requests and a purge of everything",
+    { requests: 3, purges: [hard(EVERYTHING)] },
+    { "join-any-flight": "waits-for-purged" },
+  ),
+  fills(
+    "two requests for a stale page with a tag",
+    { stored: "stale-by-tag" },
+    { "no-vector-to-the-shield": "gave-up-for-nothing" },
+  ),
   fills(
     "two requests for a stale page with a date",
     { stored: "stale-by-date" },
-    "no-check-after-304",
-    "304-by-unknown-purges",
+    { "no-check-after-304": "older-than-purge", "304-by-unknown-purges": "older-than-purge" },
   ),
-  fills("two requests, bodies that come later", { bodies: "apart" }, "store-time-stamps"),
-  fills("one request and two purges", { requests: 1, purges: [hard(TAG), hard(URL, "shard")] }, "no-check-at-release"),
+  fills("two requests, bodies that come later", { bodies: "apart" }, { "store-time-stamps": "older-than-purge" }),
+  fills(
+    "one request and two purges",
+    { requests: 1, purges: [hard(TAG), hard(URL, "shard")] },
+    { "no-check-at-release": "older-than-purge" },
+  ),
   fills(
     "one request for a stale page, a hard and a soft purge",
     { stored: "stale-by-date", requests: 1, purges: [hard(URL, "shard"), soft(URL)] },
-    "soft-revives-hard",
+    { "soft-revives-hard": "older-than-purge" },
   ),
   // A lease counts from before its request. It expires, is renewed, and may arrive too late to be useful.
   leases(

@@ -18,7 +18,7 @@ import { PARTITIONS } from "./partitions.ts";
 import { quiet, quietAndCutOff } from "./pauses.ts";
 import { type Clock, MOST_DRIFT, mixed, type Plan, SAFETY_MILLIS, type Step } from "./plan.ts";
 import { repeatedFills } from "./repeated-fills.ts";
-import { idle, ringChanges } from "./ring-changes.ts";
+import { idle, ringChanges, unaware } from "./ring-changes.ts";
 import { sharedLeases } from "./shared-leases.ts";
 import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf, several } from "./steps.ts";
 import { changedCopies, lateLeases, slowLeases, storedCopies, unstoredCopies } from "./stored-copies.ts";
@@ -55,6 +55,7 @@ export const FAMILIES = [
   "other-cache",
   "rings",
   "idle-rings",
+  "new-rings",
   "versions",
   "long-leases",
   "stays-complete",
@@ -78,7 +79,7 @@ export const FAMILIES = [
  * distant clients. `copies`: the same, and clients arrive when copies at edges expire. `acknowledged`: shards get the
  * purge at once, while responses from before it are on their way to edges, or copied there. `drift`: the same, as close
  * to the end of that lease as the clocks allow, and the hub is down, so that nothing waits for it. `restart`: a hub
- * forgets its leases, and then logs a purge. `behind`: a shield misses purges that its callers know. `cut-off`: shards
+ * forgets its leases, right before or after a purge. `behind`: a shield misses purges that its callers know. `cut-off`: shards
  * without a lease, on a route that revalidates. `long-cut`: a region is cut off until every receipt is complete, and
  * messages from before arrive long afterwards. `last-hearing`: a region is cut off right after its hub heard the
  * others, and releases responses under its last lease. `lost-log`: a hub loses its disk with a complete purge, and then
@@ -91,6 +92,7 @@ export const FAMILIES = [
  * purge. `short-logs`: a hub is cut off for longer than the others' logs reach. `other-cache`: the origin is behind a
  * cache that no purge reaches. `rings`: a region changes to other shards, again and again, while clients change objects
  * and purge them. `idle-rings`: the situation of `rings` in which shards without requests are told of changes.
+ * `new-rings`: a shard whose lease is older than the new ring is told of a change.
  * `versions`: as in `rings`, while the configuration changes which objects are cached. `stays-complete`: some regions
  * are lost after a purge was reported as complete, and the others are asked for its state. `crowds`: many visitors
  * request one page at once. `outages`: the same, while the origin answers with errors. `quiet`, `quiet-cut`: a
@@ -259,12 +261,21 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
   }),
 
   restart: (chance) => ({
+    edgeCache: true,
     steps: inOrder([
       asks(3_000),
-      asks(BEGINS - chance.between(20, 500)),
+      // The shard and the edge have leases from the hub's earlier instance.
+      ...several(4, chance, BEGINS - 400, BEGINS - 30),
       { at: BEGINS, kind: "crash-hub", region: NEAR, for: 50 },
-      purges(BEGINS + chance.between(60, 300), NEAR, chance),
-      ...several(8, chance, BEGINS + 100, BEGINS + 2_000),
+      // The shard misses the purge, or acknowledges it from an isolate that knows nothing of the edge's lease.
+      ...chance.pick<readonly Step[]>([
+        [{ at: BEGINS - 25, kind: "deafen", region: NEAR, for: 3_000 }],
+        [{ at: BEGINS, kind: "lose-isolate", region: NEAR }],
+        [],
+      ]),
+      purges(BEGINS + chance.pick([-20, chance.between(60, 300)]), chance.pick([NEAR, FAR]), chance),
+      { at: BEGINS + 100, kind: "list", region: NEAR },
+      ...several(8, chance, BEGINS + 100, BEGINS + chance.pick([900, 2_000])),
     ]),
   }),
 
@@ -287,7 +298,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
     return {
       whenCutOff: "revalidate",
       shields: chance.pick(shields),
-      links: { ...common(0, chance).links, edge },
+      links: { ...common(0, chance).links, edge, held: chance.pick([0, 0, 0.5]) },
       steps: inOrder([
         ...several(3, chance, 1_500, 3_000),
         { at: 3_400, kind: "deafen", region: NEAR, for: 10_000 },
@@ -455,6 +466,7 @@ const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
   ...PARTITIONS,
   rings: (chance) => ringChanges(chance),
   "idle-rings": (chance) => ringChanges(chance, [idle]),
+  "new-rings": (chance) => ringChanges(chance, [unaware]),
   versions: (chance) => versionChanges(chance),
   "stays-complete": (chance) => {
     const all = [FAR, NEAR, "apac", "sam", "eeur"].slice(0, chance.between(2, 5)) as RegionId[];

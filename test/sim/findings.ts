@@ -3,12 +3,74 @@
 
 import type { Scheduler } from "./scheduler.ts";
 
+/** A response is older than a purge or a change allows, or a receipt says more than is true. */
+type OfPurges =
+  | "old-after-complete"
+  | "older-than-purge"
+  | "older-than-demanded"
+  | "soft-revives-hard"
+  | "knowledge-too-old"
+  | "old-after-change"
+  | "applied-too-early"
+  | "accepted-before-durable"
+  | "accepted-before-joined"
+  | "accepted-purge-lost"
+  | "complete-no-more"
+  | "purge-forgotten";
+
+/** The hubs' logs contradict each other, or what has happened. */
+type OfLogs = "dot-used-twice" | "base-of-nothing" | "knows-what-is-not" | "logs-differ";
+
+/** A client gets a response that is not for its request, or a store gets one that it must not have. */
+type OfSharing =
+  | "private-shared"
+  | "unkeyed-input-shared"
+  | "not-from-whole-request"
+  | "wrong-variant"
+  | "wrong-coding"
+  | "wrong-cookie"
+  | "cookie-shared"
+  | "not-a-response"
+  | "old-version"
+  | "stale-from-shield"
+  | "personal-in-store"
+  | "residency-in-store";
+
+/** A client gets an avoidable error, waits in vain, or is never answered. */
+type OfService =
+  | "never-answered"
+  | "not-mended"
+  | "gave-up-for-nothing"
+  | "waits-for-purged"
+  | "too-many-errors"
+  | "error-replaces-stored"
+  | "file-lost";
+
+/** The origin or a node does needless work, or memory is not returned. */
+type OfCost =
+  | "two-fetches-at-once"
+  | "too-many-fetches"
+  | "sent-twice"
+  | "distrust-for-ever"
+  | "too-many-purges"
+  | "too-many-bytes"
+  | "account-below-zero"
+  | "bodies-left-behind"
+  | "flights-left-behind"
+  | "never-at-rest";
+
+/** The name of a check. */
+export type Check = OfPurges | OfLogs | OfSharing | OfService | OfCost | "a-node-threw";
+
 /** One broken guarantee: the check, and what happened. */
 export interface Finding {
-  readonly check: string;
+  readonly check: Check;
   readonly detail: string;
-  readonly at: number;
 }
+
+/** The first finding of `check`, or of any check if none is named. */
+export const firstOf = (findings: readonly Finding[], check: Check | undefined): Finding | undefined =>
+  findings.find((finding) => check === undefined || finding.check === check);
 
 export class Findings {
   readonly found: Finding[] = [];
@@ -21,8 +83,8 @@ export class Findings {
     this.#tells = tells;
   }
 
-  report(check: string, detail: string): void {
-    this.found.push({ check, detail, at: this.#scheduler.now });
+  report(check: Check, detail: string): void {
+    this.found.push({ check, detail });
     this.trace(() => `!! ${check}: ${detail}`);
   }
 

@@ -3,6 +3,7 @@
 // track this: an event that was tried first at some point is not tried again after events that it commutes with. Runs
 // are replayed from the beginning, since promises cannot be copied.
 
+import { type Check, type Finding, firstOf } from "./findings.ts";
 import { settle } from "./scheduler.ts";
 
 /** The node where an event happens, and the events at that node with which it commutes all the same. */
@@ -58,15 +59,15 @@ export class Pending {
 /** One setup: it schedules its first events when it is created, and is checked at the end. */
 export interface Case {
   readonly pending: Pending;
-  /** The fault at the end, after all events, if any. */
-  check(): string | undefined;
+  /** The faults at the end, after all events. */
+  check(): readonly Finding[];
 }
 
 export interface Exploration {
   /** The number of distinct orders. */
   readonly orders: number;
   /** The first order that failed, event by event. */
-  readonly failed: { readonly what: string; readonly order: readonly string[] } | undefined;
+  readonly failed: (Finding & { readonly order: readonly string[] }) | undefined;
 }
 
 /** A point in an order: the events that could come next, and those that need not be tried. */
@@ -79,8 +80,11 @@ interface Point {
 /** Enough for cases that take seconds. */
 export const MOST_ORDERS = 20_000;
 
-/** Delivers the events of `begin()` in every order. Throws beyond `most` orders, so that no case is tried partially. */
-export async function explore(begin: () => Promise<Case>, most: number): Promise<Exploration> {
+/**
+ * Delivers the events of `begin()` in every order, until one fails `check`, or any check if none is named. Throws beyond
+ * `most` orders, so that no case is tried partially.
+ */
+export async function explore(begin: () => Promise<Case>, most: number, check?: Check): Promise<Exploration> {
   let path: Point[] = [];
   let orders = 0;
   for (;;) {
@@ -89,8 +93,8 @@ export async function explore(begin: () => Promise<Case>, most: number): Promise
     const isWhole = await extend(world, path);
     if (isWhole) {
       orders++;
-      const what = world.check();
-      if (what !== undefined) return { orders, failed: { what, order: path.map(({ chosen }) => chosen) } };
+      const found = firstOf(world.check(), check);
+      if (found !== undefined) return { orders, failed: { ...found, order: path.map(({ chosen }) => chosen) } };
       if (orders > most) throw new Error(`more than ${most} orders: the case is too large to be tried whole`);
     }
     path = nextPath(path);

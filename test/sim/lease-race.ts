@@ -28,6 +28,7 @@ import type { TierRequest, UpstreamAnswer } from "../../edge/tier/tier.ts";
 import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../../edge/tier/wire.ts";
 import { MemoryLog } from "../control-plane/hub/memory-log.ts";
 import { edgePorts, serveAt } from "../fixtures/edge-ports.ts";
+import type { Finding } from "./findings.ts";
 import { type Case, EVERYWHERE, Pending } from "./interleavings.ts";
 import { EPOCH } from "./origin.ts";
 import { settle, VirtualTime } from "./scheduler.ts";
@@ -88,7 +89,7 @@ class LeaseRace implements Case {
   #version = 1;
   #isComplete = false;
   #late: ExchangeRequest[] = [];
-  #wrong: string | undefined;
+  readonly #wrong: Finding[] = [];
 
   constructor(plan: LeasePlan) {
     this.#plan = plan;
@@ -142,9 +143,9 @@ class LeaseRace implements Case {
     } else this.pending.add(EVERYWHERE, () => void this.#purge());
   }
 
-  check(): string | undefined {
-    if (this.#open.size > 0) return `request ${[...this.#open].join()} was never answered`;
-    return this.#wrong;
+  check(): readonly Finding[] {
+    const open = [...this.#open].map((index): Finding => ({ check: "never-answered", detail: `request ${index}` }));
+    return [...open, ...this.#wrong];
   }
 
   #nextRequest(index: number): void {
@@ -203,7 +204,8 @@ class LeaseRace implements Case {
     const piece = body.kind === "bytes" ? body.bytes : body.kind === "stream" ? await body.open().read() : undefined;
     const version = Number(new TextDecoder().decode(piece));
     if (this.#isComplete && version < this.#version) {
-      this.#wrong = `request ${index} gets version ${version} at ${this.#time.now - BEGINS} ms, when the purge is complete`;
+      const detail = `request ${index} gets version ${version} at ${this.#time.now - BEGINS} ms, when the purge is complete`;
+      this.#wrong.push({ check: "old-after-complete", detail });
     }
   }
 

@@ -1,8 +1,9 @@
 // The production code with one safety mechanism removed. `// mutant: NAME` in the code marks the statement that is the
 // mechanism (tags.node.ts). This file has the change to that statement, without names from the code, what it breaks,
-// and the number of seeds within which the simulation catches it (about ten times the measured number).
+// the check that is there for that mechanism, and the number of seeds within which that check catches it.
 
 import type { Family } from "./families.ts";
+import type { Check } from "./findings.ts";
 
 /** The change to the statement after a mutant's tag. */
 export interface Change {
@@ -22,6 +23,8 @@ export interface Mutant {
   readonly name: string;
   /** What would go wrong in production. */
   readonly breaks: string;
+  /** The check that must catch it. The findings of all others do not count. */
+  readonly check: Exclude<Check, "a-node-threw">;
   readonly change: Change;
   /** Seeds of `family`; 0 if only an exhaustive small case catches it (cases.ts). */
   readonly caughtWithin: number;
@@ -33,12 +36,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "store-time-stamps",
     breaks: "a fetch that was in flight during a purge is stored as if it had begun after it",
+    check: "older-than-purge",
     change: { part: "value" },
     caughtWithin: 200,
   },
   {
     name: "no-vector-to-the-shield",
     breaks: "a shield without a purge keeps returning the response that the purge invalidated",
+    check: "gave-up-for-nothing",
     change: { part: "value", to: "{ vector: {} }" },
     caughtWithin: 400,
   },
@@ -46,18 +51,22 @@ export const MUTANTS: readonly Mutant[] = [
     name: "no-check-at-release",
     breaks:
       "a response that was purged during its fetch is still released, even to requests that know the purge of its tag",
+    check: "older-than-purge",
     change: { part: "condition" },
     caughtWithin: 200,
   },
   {
     name: "followers-check-no-tags",
     breaks: "a request that knows a tag's purge accepts a response whose fetch another request began before the purge",
+    check: "older-than-purge",
     change: { part: "condition" },
     caughtWithin: 400,
+    family: "followers",
   },
   {
     name: "nothing-is-spared",
     breaks: "a purge that should spare immutable files removes them",
+    check: "file-lost",
     change: { part: "value", to: "$3" },
     caughtWithin: 60,
     family: "deployments",
@@ -65,6 +74,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "pages-are-spared",
     breaks: "an HTML page or an error that claims to be immutable survives a purge",
+    check: "older-than-purge",
     change: { part: "value", to: "$2" },
     caughtWithin: 60,
     family: "deployments",
@@ -72,6 +82,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "sparing-hides-earlier-purges",
     breaks: "a purge that spares revives a file that an earlier purge of its scope has removed",
+    check: "older-than-purge",
     change: { part: "value" },
     caughtWithin: 60,
     family: "deployments",
@@ -79,6 +90,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "sparing-hides-later-purges",
     breaks: "after a purge that spares, no purge of that scope removes the files",
+    check: "older-than-purge",
     change: { part: "value" },
     caughtWithin: 60,
     family: "deployments",
@@ -86,6 +98,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "dropped-file-goes",
     breaks: "a reload or another coding gets the origin's 404 for a spared file",
+    check: "file-lost",
     change: { part: "value", to: "false" },
     caughtWithin: 60,
     family: "deployments",
@@ -93,6 +106,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "late-followers",
     breaks: "a request that follows a change takes a response that was on its way to the edge",
+    check: "old-after-change",
     change: { part: "condition", to: "true" },
     caughtWithin: 400,
     family: "followers",
@@ -100,6 +114,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "shared-after-a-change",
     breaks: "a request that follows a change takes, at its edge, the response of a flight from before it",
+    check: "old-after-change",
     change: { part: "condition", to: "false" },
     caughtWithin: 800,
     family: "followers",
@@ -107,6 +122,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "own-responses-shared",
     breaks: "an edge gives one client's own response to the requests that wait for it",
+    check: "private-shared",
     change: { part: "condition", to: "false" },
     caughtWithin: 100,
     family: "followers",
@@ -114,55 +130,64 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "no-check-after-304",
     breaks: "a purged body is confirmed by a timestamp that two versions share",
+    check: "older-than-purge",
     change: { part: "value", to: "$1" },
     caughtWithin: 400,
   },
   {
     name: "304-by-unknown-purges",
     breaks: "a shield's 304 stamps an old body with purges that its holder does not know",
+    check: "older-than-purge",
     change: { part: "value", to: "true" },
     caughtWithin: 400,
   },
   {
     name: "soft-revives-hard",
     breaks: "a soft purge after a hard one makes invalidated entries merely stale",
+    check: "soft-revives-hard",
     change: { part: "condition" },
     caughtWithin: 400,
   },
   {
     name: "stale-from-the-shield",
     breaks: "a shard stores a stale response of its shield as fresh",
+    check: "stale-from-shield",
     change: { part: "value", to: "true" },
     caughtWithin: 400,
   },
   {
     name: "ack-before-durable",
     breaks: "an acknowledged purge is lost with one disk",
+    check: "accepted-before-durable",
     change: { part: "condition", to: "true" },
     caughtWithin: 200,
   },
   {
     name: "reused-dot",
     breaks: "a hub that lost its disk reuses dots under its old identity",
+    check: "dot-used-twice",
     change: { part: "value", to: '$.fill("0")' },
     caughtWithin: 400,
   },
   {
     name: "knowledge-with-a-gap",
     breaks: "a vector beyond a gap is accepted as if nothing were missing",
+    check: "purge-forgotten",
     change: { part: "condition", to: "true" },
     caughtWithin: 400,
   },
   {
     name: "markers-for-ever",
     breaks: "a purge does not remove the marker of an unshareable object, so its requests are never coalesced again",
-    change: { part: "value", to: "$1" },
+    check: "too-many-fetches",
+    change: { part: "value" },
     caughtWithin: 200,
     family: "crowds",
   },
   {
     name: "lease-from-the-answer",
     breaks: "a lease is counted from its arrival, not from before the request for it",
+    check: "knowledge-too-old",
     change: { part: "value" },
     caughtWithin: 400,
     family: "last-lease",
@@ -170,12 +195,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "lease-for-ever",
     breaks: "a shard never renews its lease, so it misses later purges",
+    check: "knowledge-too-old",
     change: { part: "value" },
     caughtWithin: 400,
   },
   {
     name: "provisional-for-ever",
     breaks: "a hub that is cut off grants provisional leases after the receipts have stopped waiting for it",
+    check: "old-after-complete",
     change: { part: "value", to: "true" },
     caughtWithin: 200,
     family: "quiet-cut",
@@ -183,6 +210,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "provisional-for-every-route",
     breaks: "a route that revalidates or refuses uses a provisional lease, for which no receipt waits",
+    check: "old-after-complete",
     change: { part: "value", to: "true" },
     caughtWithin: 200,
     family: "quiet-cut",
@@ -190,6 +218,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "provisional-for-every-copy",
     breaks: "an edge uses a provisional lease for a route that revalidates or refuses",
+    check: "old-after-complete",
     change: { part: "value", to: "false" },
     caughtWithin: 200,
     family: "quiet-cut",
@@ -197,6 +226,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "a-minute-after-the-provisional",
     breaks: "a route serves for another minute after its provisional lease",
+    check: "old-after-complete",
     change: { part: "statement" },
     caughtWithin: 200,
     family: "quiet-cut",
@@ -204,6 +234,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "provisional-sent-without-end",
     breaks: "a purge is acknowledged while a response under a provisional lease is on its way to the edge",
+    check: "old-after-complete",
     change: { part: "value" },
     caughtWithin: 200,
     family: "quiet",
@@ -211,6 +242,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "logged-hearing-is-new",
     breaks: "a restarted hub takes the hearing in its log for a later one",
+    check: "old-after-complete",
     change: { part: "value" },
     caughtWithin: 200,
     family: "quiet-cut",
@@ -218,6 +250,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "hits-while-the-lease-is-pending",
     breaks: "a stored response is released while the hub is still hearing the others",
+    check: "old-after-complete",
     change: { part: "condition", to: "false" },
     caughtWithin: 200,
     family: "quiet-cut",
@@ -225,6 +258,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "lease-guards-hits-only",
     breaks: "a fill that outlives its lease is released without one",
+    check: "old-after-complete",
     change: { part: "condition", to: "true" },
     caughtWithin: 400,
     family: "last-lease",
@@ -232,6 +266,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "relay-outlives-lease",
     breaks: "an answer that was in flight for longer than its lease is released",
+    check: "old-after-complete",
     change: { part: "value", to: "false" },
     caughtWithin: 400,
     family: "last-lease",
@@ -239,12 +274,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "complete-at-once",
     breaks: "a purge is reported as complete once all hubs have it, while earlier leases are still valid",
+    check: "old-after-complete",
     change: { part: "value", to: "0" },
     caughtWithin: 600,
   },
   {
     name: "applied-under-long-leases",
     breaks: "a purge is applied once shards have it, while edges have long leases from before",
+    check: "old-after-complete",
     change: { part: "condition", to: "false" },
     caughtWithin: 150,
     family: "long-leases",
@@ -252,6 +289,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "complete-under-long-leases",
     breaks: "a region is complete after its shards' leases, while edges have long ones",
+    check: "old-after-complete",
     change: { part: "value", to: "0" },
     caughtWithin: 150,
     family: "long-leases",
@@ -259,6 +297,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "no-margin-for-long-leases",
     breaks: "an edge with a slow clock still has its long lease when the hub takes it for expired",
+    check: "old-after-complete",
     change: { part: "value", to: "0" },
     caughtWithin: 300,
     family: "long-leases",
@@ -266,6 +305,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "long-leases-are-forgotten",
     breaks: "a restarted hub does not wait for the long leases that it permitted before",
+    check: "old-after-complete",
     change: { part: "value", to: "[]" },
     caughtWithin: 300,
     family: "long-leases",
@@ -273,6 +313,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "removed-leases-are-over",
     breaks: "other hubs stop waiting for a region's long leases as soon as the setting is removed there",
+    check: "old-after-complete",
     change: { part: "value", to: "false" },
     caughtWithin: 600,
     family: "long-leases",
@@ -280,6 +321,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "long-leases-unannounced",
     breaks: "a hub permits long leases beside one that counts its region out without them",
+    check: "old-after-complete",
     change: { part: "value", to: "true" },
     caughtWithin: 200,
     family: "long-leases",
@@ -287,6 +329,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "claims-are-ignored",
     breaks: "a hub without the setting does not wait for the long leases of other regions",
+    check: "old-after-complete",
     change: { part: "value", to: "false" },
     caughtWithin: 150,
     family: "long-leases",
@@ -294,6 +337,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "lost-logs-had-no-long-leases",
     breaks: "a hub with a new log does not wait for the long leases that the lost one permitted",
+    check: "old-after-complete",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "long-leases",
@@ -301,6 +345,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "new-logs-expect-no-long-leases",
     breaks: "after all logs are lost, no hub waits for long leases",
+    check: "old-after-complete",
     change: { part: "condition", to: "false" },
     caughtWithin: 500,
     family: "long-leases",
@@ -308,6 +353,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "long-leases-unpermitted",
     breaks: "a shard grants long leases after its hub has stopped permitting them",
+    check: "old-after-complete",
     change: { part: "value", to: "true" },
     caughtWithin: 150,
     family: "long-leases",
@@ -315,6 +361,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "long-lease-for-ever",
     breaks: "an edge answers from its copies after its long lease has expired",
+    check: "old-after-complete",
     change: { part: "condition", to: "true" },
     caughtWithin: 100,
     family: "long-leases",
@@ -322,6 +369,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "shared-lease-without-skew",
     breaks: "an isolate whose clock is behind uses another one's lease after the hub has stopped waiting for it",
+    check: "old-after-complete",
     change: { part: "value" },
     caughtWithin: 300,
     family: "shared-leases",
@@ -329,6 +377,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "shared-lease-from-the-read",
     breaks: "a record that is late or resurrected gives an isolate a whole lease",
+    check: "old-after-complete",
     change: { part: "value" },
     caughtWithin: 100,
     family: "shared-leases",
@@ -336,6 +385,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "shared-lease-without-its-news",
     breaks: "an isolate takes another one's lease, and judges its copies by the purges that it knew before",
+    check: "old-after-complete",
     change: { part: "statement" },
     caughtWithin: 200,
     family: "shared-leases",
@@ -343,6 +393,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "shared-lease-of-any-version",
     breaks: "a new isolate answers under the compiled version, with a lease that was granted under the next",
+    check: "old-version",
     change: { part: "value" },
     caughtWithin: 100,
     family: "shared-leases",
@@ -350,6 +401,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "shared-lease-outlives-a-write",
     breaks: "after a write, other isolates of the writer's data centre answer with the old page under its lease",
+    check: "old-after-change",
     change: { part: "statement", to: "" },
     caughtWithin: 100,
     family: "shared-leases",
@@ -357,6 +409,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "complete-for-one",
     breaks: "a purge that was reported as complete is not any more, once the region that reported it is lost",
+    check: "complete-no-more",
     change: { part: "statement", to: "" },
     caughtWithin: 50,
     family: "stays-complete",
@@ -365,19 +418,23 @@ export const MUTANTS: readonly Mutant[] = [
     name: "complete-once-held",
     breaks:
       "a purge is reported as complete once a silent region's hub has it, while earlier leases are still valid there",
+    check: "old-after-complete",
     change: { part: "value", to: "$1" },
     caughtWithin: 400,
+    family: "drift",
   },
   {
     name: "hearing-for-ever",
     breaks: "a hub that once heard the others grants leases for ever, whatever they have accepted since",
+    check: "old-after-complete",
     change: { part: "value", to: "$1 && $2" },
     caughtWithin: 200,
     family: "long-cut",
   },
   {
     name: "a-date-proves-without-a-lease",
-    breaks: "a cut-off shard lets the origin confirm a purged response by a date that two versions share",
+    breaks: "a cut-off shard revalidates by a date, which proves nothing without a lease, so its client gets an error",
+    check: "gave-up-for-nothing",
     change: { part: "value", to: "$2" },
     caughtWithin: 200,
     family: "cut-off",
@@ -385,6 +442,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "one-way-hearing",
     breaks: "a hub grants leases because of incoming messages, however old they are",
+    check: "old-after-complete",
     change: { part: "statement" },
     caughtWithin: 400,
     family: "long-cut",
@@ -392,6 +450,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "hearing-from-the-answer",
     breaks: "a hearing counts from the arrival of the answer, not from before the query",
+    check: "old-after-complete",
     change: { part: "statement" },
     caughtWithin: 400,
     family: "last-hearing",
@@ -399,6 +458,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "no-margin-for-the-hearing",
     breaks: "a purge is complete when a lost region's hub stops granting leases by a fast clock, not by a slow one",
+    check: "old-after-complete",
     change: { part: "value", to: "0" },
     caughtWithin: 400,
     family: "last-hearing",
@@ -406,6 +466,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "one-too-few-heard",
     breaks: "a hub grants leases although a majority may have a purge of which it has heard nothing",
+    check: "old-after-complete",
     change: { part: "value", to: "$ || count + 1 === quorumOf(this.#others.length + 1)" },
     caughtWithin: 400,
     family: "long-cut",
@@ -413,6 +474,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "news-of-a-hub-that-is-cut-off",
     breaks: "a long fetch is released because the region's own hub knows no purge, although that hub hears no other",
+    check: "old-after-complete",
     change: { part: "value", to: "now() - knowledge.newsAge" },
     caughtWithin: 400,
     family: "slow-origin",
@@ -420,6 +482,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "new-logs-are-heard",
     breaks: "a hub relies on the answer of one that has lost its log, and with it a complete purge",
+    check: "old-after-complete",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "lost-log",
@@ -427,6 +490,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "leases-before-joining",
     breaks: "a hub that has lost its log grants leases without the purges that were in it",
+    check: "old-after-complete",
     change: { part: "value", to: "true" },
     caughtWithin: 400,
     family: "lost-log",
@@ -434,6 +498,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "lost-logs-count",
     breaks: "a purge counts as stored by a majority, although one of its hubs lost its log before another one got it",
+    check: "old-after-complete",
     change: { part: "value", to: "false" },
     caughtWithin: 400,
     family: "two-logs",
@@ -442,6 +507,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "reports-of-lost-logs",
     breaks:
       "a region counts as complete by the word of a hub that has lost its log since, and grants leases without the purge",
+    check: "old-after-complete",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "lost-report",
@@ -449,6 +515,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "new-regions-at-once",
     breaks: "a hub takes part with new regions while a majority of the earlier ones may complete purges without it",
+    check: "old-after-complete",
     change: { part: "value", to: "true" },
     caughtWithin: 400,
     family: "half-deployed",
@@ -456,6 +523,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "other-regions-are-heard",
     breaks: "a hub grants leases because of hubs that count the majority of other regions",
+    check: "old-after-complete",
     change: { part: "condition", to: "false" },
     caughtWithin: 2_000,
     family: "other-regions",
@@ -463,6 +531,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "other-regions-count",
     breaks: "a purge counts as stored by a majority of the earlier regions, although some of these hubs have left it",
+    check: "old-after-complete",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "half-deployed",
@@ -470,6 +539,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "earlier-regions-are-over",
     breaks: "a purge is complete although a region that a deploy has not reached may grant leases without it",
+    check: "old-after-complete",
     change: { part: "statement", to: "" },
     caughtWithin: 800,
     family: "other-regions",
@@ -477,12 +547,15 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "complete-without-a-majority",
     breaks: "a purge that only two of five hubs have is complete once lost regions can no longer have earlier leases",
-    change: { part: "condition", to: "false" },
+    check: "old-after-complete",
+    change: { part: "value" },
     caughtWithin: 400,
+    family: "partitions",
   },
   {
     name: "half-is-a-majority",
     breaks: "a purge is complete once half of the hubs have it, while the other half grant each other leases",
+    check: "old-after-complete",
     change: { part: "value", to: "$ - 1" },
     caughtWithin: 400,
     family: "partitions",
@@ -490,6 +563,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "sent-answers-are-over",
     breaks: "a purge is reported as complete although edges still release what shards sent before they knew it",
+    check: "old-after-complete",
     change: { part: "value", to: "0" },
     caughtWithin: 400,
     family: "acknowledged",
@@ -497,6 +571,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "acknowledged-before-the-edges",
     breaks: "a shard acknowledges a purge while edges still release what it sent before",
+    check: "old-after-complete",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "acknowledged",
@@ -504,6 +579,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "no-drift-margin",
     breaks: "a purge is reported as complete when earlier leases expire by the hub's clock, not by the slowest one",
+    check: "old-after-complete",
     change: { part: "value" },
     caughtWithin: 400,
     family: "drift",
@@ -511,13 +587,16 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "cut-off-without-end",
     breaks: "a response fetched by a shard without a lease is released however long it was in flight",
+    check: "old-after-complete",
     change: { part: "value", to: "$1 ? $2 : undefined" },
-    caughtWithin: 4_000,
+    caughtWithin: 400,
     family: "cut-off",
   },
   {
     name: "the-store-as-an-origin",
-    breaks: "a shard without a lease, which must query the origin, is answered from its own store instead",
+    breaks:
+      "a shard without a lease takes a stored response that it may not release, and fails without asking the origin",
+    check: "gave-up-for-nothing",
     change: { part: "value", to: "$2" },
     caughtWithin: 400,
     family: "cut-off",
@@ -525,6 +604,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "edge-lease-from-the-answer",
     breaks: "an edge counts its lease from the arrival of the response, not from before its request",
+    check: "old-after-complete",
     change: { part: "value" },
     caughtWithin: 600,
     family: "acknowledged",
@@ -532,6 +612,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "edge-lease-for-ever",
     breaks: "an edge uses its copies without a lease, and misses later purges",
+    check: "old-after-complete",
     change: { part: "value", to: "$2" },
     caughtWithin: 400,
     family: "acknowledged",
@@ -539,6 +620,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "edges-ignore-purges",
     breaks: "an edge answers from a copy although it knows the purge that invalidated it",
+    check: "older-than-purge",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "acknowledged",
@@ -546,6 +628,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "digest-without-a-floor",
     breaks: "a copy is used again once its purge is too old to be listed in the digest",
+    check: "older-than-purge",
     change: { part: "statement", to: "" },
     caughtWithin: 400,
     family: "stored-copies",
@@ -553,6 +636,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "any-copy-is-confirmed",
     breaks: "a shard confirms an edge's old copy, because it has a newer response for that request",
+    check: "older-than-purge",
     change: { part: "value" },
     caughtWithin: 400,
     family: "stored-copies",
@@ -560,6 +644,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "edges-ignore-changes",
     breaks: "an edge answers from a copy although it knows the change that invalidated it",
+    check: "old-after-change",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "changed-copies",
@@ -567,6 +652,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "unlisted-changes",
     breaks: "a copy is used again once its change is too old to be listed",
+    check: "old-after-change",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "changed-copies",
@@ -574,6 +660,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "changes-of-lost-logs",
     breaks: "a changed copy is used again after its hub has lost the list of changes",
+    check: "old-after-change",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "changed-copies",
@@ -581,6 +668,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "changes-in-memory",
     breaks: "a restarted hub gives new changes the numbers of earlier ones",
+    check: "old-after-change",
     change: { part: "statement", to: "" },
     caughtWithin: 400,
     family: "changed-copies",
@@ -588,6 +676,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "changes-after-a-restart",
     breaks: "a restarted hub confirms a change while edges have leases from its predecessor's holders",
+    check: "old-after-change",
     change: { part: "value", to: "0" },
     caughtWithin: 400,
     family: "changed-copies",
@@ -595,6 +684,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "changes-told-to-another-isolate",
     breaks: "a change is confirmed while edges have leases from an isolate that its shard has left",
+    check: "old-after-change",
     change: { part: "condition" },
     caughtWithin: 400,
     family: "changed-copies",
@@ -602,6 +692,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "changes-before-the-edges",
     breaks: "a change is confirmed once the shards know it, while edges have leases from before",
+    check: "old-after-change",
     change: { part: "statement", to: "" },
     caughtWithin: 400,
     family: "changed-copies",
@@ -609,6 +700,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "only-own-permits",
     breaks: "a shard in a new isolate does not recall the copies that it permitted in the last one",
+    check: "old-after-change",
     change: { part: "value" },
     caughtWithin: 400,
     family: "changed-copies",
@@ -616,6 +708,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "recalled-at-once",
     breaks: "a second change is confirmed at once, while edges still use the copies from before the first",
+    check: "old-after-change",
     change: { part: "statement" },
     caughtWithin: 400,
     family: "changed-copies",
@@ -623,6 +716,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "slow-answers-without-drift",
     breaks: "an edge's lease outlasts a purge, because its clock counts less time for a slow fill than the shard's",
+    check: "old-after-complete",
     change: { part: "value" },
     caughtWithin: 100,
     family: "slow-leases",
@@ -630,6 +724,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "earlier-lease-without-its-news",
     breaks: "a late answer replaces what an edge knows by less, and the edge keeps the lease that required more",
+    check: "old-after-change",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "late-leases",
@@ -637,6 +732,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "edges-ignore-demands",
     breaks: "an edge answers from a copy although it lacks the purge that its client demands",
+    check: "older-than-demanded",
     change: { part: "condition", to: "$1 || $3" },
     caughtWithin: 400,
     family: "stored-copies",
@@ -644,6 +740,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "personal-copies-in-the-store",
     breaks: "a data centre's store gets a page that was made from one visitor's cookie",
+    check: "personal-in-store",
     change: { part: "condition", to: "false" },
     caughtWithin: 100,
     family: "unstored-copies",
@@ -651,6 +748,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "copies-under-residency",
     breaks: "a data centre anywhere keeps a response that must stay in its regions",
+    check: "residency-in-store",
     change: { part: "value", to: "$1 && $2" },
     caughtWithin: 100,
     family: "unstored-copies",
@@ -658,12 +756,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "shelf-ignores-purges",
     breaks: "after a restart, a response comes back from the disk although a purge has invalidated it",
+    check: "older-than-purge",
     change: { part: "value", to: '$1 ? "hard" : "alive"' },
     caughtWithin: 400,
   },
   {
     name: "joins-what-is-spent",
     breaks: "without a lease, requests repeatedly join a fill that is too old to be released, and fail",
+    check: "gave-up-for-nothing",
     change: { part: "condition" },
     caughtWithin: 400,
   },
@@ -671,6 +771,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "joins-too-early",
     breaks:
       "a hub that has lost its log takes part after hearing one hub too few, so none of them may have a complete purge",
+    check: "old-after-complete",
     change: { part: "value", to: '$ || this.#count("joined") + 1 === quorumOf(length)' },
     caughtWithin: 400,
     family: "lost-log",
@@ -678,6 +779,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "join-any-flight",
     breaks: "a request that knows a purge waits for an earlier fill, whose response it cannot use",
+    check: "waits-for-purged",
     change: { part: "value", to: "true" },
     // The check at release and the retry keep the guarantee. Only time is lost, which only the exhaustive cases detect
     // (cases.ts).
@@ -686,24 +788,31 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "applied-by-a-restart",
     breaks: "a restarted hub reports earlier purges as applied, although shards still have earlier leases",
+    check: "applied-too-early",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
+    family: "restart",
   },
   {
     name: "new-purges-by-a-restart",
     breaks: "a restarted hub reports new purges as applied, although shards still have earlier leases",
+    check: "old-after-complete",
     change: { part: "value", to: "false" },
     caughtWithin: 400,
+    family: "restart",
   },
   {
     name: "every-hub-was-idle",
     breaks: "a restarted hub assumes that its predecessor granted no leases lately",
+    check: "old-after-complete",
     change: { part: "value", to: "true" },
     caughtWithin: 400,
+    family: "restart",
   },
   {
     name: "compaction-forgets",
     breaks: "compacting a log drops its purges together with their events",
+    check: "purge-forgotten",
     change: { part: "statement" },
     caughtWithin: 100,
     family: "short-logs",
@@ -711,6 +820,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "away-and-none-the-wiser",
     breaks: "a hub that lacks dropped events continues as if none of them had been a purge",
+    check: "older-than-purge",
     change: { part: "statement" },
     caughtWithin: 100,
     family: "short-logs",
@@ -718,6 +828,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "away-until-restarted",
     breaks: "a hub forgets at a restart that it lacked events, because its disk does not record it",
+    check: "purge-forgotten",
     change: { part: "statement" },
     caughtWithin: 100,
     family: "short-logs",
@@ -726,6 +837,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "held-since-the-start",
     breaks:
       "events from a base count as stored since the hub started, so they are complete while earlier leases are valid",
+    check: "old-after-complete",
     change: { part: "statement", to: "" },
     caughtWithin: 400,
     family: "short-logs",
@@ -733,6 +845,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "stamps-as-they-were",
     breaks: "a shard that has old purges only as one of everything never stores its shield's responses, and fails",
+    check: "gave-up-for-nothing",
     change: { part: "value", to: "$3" },
     caughtWithin: 200,
     family: "short-logs",
@@ -740,6 +853,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "the-platforms-cache",
     breaks: "the platform's cache answers for the origin, with responses from before a purge",
+    check: "older-than-purge",
     change: { part: "value", to: "{}" },
     caughtWithin: 200,
     family: "other-cache",
@@ -747,6 +861,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "another-cache-as-the-origin",
     breaks: "what the origin's own CDN stored before a purge is stored again, as if it had been fetched after it",
+    check: "older-than-purge",
     change: { part: "condition", to: "true" },
     caughtWithin: 200,
     family: "other-cache",
@@ -754,6 +869,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "age-without-a-margin",
     breaks: "what the origin's own CDN fetched just before a purge seems newer by a hub's slow clock, and is stored",
+    check: "older-than-purge",
     change: { part: "value" },
     caughtWithin: 1_000,
     family: "other-cache",
@@ -761,6 +877,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "distrust-without-end",
     breaks: "after one purge, an unchanged response of the origin's own CDN is never stored again",
+    check: "distrust-for-ever",
     change: { part: "condition", to: "false" },
     caughtWithin: 200,
     family: "other-cache",
@@ -768,6 +885,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "scout-stored",
     breaks: "a response that was made from one visitor's cookies is stored for all",
+    check: "unkeyed-input-shared",
     change: { part: "condition", to: "false" },
     caughtWithin: 300,
     family: "crowds",
@@ -775,6 +893,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "whole-without-parameters",
     breaks: "a private page is made without its visitor's campaign parameters",
+    check: "not-from-whole-request",
     change: { part: "value", to: "$3" },
     caughtWithin: 300,
     family: "crowds",
@@ -782,6 +901,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "no-scouts",
     breaks: "the origin gets a fill before the visitor's own request, which spends a one-time link",
+    check: "sent-twice",
     change: { part: "value", to: "$2" },
     caughtWithin: 300,
     family: "crowds",
@@ -789,6 +909,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "a-scout-for-each",
     breaks: "every visitor of a cold page goes to the origin",
+    check: "too-many-fetches",
     change: { part: "value", to: "undefined" },
     caughtWithin: 300,
     family: "crowds",
@@ -796,6 +917,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "cookie-stored",
     breaks: "several visitors get the same cookie",
+    check: "cookie-shared",
     change: { part: "condition", to: "false" },
     caughtWithin: 300,
     family: "crowds",
@@ -803,6 +925,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "guest-without-a-cookie",
     breaks: "a new visitor gets the stored page, and so no guest cookie",
+    check: "wrong-cookie",
     change: { part: "condition", to: "false" },
     caughtWithin: 300,
     family: "crowds",
@@ -810,6 +933,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "vary-cookie-ignored",
     breaks: "a visitor whose cookie changes the page gets the anonymous one",
+    check: "not-from-whole-request",
     change: { part: "condition", to: "false" },
     caughtWithin: 100,
     family: "comparisons",
@@ -817,6 +941,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "traits-without-doubt",
     breaks: "a member whose cookie no list knows gets the guests' page from a shard",
+    check: "not-from-whole-request",
     change: { part: "condition", to: "false" },
     caughtWithin: 100,
     family: "evidence",
@@ -824,6 +949,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "copies-without-clearance",
     breaks: "such a member gets an edge's copy of the guests' page",
+    check: "not-from-whole-request",
     change: { part: "condition", to: "false" },
     caughtWithin: 100,
     family: "evidence",
@@ -831,6 +957,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "followers-without-clearance",
     breaks: "such a member takes the guests' page from a visitor whose login has expired",
+    check: "not-from-whole-request",
     change: { part: "condition", to: "false" },
     caughtWithin: 100,
     family: "evidence",
@@ -838,6 +965,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "any-content-agrees",
     breaks: "responses with other content clear a cookie, so that members get the guests' page",
+    check: "not-from-whole-request",
     change: { part: "condition" },
     caughtWithin: 60,
     family: "comparisons",
@@ -845,6 +973,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "unknown-content-agrees",
     breaks: "responses whose content is unknown clear a cookie, so that members get the guests' page",
+    check: "not-from-whole-request",
     change: { part: "condition" },
     caughtWithin: 60,
     family: "comparisons",
@@ -852,6 +981,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "differences-forgotten",
     breaks: "a member's other page sets no cookie back, so that three expired logins clear it",
+    check: "not-from-whole-request",
     change: { part: "value" },
     caughtWithin: 60,
     family: "comparisons",
@@ -860,6 +990,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "fills-for-the-uncleared",
     breaks:
       "a visitor who needs a comparison causes a fill too, so that the origin gets more requests than without a CDN",
+    check: "too-many-fetches",
     change: { part: "value" },
     caughtWithin: 60,
     family: "comparisons",
@@ -867,6 +998,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "one-failed-fill-decides",
     breaks: "one failed fill sends a whole crowd to the origin",
+    check: "too-many-fetches",
     change: { part: "condition" },
     caughtWithin: 60,
     family: "repeated-fills",
@@ -874,6 +1006,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "one-fill-decides",
     breaks: "one edit between a scout and its fill sends a whole crowd to the origin",
+    check: "too-many-fetches",
     change: { part: "condition" },
     caughtWithin: 60,
     family: "repeated-fills",
@@ -881,6 +1014,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "first-error-for-all",
     breaks: "a whole crowd gets the error of one failed refresh",
+    check: "too-many-errors",
     change: { part: "value" },
     caughtWithin: 60,
     family: "repeated-fills",
@@ -888,6 +1022,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "suspects-are-cleared",
     breaks: "three expired logins clear a cookie for which the origin has sent another page",
+    check: "not-from-whole-request",
     change: { part: "value" },
     caughtWithin: 60,
     family: "comparisons",
@@ -895,6 +1030,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "any-fill-is-shared",
     breaks: "visitors get the refusal that the origin has sent to a fill",
+    check: "not-from-whole-request",
     change: { part: "condition", to: "false" },
     caughtWithin: 100,
     family: "evidence",
@@ -902,6 +1038,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "no-reports",
     breaks: "a page that was private once is not stored while it has visitors",
+    check: "too-many-fetches",
     change: { part: "condition", to: "true" },
     caughtWithin: 300,
     family: "crowds",
@@ -909,6 +1046,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "error-deletes-stored",
     breaks: "an origin's error with no-store, private or a cookie deletes the stored response",
+    check: "error-replaces-stored",
     change: { part: "condition", to: "$1 && $2" },
     caughtWithin: 300,
     family: "outages",
@@ -916,6 +1054,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "error-stored-instead",
     breaks: "an origin's error with a lifetime replaces the stored response",
+    check: "error-replaces-stored",
     change: { part: "condition", to: "false" },
     caughtWithin: 300,
     family: "outages",
@@ -923,6 +1062,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "fill-as-own-response",
     breaks: "a page that has become private is made without its visitor's cookies",
+    check: "not-from-whole-request",
     change: { part: "value", to: "true" },
     caughtWithin: 300,
     family: "crowds",
@@ -930,6 +1070,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "no-referrals",
     breaks: "private requests wait in the shield's queue",
+    check: "too-many-fetches",
     change: { part: "condition", to: "false" },
     caughtWithin: 300,
     family: "crowds",
@@ -937,13 +1078,15 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "ring-at-once",
     breaks: "a shard gets keys while others do not know it yet, so it misses changes by unsafe methods",
+    check: "old-after-change",
     change: { part: "condition", to: "false" },
-    caughtWithin: 2_000,
-    family: "rings",
+    caughtWithin: 100,
+    family: "new-rings",
   },
   {
     name: "changes-sent-once",
     breaks: "an old response moves from a shard that has not heard of a change to one that has",
+    check: "old-after-change",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "rings",
@@ -952,6 +1095,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "replicas-unnoticed",
     breaks:
       "a shard that helps with a hot key reads an old response from the owner, which has not heard of a change yet",
+    check: "old-after-change",
     change: { part: "value", to: "false" },
     caughtWithin: 400,
     family: "rings",
@@ -959,6 +1103,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "shards-taken-out-hear-nothing",
     breaks: "a shard returns to the ring with responses from before changes that it has missed",
+    check: "old-after-change",
     change: { part: "value" },
     caughtWithin: 400,
     family: "rings",
@@ -966,6 +1111,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "changes-without-a-hub",
     breaks: "a shard that cannot ask its hub for the ring reports a change as invalidated everywhere",
+    check: "old-after-change",
     change: { part: "value", to: "$1" },
     caughtWithin: 400,
     family: "idle-rings",
@@ -974,6 +1120,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "changes-of-bypassed-urls-are-not-reported",
     breaks:
       "a response that one version stored is old when a later version uses it again, because it changed under one between them",
+    check: "old-after-change",
     change: { part: "value", to: "false" },
     caughtWithin: 100,
     family: "versions",
@@ -982,6 +1129,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "stored-before-every-edge-reports-changes",
     breaks:
       "a shard stores what a new version is the first to cache, while edges still have the one before and do not report changes",
+    check: "old-after-change",
     change: { part: "value", to: "[]" },
     caughtWithin: 400,
     family: "versions",
@@ -989,6 +1137,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "any-variant-answers",
     breaks: "a request that waited takes a response that was made for other values of its Vary",
+    check: "wrong-variant",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "customers",
@@ -996,6 +1145,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "vary-on-client-fields-ignored",
     breaks: "a response for one country, device or address goes to clients with others",
+    check: "wrong-variant",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "customers",
@@ -1003,6 +1153,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "vary-on-credentials-ignored",
     breaks: "a client with an API key gets the anonymous response, although that varies by the key",
+    check: "wrong-variant",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "customers",
@@ -1010,6 +1161,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "api-keys-in-fills",
     breaks: "a route that forwards everything stores the response to one API key for all",
+    check: "wrong-variant",
     change: { part: "value", to: "false" },
     caughtWithin: 400,
     family: "customers",
@@ -1017,6 +1169,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "codings-share-any-variant",
     breaks: "a request joins the fetch for another coding, and stores its variant as its own",
+    check: "wrong-variant",
     change: { part: "value", to: '"yes"' },
     caughtWithin: 400,
     family: "customers",
@@ -1024,6 +1177,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "errors-for-all-waiters",
     breaks: "one customer's error goes to all who wait, although it has Vary",
+    check: "wrong-variant",
     change: { part: "value", to: '"yes"' },
     caughtWithin: 400,
     family: "customers",
@@ -1031,6 +1185,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "anonymous-errors-for-key-holders",
     breaks: "clients with an API key get the error that the origin has for anonymous callers",
+    check: "wrong-variant",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "customers",
@@ -1038,6 +1193,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "one-clients-error-for-all",
     breaks: "the error for one address goes to all who wait at a shard",
+    check: "wrong-variant",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "customers",
@@ -1045,6 +1201,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "one-clients-error-shared-at-the-edge",
     breaks: "the error for one address goes to all who wait at an edge",
+    check: "wrong-variant",
     change: { part: "condition", to: "false" },
     caughtWithin: 900,
     family: "customers",
@@ -1052,6 +1209,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "messages-under-a-held-clock",
     breaks: "a hub dates an acknowledgement by a clock that a late timer holds back, and its wait ends early",
+    check: "old-after-complete",
     change: { part: "statement", to: "" },
     caughtWithin: 400,
     family: "held-clocks",
@@ -1059,6 +1217,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "work-in-the-timer",
     breaks: "a message that has waited for a late timer is dated at that timer's due time",
+    check: "old-after-complete",
     change: { part: "statement" },
     caughtWithin: 400,
     family: "held-clocks",
@@ -1066,6 +1225,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "edge-reads-a-held-clock",
     breaks: "an edge's late timer lengthens its lease",
+    check: "old-after-complete",
     change: { part: "statement", to: "" },
     caughtWithin: 400,
     family: "held-clocks",
@@ -1073,6 +1233,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "edge-works-in-the-timer",
     breaks: "an edge judges its lease at the due time of a late timer",
+    check: "old-after-complete",
     change: { part: "statement" },
     caughtWithin: 400,
     family: "held-clocks",
@@ -1080,6 +1241,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "changes-skip-home",
     breaks: "a write during a drain is undone when its client's region returns",
+    check: "old-after-change",
     change: { part: "statement", to: "" },
     caughtWithin: 400,
     family: "away-writes",
@@ -1087,6 +1249,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "changes-skip-shields",
     breaks: "the writer's region fetches the old response from its shield again",
+    check: "old-after-change",
     change: { part: "statement", to: "" },
     caughtWithin: 400,
     family: "away-writes",
@@ -1094,6 +1257,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "changes-first-shield-only",
     breaks: "the old response returns from the fallback when the first shield is lost",
+    check: "old-after-change",
     change: { part: "value" },
     caughtWithin: 400,
     family: "away-writes",
@@ -1101,6 +1265,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "changes-skip-next-region",
     breaks: "the old response returns from the region that takes over",
+    check: "old-after-change",
     change: { part: "statement", to: "" },
     caughtWithin: 400,
     family: "away-writes",
@@ -1108,6 +1273,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "skipped-not-missed",
     breaks: "a region that the edge avoids never learns of a write",
+    check: "old-after-change",
     change: { part: "statement", to: "" },
     caughtWithin: 400,
     family: "away-writes",
@@ -1115,6 +1281,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "passed-changes-unreported",
     breaks: "a form that passes a shard leaves the old page of its Location in the client's region",
+    check: "old-after-change",
     change: { part: "value" },
     caughtWithin: 400,
     family: "away-writes",
@@ -1122,6 +1289,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "owed-in-memory",
     breaks: "a hub that restarts forgets the changes that a lost region has missed",
+    check: "old-after-change",
     change: { part: "statement", to: "" },
     caughtWithin: 400,
     family: "away-writes",
@@ -1129,6 +1297,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "owed-without-pace",
     breaks: "writes during an outage fill the hubs' logs",
+    check: "too-many-purges",
     change: { part: "condition", to: "false" },
     caughtWithin: 100,
     family: "away-writes",
@@ -1136,6 +1305,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "granted-by-a-replaced-instance",
     breaks: "a replaced instance lets an edge copy or share a response from before a change that its successor got",
+    check: "old-after-change",
     change: { part: "condition", to: "false" },
     caughtWithin: 400,
     family: "replaced-shards",
@@ -1143,6 +1313,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "acts-under-any-version",
     breaks: "an edge whose requests bypass the cache never learns of another version",
+    check: "old-version",
     change: { part: "value", to: "false" },
     caughtWithin: 100,
     family: "first-after-version",
@@ -1150,6 +1321,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "served-under-the-old-version",
     breaks: "the first clients after a new version get what the version before says",
+    check: "old-version",
     change: { part: "value", to: "false" },
     caughtWithin: 100,
     family: "first-after-version",
@@ -1157,6 +1329,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "own-response-fetched-again",
     breaks: "a request that is served again under a new version reaches the origin twice",
+    check: "sent-twice",
     change: { part: "condition", to: "false" },
     caughtWithin: 100,
     family: "first-after-version",
@@ -1164,6 +1337,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "referrals-not-followed",
     breaks: "a client gets a shard's referral in place of its private page",
+    check: "not-a-response",
     change: { part: "condition", to: "false" },
     caughtWithin: 100,
     family: "crowds",

@@ -5,8 +5,8 @@ import { describe, expect, test } from "vitest";
 import { CASES } from "./cases.ts";
 import { type Change, MUTANTS } from "./mutants.ts";
 import { mutatedFile } from "./mutate.node.ts";
-import { mutated } from "./mutate.ts";
-import { allTags, sourceOf, tagOf, tagsIn } from "./tags.node.ts";
+import { mutated, SWITCH, withSwitches } from "./mutate.ts";
+import { allTags, mutantsBelow, sourceOf, tagOf, tagsIn } from "./tags.node.ts";
 
 describe("tags and mutants belong together", () => {
   test("each tag has exactly one place, and each mutant exactly one tag", () => {
@@ -39,11 +39,53 @@ describe("tags and mutants belong together", () => {
   });
 
   test("every mutant has seeds that catch it, or a small case", () => {
-    const byOrder = new Set(CASES.flatMap(({ catches }) => catches));
+    const byOrder = new Set(CASES.flatMap(({ catches }) => Object.keys(catches)));
     const names = new Set(MUTANTS.map(({ name }) => name));
     expect(MUTANTS.filter(({ name, caughtWithin }) => caughtWithin === 0 && !byOrder.has(name))).toEqual([]);
     expect([...byOrder].filter((name) => !names.has(name))).toEqual([]);
   });
+});
+
+describe("changed folders select", () => {
+  const TAGS = [
+    { name: "of-shard", file: "edge/shard/fill/fill.ts" },
+    { name: "of-sharing", file: "edge/sharing/learn.ts" },
+    { name: "of-hub", file: "control-plane/hub/hub.ts" },
+  ];
+  test.each([
+    [
+      ["edge/shard", "control-plane/hub/"],
+      ["of-shard", "of-hub"],
+    ],
+    [["edge/shar", "docs", ""], []],
+    [["test/sim"], ["of-shard", "of-sharing", "of-hub"]],
+    [["test/sim/checks"], ["of-shard", "of-sharing", "of-hub"]],
+  ])("with %j the mutants %j", (folders, names) => {
+    expect([...mutantsBelow(TAGS, folders)]).toEqual(names);
+  });
+});
+
+test("a source with switches runs the active mutant's change, and no other", () => {
+  const source = [
+    "const log = [];",
+    "// mutant: value",
+    "const sum = 1 + 2;",
+    "// mutant: never",
+    "// mutant: always",
+    'if (sum === 3) log.push("three");',
+    "// mutant: twice",
+    "log.push(sum);",
+    "return log;",
+  ].join("\n");
+  const switched = withSwitches(source, tagsIn("a.ts", source), [
+    { name: "value", change: { part: "value", to: "$2" } },
+    { name: "never", change: { part: "condition", to: "false" } },
+    { name: "always", change: { part: "condition", to: "true" } },
+    { name: "twice", change: { part: "statement", to: "$ $" } },
+  ]);
+  const run = new Function(SWITCH, switched);
+  const logs = [undefined, "value", "never", "always", "twice"].map((mutant) => run(mutant).join());
+  expect(logs).toEqual(["three,3", "2", "3", "three,3", "three,3,3"]);
 });
 
 /** `statement` after the tag, as `change` makes it. */
@@ -77,6 +119,7 @@ describe("a change", () => {
   test("takes the code from the tag where the mutant has none", () => {
     expect(changed("return a;", { part: "value" }, ", with b + $")).toBe("return b + (a);");
     expect(() => changed("return a;", { part: "value" })).toThrow("neither it nor its tag");
+    expect(() => changed("return a;", { part: "value", to: "b" }, ", with c")).toThrow("both it and its tag");
   });
 
   test("of a statement of another form is an error", () => {

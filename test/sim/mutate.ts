@@ -2,7 +2,7 @@
 // need: the end of a statement, its condition or value, and the operands. A statement of another form is an error, so
 // nothing is changed partially.
 
-import type { Change } from "./mutants.ts";
+import type { Change, Mutant } from "./mutants.ts";
 import type { Tag } from "./tags.node.ts";
 
 /** A range of the source: from `from` up to but not including `to`. */
@@ -18,8 +18,7 @@ const OPERATORS = [/ \? | : /g, / \?\? /g, / \|\| /g, / && /g, / [+-] /g];
 export function mutated(source: string, tag: Tag, change: Change): string {
   const code = masked(source, tag.at);
   const { from, to } = spanOf(code, change.part, tag);
-  const instead = change.to ?? tag.code;
-  if (instead === undefined) throw new Error(`mutant ${tag.name}: neither it nor its tag has the code to put there`);
+  const instead = replacementOf(tag, change);
   const before = source.slice(from, to);
   const parts = operands(code.slice(from, to)).map((part) => before.slice(part.from, part.to));
   const after = instead.replace(/\$(\d?)/g, (_, index: string) => {
@@ -29,6 +28,34 @@ export function mutated(source: string, tag: Tag, change: Change): string {
     return `(${part})`;
   });
   return source.slice(0, from) + after + source.slice(to);
+}
+
+/** The variable that names the active mutant in a source with switches. */
+export const SWITCH = "ACTIVE_MUTANT";
+
+/** `source` with the change at each of its `tags` beside the original code. `SWITCH` chooses between them at run time. */
+export function withSwitches(
+  source: string,
+  tags: readonly Tag[],
+  mutants: readonly Pick<Mutant, "name" | "change">[],
+): string {
+  // From the end, so that the positions of the remaining tags stay right.
+  return tags.reduceRight((text, tag) => {
+    const change = mutants.find(({ name }) => name === tag.name)?.change;
+    if (change === undefined) throw new Error(`no mutant is called ${tag.name}`);
+    const [isActive, instead] = [`${SWITCH} === "${tag.name}"`, replacementOf(tag, change)];
+    const to =
+      change.part === "statement" ? `if (${isActive}) { ${instead} } else { $ }` : `${isActive} ? (${instead}) : $`;
+    return mutated(text, { ...tag, code: undefined }, { part: change.part, to });
+  }, source);
+}
+
+function replacementOf(tag: Tag, change: Change): string {
+  if (change.to !== undefined && tag.code !== undefined)
+    throw new Error(`mutant ${tag.name}: both it and its tag have code`);
+  const instead = change.to ?? tag.code;
+  if (instead === undefined) throw new Error(`mutant ${tag.name}: neither it nor its tag has the code to put there`);
+  return instead;
 }
 
 /**

@@ -23,6 +23,7 @@ import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";
 import type { ShardReply, TierRequest, TierResponse, UpstreamAnswer, UpstreamRequest } from "../../edge/tier/tier.ts";
 import type { BehindResponse } from "../../edge/tier/wire.ts";
+import type { Finding } from "./findings.ts";
 import { type Case, Pending } from "./interleavings.ts";
 import { EPOCH } from "./origin.ts";
 import { settle } from "./scheduler.ts";
@@ -71,7 +72,7 @@ class Race implements Case {
   }[] = [];
   #answers: (TierResponse | undefined)[] = [];
   now = NOW;
-  readonly #wrong: string[] = [];
+  readonly #wrong: Finding[] = [];
   /** The vector that the shard knew when it sent each pending request. */
   readonly #questions = new Set<{ readonly vector: Vector }>();
   readonly #shard = new Tier(this, "weur", "shard");
@@ -120,14 +121,15 @@ class Race implements Case {
     for (const tier of [this.#shield, this.#shard]) await tier.store(this.#answerOf(1, 1), this.#asked({}, tier.name));
   }
 
-  check(): string | undefined {
-    const open = this.#answers.indexOf(undefined);
-    if (open >= 0) return `request ${open} was never answered`;
-    const failed = this.#answers.findIndex((answer) => answer?.status !== 200);
-    if (failed >= 0)
-      return `request ${failed} got ${this.#answers[failed]?.status} ${this.#answers[failed]?.facts.cacheStatus}`;
-    if (this.#shard.core.flights + this.#shield.core.flights > 0) return "a flight is left behind";
-    return this.#wrong[0];
+  check(): readonly Finding[] {
+    const found = this.#answers.flatMap((answer, index): Finding[] => {
+      if (answer === undefined) return [{ check: "never-answered", detail: `request ${index}` }];
+      const detail = `request ${index} got ${answer.status} ${answer.facts.cacheStatus}`;
+      return answer.status === 200 ? [] : [{ check: "gave-up-for-nothing", detail }];
+    });
+    const flights = this.#shard.core.flights + this.#shield.core.flights;
+    if (flights > 0) found.push({ check: "flights-left-behind", detail: `${flights} flights` });
+    return [...found, ...this.#wrong];
   }
 
   /** The object changes, and a purge is logged, which then reaches each region. */
@@ -181,7 +183,8 @@ class Race implements Case {
     for (const { dot, scope } of this.#purges) {
       if (scope.kind === "tag" || !covers(known, dot)) continue;
       if (![...this.#questions].some(({ vector }) => covers(vector, dot))) {
-        this.#wrong.push(`request ${index} waits for what a purge has ended that was known when it came`);
+        const detail = `request ${index} waits for a fetch from before a purge that was known when it came`;
+        this.#wrong.push({ check: "waits-for-purged", detail });
       }
     }
   }
@@ -191,7 +194,8 @@ class Race implements Case {
     for (const purge of this.#purges) {
       if (purge.severity !== "hard" || !covers(known, purge.dot)) continue;
       if (version < purge.version || ask <= purge.asks) {
-        this.#wrong.push(`${tier} releases v${version} though it knows the purge that came with v${purge.version}`);
+        const detail = `${tier} releases v${version} though it knows the purge that came with v${purge.version}`;
+        this.#wrong.push({ check: "older-than-purge", detail });
       }
     }
   }

@@ -101,6 +101,21 @@ function hasty(chance: Chance): Step[] {
   return steps;
 }
 
+/**
+ * The first shard gets its lease just before the ring changes, and the second one just after. The first is told of a
+ * change to an object that a new shard may have by then.
+ */
+export function unaware(chance: Chance): Step[] {
+  const changedAt = BEGINS + chance.between(500, 900);
+  return [
+    asksFor(BEGINS - chance.between(20, 200), 0),
+    movesTo(BEGINS, [0, 0, 1, 1]),
+    ...Array.from({ length: 3 }, () => asksFor(BEGINS + chance.between(20, 400), 1)),
+    changes(changedAt, 1, 0),
+    ...Array.from({ length: 4 }, () => asksFor(changedAt + chance.between(50, 3_000), 1)),
+  ];
+}
+
 /** The ring stays as it is, but other shards than the owners answer as well, as for hot keys. */
 function hot(chance: Chance): Step[] {
   const steps = traffic(chance, [0, 1, 2], 100);

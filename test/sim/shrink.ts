@@ -1,6 +1,7 @@
 // Shortens a failing run: omits steps, then faults of links and clocks, as long as the same check still fails. Every
-// purpose has its own random stream, so the rest of the run stays the same. Also describes a step in words.
+// purpose has its own random stream, so the rest of the run stays the same.
 
+import type { Check } from "./findings.ts";
 import type { Plan, Step } from "./plan.ts";
 import type { Result } from "./world.ts";
 
@@ -9,7 +10,7 @@ type Simulate = (plan: Plan, tells?: boolean) => Promise<Result>;
 /** The shortest plan found that fails the same check, and its run with a trace. */
 export async function shrink(
   plan: Plan,
-  check: string,
+  check: Check,
   simulate: Simulate,
 ): Promise<{ readonly plan: Plan; readonly result: Result }> {
   const fails = async (candidate: Plan): Promise<boolean> =>
@@ -46,79 +47,6 @@ export async function shrink(
 const RIGHT = { skew: 0, drift: 0 };
 const RIGHT_CLOCKS = { hub: RIGHT, shards: RIGHT, edge: RIGHT };
 
-/** A step as a sentence with its instant. */
-export const stepTold = (step: Step): string => `${String(step.at).padStart(6)}  ${whatOf(step)}`;
-
-function whatOf(step: Step): string {
-  switch (step.kind) {
-    case "request": {
-      const demand = step.demands ? ", not from before the last accepted purge" : "";
-      const leaves = step.leavesAfter === undefined ? "" : `, and goes away after ${step.leavesAfter} ms`;
-      const customer = step.customer === undefined ? undefined : `customer ${step.customer}`;
-      const who = [step.visitor ?? "analytics", customer, step.accepts].filter(Boolean).join("; ");
-      return `a client (${who}) in ${step.region} asks for object ${step.object} (${step.language ?? "any language"})${demand}${leaves}`;
-    }
-    case "drop":
-      return `the origin drops object ${step.object}`;
-    case "publish":
-      return `object ${step.object} changes`;
-    case "change":
-      return `a client in ${step.region} changes object ${step.object}, ${step.isForm ? "by a form" : `which shard ${step.shard} is told`}`;
-    case "version": {
-      const where =
-        step.trial === undefined ? "" : `, at first in ${step.trial} alone, where it fails after ${step.for} ms`;
-      return `${step.via} is asked for a version in which the objects ${step.bypassed.join()} bypass the cache${where}`;
-    }
-    case "shards":
-      return `${step.via} is asked to divide the keys of ${step.region} by the weights ${step.weights.join()}`;
-    case "purge": {
-      const scopes = step.scopes.map((scope) => Object.values(scope).join(" ")).join(" and ");
-      const changed = step.object === undefined ? "" : `object ${step.object} changes, and `;
-      const spares = step.keepImmutable ? " that spares files" : "";
-      const key = step.key === undefined ? "" : ` under ${step.key}`;
-      return `${changed}${step.region} is asked for a ${step.severity} purge of ${scopes}${spares}${key}, until ${step.waits}`;
-    }
-    case "list":
-      return `${step.region} is asked for the list of purges`;
-    case "cut":
-      return `messages from ${step.from} to ${step.to} are lost for ${step.for} ms`;
-    case "isolate":
-      return `${step.region} and all others lose each other's messages for ${step.for} ms`;
-    case "deafen":
-      return `${step.region}'s hub and shards lose each other's messages for ${step.for} ms`;
-    case "busy":
-      return `timers of ${step.region}'s ${step.node} are up to ${step.late} ms late for ${step.for} ms`;
-    case "evict-shard":
-      return `${step.region}'s shard ${step.shard} is reset`;
-    case "stop":
-      return `nobody reaches ${step.region} for ${step.for} ms`;
-    case "replace-shard":
-      return `${step.region}'s shard ${step.shard} starts in isolate ${step.to}, and runs twice for ${step.for} ms`;
-    case "move-shard":
-      return `${step.region}'s shard ${step.shard} moves to isolate ${step.to}`;
-    case "detour":
-      return `${step.region}'s data centre prefers ${step.to} for ${step.for} ms`;
-    case "deploy":
-      return `${step.region}'s nodes go over to ${step.ring === "smaller" ? "a ring of fewer shards" : "the ring of all shards"}`;
-    case "lose-isolate":
-      return `${step.region}'s shards lose all memory`;
-    case "crash-hub":
-      return `${step.region}'s hub is down for ${step.for} ms`;
-    case "stop-at-write": {
-      const when = step.written ? "after" : "before";
-      return `${step.region}'s hub stops right ${when} it writes its next purge, for ${step.for} ms`;
-    }
-    case "fill-disk":
-      return `${step.region}'s hub can write no events for ${step.for} ms`;
-    case "drain":
-      return `${step.region} takes no clients for ${step.for} ms`;
-    case "lose-disk":
-      return `${step.region}'s hub loses its log, and is down for ${step.for} ms`;
-    case "configure":
-      return `a deploy reaches ${step.region}, with the regions ${step.regions.join(", ")}`;
-    case "origin-errs":
-      return `the origin answers with errors for ${step.for} ms`;
-    case "origin-fails":
-      return `the origin refuses connections for ${step.for} ms`;
-  }
-}
+/** A step as a line: its instant, its kind and all its members. `Step` (plan.ts) says what they mean. */
+export const stepTold = ({ at, kind, ...members }: Step): string =>
+  `${String(at).padStart(6)}  ${kind.padEnd(13)} ${JSON.stringify(members)}`;

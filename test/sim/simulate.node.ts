@@ -1,20 +1,25 @@
 // The simulator on the command line: `npm run simulate -- --seeds 1000000`. It runs seeds on all cores, shows progress,
 // and stops at the first finding, which it shortens as far as possible and prints. `--seed S` prints one run;
 // `--family F` takes all seeds from one family; `--mutant NAME` removes a safety mechanism (`--mutant list` lists
-// them), and `--mutants` tries each mutant with the seeds that the test allows, or with `--seeds`.
+// them). `--mutants` tries each mutant as the test does, and records the seeds that catch them.
 
+import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
+import { simulatorWith } from "./bundle.node.ts";
+import { catchMutant, recordedSeeds, recordSeeds } from "./catching-seeds.node.ts";
 import { FAMILIES, type Family } from "./families.ts";
-import { cores, search } from "./fleet.node.ts";
+import { firstOf } from "./findings.ts";
+import { search } from "./fleet.node.ts";
 import { MUTANTS, type Mutant } from "./mutants.ts";
-import { install } from "./mutate.node.ts";
-import { stepTold } from "./shrink.ts";
+import { Runner } from "./runner.node.ts";
+import { shrink, stepTold } from "./shrink.ts";
 
 const { values } = parseArgs({
   options: {
     seeds: { type: "string" },
     first: { type: "string", default: "1" },
     seed: { type: "string" },
+    processes: { type: "string", default: `${availableParallelism()}` },
     family: { type: "string" },
     mutant: { type: "string" },
     mutants: { type: "boolean", default: false },
@@ -30,6 +35,7 @@ const number = (text: string, name: string): number => {
 const mutant = MUTANTS.find(({ name }) => name === values.mutant);
 const family = FAMILIES.find((name) => name === values.family) ?? (mutant && (mutant.family ?? "mixed"));
 const first = number(values.first, "first");
+const processes = Math.max(1, number(values.processes, "processes"));
 
 if (values.mutant === "list") for (const { name, breaks } of MUTANTS) console.log(`${name.padEnd(32)} ${breaks}`);
 else if (values.mutants) await tryAll();
@@ -47,7 +53,9 @@ function refuse(why: string): void {
 async function searchSeeds(count: number, of: Mutant | undefined, from: Family | undefined): Promise<void> {
   const startedAt = performance.now();
   const seconds = (): number => (performance.now() - startedAt) / 1_000;
-  console.log(`${count} seeds from ${first} in ${cores()} processes${of === undefined ? "" : `, where ${of.breaks}`}`);
+  console.log(
+    `${count} seeds from ${first} in ${processes} processes${of === undefined ? "" : `, where ${of.breaks}`}`,
+  );
   let toldAt = 0;
   const progress = ({ runs, requests, purges }: { runs: number; requests: number; purges: number }): void => {
     if (seconds() - toldAt < 5) return;
@@ -56,7 +64,12 @@ async function searchSeeds(count: number, of: Mutant | undefined, from: Family |
     const pace = `${Math.round(runs / seconds())} a second, about ${left} s left`;
     console.log(`  ${runs} of ${count} runs, ${pace}; ${requests} requests, ${purges} purges`);
   };
-  const { failed, runs, events, requests, purges, edge } = await search(first, count, of, cores(), progress, from);
+  const { failed, runs, events, requests, purges, edge } = await search(first, count, {
+    processes,
+    family: from,
+    mutant: of,
+    progress,
+  });
   const sums = `${runs} runs, ${events} events, ${requests} requests, ${purges} purges, ${seconds().toFixed(1)} s`;
   if (failed === undefined) {
     console.log(`Nothing found: ${sums}.`);
@@ -73,14 +86,11 @@ async function searchSeeds(count: number, of: Mutant | undefined, from: Family |
 
 /** Runs one seed. A failure is reduced to as few steps as possible. */
 async function print(seed: number, of: Mutant | undefined, from: Family | undefined): Promise<void> {
-  if (of !== undefined) install(of);
-  // Imported only now, so that the loaded modules contain the mutant.
-  const { planOf } = await import("./families.ts");
-  const { simulate } = await import("./world.ts");
-  const { shrink } = await import("./shrink.ts");
+  // The modules, unlike the bundle, name their files in the stack of an error.
+  const { planOf, simulate } = await (of === undefined ? import("./simulator.ts") : simulatorWith(of.name));
   const plan = planOf(seed, from);
   const whole = await simulate(plan, true);
-  const [found] = whole.findings;
+  const found = firstOf(whole.findings, of?.check);
   if (found === undefined) {
     console.log(whole.story.join("\n"));
     console.log(`Seed ${seed} finds nothing: ${whole.events} events.`);
@@ -93,9 +103,9 @@ async function print(seed: number, of: Mutant | undefined, from: Family | undefi
   for (const step of steps) console.log(`  ${stepTold(step)}`);
   console.log("What happens:");
   // Output after the first finding is seldom useful.
-  const end = shortest.result.story.findIndex((line) => line.includes("!! "));
+  const end = shortest.result.story.findIndex((line) => line.includes(`!! ${found.check}`));
   console.log(shortest.result.story.slice(0, end + 1).join("\n"));
-  const { check, detail } = shortest.result.findings[0] ?? found;
+  const { check, detail } = firstOf(shortest.result.findings, found.check) ?? found;
   console.log(`\nSeed ${seed} breaks ${check}: ${detail}`);
   const options = [from === undefined ? "" : ` --family ${from}`, of === undefined ? "" : ` --mutant ${of.name}`];
   console.log(`Again: npm run simulate -- --seed ${seed}${options.join("")}`);
@@ -103,16 +113,16 @@ async function print(seed: number, of: Mutant | undefined, from: Family | undefi
 }
 
 async function tryAll(): Promise<void> {
-  for (const one of MUTANTS) {
-    if (one.caughtWithin === 0) continue;
-    const most = values.seeds === undefined ? one.caughtWithin : number(values.seeds, "seeds");
-    const startedAt = performance.now();
-    const { failed, runs } = await search(first, most, one);
-    const took = `${((performance.now() - startedAt) / 1_000).toFixed(1)} s`;
-    const what = failed === undefined ? "NOT CAUGHT" : `seed ${failed.seed}, ${failed.check}`;
-    console.log(
-      `${one.name.padEnd(32)} ${(one.family ?? "mixed").padEnd(10)} ${what} (${runs} runs of ${most}, ${took})`,
-    );
-    if (failed === undefined) process.exitCode = 1;
+  const runner = new Runner();
+  const before = recordedSeeds();
+  const seeds: Record<string, number> = {};
+  for (const one of MUTANTS.filter(({ caughtWithin }) => caughtWithin > 0)) {
+    const found = await catchMutant(runner, one, before[one.name]);
+    const what = found === undefined ? `NOT CAUGHT in ${one.caughtWithin} seeds` : `seed ${found.seed}`;
+    console.log(`${one.name.padEnd(42)} ${(one.family ?? "mixed").padEnd(20)} ${one.check.padEnd(24)} ${what}`);
+    if (found === undefined) process.exitCode = 1;
+    else seeds[one.name] = found.seed;
   }
+  runner.close();
+  recordSeeds(seeds);
 }

@@ -1,8 +1,7 @@
 // Finds the mutants' tags. A comment in the production code, `// mutant: NAME` on the line before a statement, marks a
 // safety mechanism; mutants.ts has the change to that statement. So code may be renamed, moved and formatted without
 // silently losing a mutant. If the wrong code needs names from the production code, the tag contains it, so that a
-// rename covers it too: `//
-// mutant: NAME, with CODE`.
+// rename covers it too: `// mutant: NAME, with CODE`.
 
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -35,21 +34,36 @@ export function tagsIn(file: string, text: string): readonly Tag[] {
   });
 }
 
-/** All tags of the production code. */
+let tags: readonly Tag[] | undefined;
+
+/** All tags of the production code, as it was at the first call. */
 export function allTags(): readonly Tag[] {
+  if (tags !== undefined) return tags;
   const files = FOLDERS.flatMap((folder) =>
     readdirSync(`${ROOT}${folder}`, { recursive: true, encoding: "utf8" }).map((path) => `${folder}/${path}`),
   );
-  return files.filter((path) => path.endsWith(".ts")).flatMap((file) => tagsIn(file, sourceOf(file)));
+  tags = files.filter((path) => path.endsWith(".ts")).flatMap((file) => tagsIn(file, sourceOf(file)));
+  return tags;
+}
+
+/** The mutants whose tags lie below one of these folders, relative to the root. The simulator's own folder selects all. */
+export function mutantsBelow(
+  among: readonly Pick<Tag, "name" | "file">[],
+  folders: readonly string[],
+): ReadonlySet<string> {
+  const prefixes = folders.map((folder) => folder.replace(/\/?$/, "/"));
+  const isAll = prefixes.some((prefix) => prefix.startsWith("test/sim/"));
+  const below = among.filter(({ file }) => isAll || prefixes.some((prefix) => file.startsWith(prefix)));
+  return new Set(below.map(({ name }) => name));
 }
 
 /** The tag of a mutant. Throws unless exactly one tag has its name. */
 export function tagOf(name: string): Tag {
-  const tags = allTags().filter((tag) => tag.name === name);
-  const [tag] = tags;
-  if (tag === undefined || tags.length !== 1) {
+  const named = allTags().filter((tag) => tag.name === name);
+  const [tag] = named;
+  if (tag === undefined || named.length !== 1) {
     throw new Error(
-      `mutant ${name} has ${tags.length} tags in the code, not one: ${tags.map(({ file }) => file).join(", ")}`,
+      `mutant ${name} has ${named.length} tags in the code, not one: ${named.map(({ file }) => file).join(", ")}`,
     );
   }
   return tag;

@@ -26,7 +26,7 @@ import { ReleaseChecks } from "./checks/releases.ts";
 import { SharingChecks } from "./checks/sharing.ts";
 import { routeFor } from "./customers.ts";
 import { EdgeNode } from "./edge-node.ts";
-import { type Finding, Findings } from "./findings.ts";
+import { type Check, type Finding, Findings } from "./findings.ts";
 import { HubNode } from "./hub-node.ts";
 import { Life, Links } from "./links.ts";
 import { FORMS, Origin } from "./origin.ts";
@@ -517,7 +517,7 @@ class World {
   /** Nothing is pending, every client was answered, and all hubs have the same events. */
   #checkRest(): void {
     const regions = this.#configured();
-    const report = (check: string, detail: string): void => this.#findings.report(check, detail);
+    const report = (check: Check, detail: string): void => this.#findings.report(check, detail);
     if (!this.#time.isIdle) report("never-at-rest", "something is still planned");
     const spooled = flightMemory.held - this.#spooledBefore;
     // A reset object loses its accounting of bodies in flight, since the timers that would settle it are gone.

@@ -199,8 +199,8 @@ export class Receipts {
    */
   #completeAt(dot: Dot): EpochMillis {
     const { quorum, joining, claims } = this.#parts.peers;
+    // mutant: complete-without-a-majority, with $ ?? this.#ports.now() - (this.#parts.ledger.heldFor(dot) ?? 0)
     const since = quorum.heldByMajoritySince(dot);
-    // mutant: complete-without-a-majority
     if (since === undefined || !joining.isDone) return epochMillis(Number.POSITIVE_INFINITY);
     const here = this.#ports.now() + (this.#stateHere(dot).completeIn ?? LEASES_EXPIRE_AFTER);
     const outlasting = claims.outlastingIn(this.#parts.setup.regions);

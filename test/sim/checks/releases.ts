@@ -111,7 +111,7 @@ export class ReleaseChecks {
   delivered(client: string, answer: Delivered, at: number, bytes: Uint8Array, demanded: Vector): void {
     const { facts } = answer;
     const isCopy = facts !== undefined && (facts.confirmed === true || facts.answered.by === "edge");
-    const known = isCopy ? join(facts.vector, demanded) : demanded;
+    const known = isCopy ? join(facts.vector ?? {}, demanded) : demanded;
     if (facts !== undefined) {
       this.#checkKnown({ by: `the edge of ${client}`, answer: { ...answer, facts }, known, demanded }, bytes);
     }

@@ -17,7 +17,7 @@ import type { Fields } from "../../../edge/http/fields.ts";
 import type { Admitted } from "../../../edge/request/admit.ts";
 import { codingOf } from "../codings.ts";
 import { OF_MERIDIAN } from "../customers.ts";
-import type { Findings } from "../findings.ts";
+import type { Check, Findings } from "../findings.ts";
 import { type Content, type Fetch, type Origin, pathOf } from "../origin.ts";
 import type { Plan } from "../plan.ts";
 import type { Scheduler } from "../scheduler.ts";
@@ -142,7 +142,7 @@ export class SharingChecks {
     }
   }
 
-  #report(check: string, { id, kind, object }: Visit, detail: string): void {
+  #report(check: Check, { id, kind, object }: Visit, detail: string): void {
     this.#findings.report(check, `${id} (${kind}, ${pathOf(object)}) ${detail}`);
   }
 }
