@@ -1,6 +1,6 @@
 // `npm run bench -- large`: the speed of a large body for a client close to a region's edge and far from the origin:
-// whole and as a range, cold and warm, in comparison with a plain fetch over the same distance. It reports and never
-// fails because of a time.
+// from its first download to a hit in the data centre, beside a plain fetch over the same distance. It never fails
+// because of a time, but it fails if a download was not answered by the tier that its column names.
 
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
@@ -31,35 +31,37 @@ const ORIGIN: RegionId = "enam";
 const cdn = await startCdn(Number(values.port), { regions: [...new Set([ORIGIN, ...places])], distances: "emulated" });
 const dispatcher = new Agent({ connections: 4 });
 
-/** Megabytes per second of one body, from sending the request to its last byte. */
-async function rate(url: string, range: string | undefined): Promise<number> {
+/** Megabytes per second of one body, from sending the request to its last byte. `expected` is its `Cache-Status`. */
+async function rate(url: string, expected = /(?:)/, range?: string): Promise<number> {
   const startedAt = performance.now();
-  const { body, statusCode } = await request(url, {
+  const { body, statusCode, headers } = await request(url, {
     dispatcher,
     headers: { ...fetchFields(1), ...(range !== undefined && { range, "accept-encoding": "identity" }) },
   });
   let length = 0;
   for await (const chunk of body) length += (chunk as Buffer).byteLength;
-  if (statusCode >= 300 || length !== mib * 1024 * 1024) throw new Error(`${url}: ${statusCode}, ${length} bytes`);
+  const status = String(headers["cache-status"]);
+  if (statusCode >= 300 || length !== mib * 1024 * 1024 || !expected.test(status)) {
+    throw new Error(`${url}: ${statusCode}, ${length} bytes, ${status}`);
+  }
   return length / 1000 / (performance.now() - startedAt);
 }
 
-const table = new Table({
-  head: [
-    "MB/s",
-    "round trip to the origin",
-    "plain fetch",
-    "cold",
-    "of plain",
-    "cold range",
-    "of plain",
-    "warm",
-    "of plain",
-    "from the store",
-  ],
-  colAligns: ["left", "right", "right", "right", "right", "right", "right", "right", "right", "right"],
-  style: { head: [], border: [] },
-});
+const [MISS, FROM_REGION, FROM_DATA_CENTRE] = [/^(?!.*;hit)/, /meridian-shard;hit/, /meridian-edge;hit/];
+const COLUMNS = ["plain fetch", "first", "second", "second, as a range", "from the region", "from the data centre"];
+
+/** One rate for each column. A URL's first download is a scout, and its second one fills the cache. */
+async function rates(plainUrl: string, url: string): Promise<number[]> {
+  const [whole, ranged] = [`${url}&whole`, `${url}&ranged`];
+  const found = [await rate(plainUrl), await rate(whole, MISS), await rate(whole, MISS)];
+  await rate(ranged, MISS);
+  found.push(await rate(ranged, MISS, `bytes=0-${mib * 1024 * 1024 - 1}`), await rate(ranged, FROM_REGION));
+  // That download has filled the data centre's store. The next one adds the segments whose writes were skipped.
+  await rate(ranged);
+  return [...found, await rate(ranged, FROM_DATA_CENTRE)];
+}
+
+const table = new Table({ head: ["MB/s", "round trip to the origin", ...COLUMNS], style: { head: [], border: [] } });
 const links: Link[] = [];
 try {
   const origin = new URL(cdn.cluster.origin?.url ?? "");
@@ -69,34 +71,18 @@ try {
     links.push(link);
     const plainUrl = `http://127.0.0.1:${await link.listen()}/files/large.bin?mib=${mib}`;
     const edge = cdn.cluster.edges[place];
-    const [plain, whole, range, warm]: [number[], number[], number[], number[]] = [[], [], [], []];
-    const near: number[] = [];
+    const measured: number[][] = [];
     for (let round = 0; round < rounds; round += 1) {
-      const fresh = (kind: string) => `${edge}/files/large.bin?mib=${mib}&${kind}=${place}-${round}`;
-      plain.push(await rate(plainUrl, undefined));
-      whole.push(await rate(fresh("whole"), undefined));
-      range.push(await rate(fresh("range"), `bytes=0-${mib * 1024 * 1024 - 1}`));
-      warm.push(await rate(fresh("range"), undefined));
-      // The warm download has filled the data centre's store. The next one adds the segments whose writes were skipped.
-      await rate(fresh("range"), undefined);
-      near.push(await rate(fresh("range"), undefined));
+      measured.push(await rates(plainUrl, `${edge}/files/large.bin?mib=${mib}&round=${place}-${round}`));
       process.stderr.write(`${place}, round ${round + 1} of ${rounds}\n`);
     }
-    const median = (of: readonly number[]) => quantile(of, 0.5);
-    const ofPlain = (of: readonly number[]) => (median(of) / median(plain)).toFixed(2);
-    const show = (of: readonly number[]) => median(of).toFixed(1);
-    table.push([
-      place,
-      `${distance.toFixed(0)} ms`,
-      show(plain),
-      show(whole),
-      ofPlain(whole),
-      show(range),
-      ofPlain(range),
-      show(warm),
-      ofPlain(warm),
-      show(near),
-    ]);
+    const medians = COLUMNS.map((_, column) =>
+      quantile(
+        measured.map((round) => round[column] ?? Number.NaN),
+        0.5,
+      ),
+    );
+    table.push([place, `${distance.toFixed(0)} ms`, ...medians.map((median) => median.toFixed(1))]);
   }
   console.log(table.toString());
   console.log(`Medians of ${rounds}; bodies of ${mib} MiB; clients beside the region's edge, the origin in ${ORIGIN}.`);
