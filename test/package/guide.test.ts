@@ -3,10 +3,10 @@
 
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, inject, test } from "vitest";
 import { ROOT } from "../tidy/source-tree.ts";
 import { PAGE, StandInNetwork } from "./cloudflare/network.node.ts";
-import { makeScratch, Project, tarballIn } from "./project.node.ts";
+import { makeScratch, Project } from "./project.node.ts";
 
 const sections = readFileSync(`${ROOT}docs/deploying.md`, "utf8").split(/^## /m);
 const section = (title: string): string => sections.find((text) => text.startsWith(title)) ?? expect.unreachable(title);
@@ -29,8 +29,9 @@ const network = new StandInNetwork();
 const { account } = network;
 
 beforeAll(async () => {
-  await project.run("npm install --prefix . --ignore-scripts", await tarballIn(scratch));
-  project.variables = await network.start(scratch);
+  await project.copyFrom(inject("installation"));
+  // The page's commands start wrangler dozens of times.
+  project.variables = { ...(await network.start(scratch)), NODE_COMPILE_CACHE: join(scratch, "compiled") };
   // No command may run unless connections are redirected. This name exists nowhere else.
   await project.run("node -e", "fetch(process.env.CLOUDFLARE_API_BASE_URL)");
 });

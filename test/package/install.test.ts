@@ -1,27 +1,27 @@
 // Meridian as its users get it: installed by npm outside the checkout, and run through npx with the machine's own Node.
-// The tests of a project run in order, as a user's commands do. PORT moves the ports.
+// The tests of a project run in order, as a user's commands do.
 
 import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { publint } from "publint";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { createExampleOrigin } from "../../origin/example/server.node.ts";
 import { Shop } from "../../origin/example/shop.node.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { run } from "../sites/program.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
-import { gitUrlIn, isHit, makeScratch, Project, tarballIn } from "./project.node.ts";
+import { gitUrlIn, isHit, makeScratch, Project } from "./project.node.ts";
 
-const port = await freeFrontDoor(Number(process.env.PORT ?? 27_340));
+const port = await freeFrontDoor();
 const at = (offset: number): string => `http://127.0.0.1:${port + offset}`;
-const [DOOR, CONTROL, SITE] = [at(0), at(-1), at(50)];
+const [DOOR, CONTROL, SITE] = [at(0), at(-1), at(30)];
 const PAGE = `${DOOR}/products/7`;
 const UP = `npx meridian up --regions weur --no-delay --port ${port}`;
-const DEV = `wrangler dev --ip 127.0.0.1 --port ${port} --inspector-port ${port + 51}`;
+const DEV = `wrangler dev --ip 127.0.0.1 --port ${port} --inspector-port ${port + 31}`;
 const DEV_CONTROL = `http://control.localhost:${port}`;
 
 const scratch = makeScratch();
-const site = createExampleOrigin(new Shop()).listen(port + 50, "127.0.0.1");
+const site = createExampleOrigin(new Shop()).listen(port + 30, "127.0.0.1");
 afterAll(() => {
   site.close();
   rmSync(scratch, { recursive: true, force: true });
@@ -61,17 +61,15 @@ async function expectFourJobs(project: Project, wranglerFile: string): Promise<v
 
 describe("the tarball, installed in an empty folder without install scripts", () => {
   const project = new Project(join(scratch, "my new cdn"));
-  let tarball: string;
   let installed: string[];
   beforeAll(async () => {
-    tarball = await tarballIn(scratch);
-    await project.run("npm install --prefix . --ignore-scripts", tarball);
+    await project.copyFrom(inject("installation"));
     installed = fingerprint(project);
   });
 
   test("passes publint, and brings neither tests nor their tools", async () => {
     const { messages } = await publint({
-      pack: { tarball: new Uint8Array(readFileSync(tarball)).buffer },
+      pack: { tarball: new Uint8Array(readFileSync(inject("tarball"))).buffer },
       level: "warning",
     });
     expect(messages).toEqual([]);

@@ -12,6 +12,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
+import { cp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -63,6 +64,9 @@ export class Project {
     this.folder = folder;
     mkdirSync(folder, { recursive: true });
   }
+
+  /** Copies all that is in another folder. Links stay as they are, so those of node_modules/.bin lead into the copy. */
+  copyFrom = (folder: string): Promise<void> => cp(folder, this.folder, { recursive: true, verbatimSymlinks: true });
 
   /** Starts a command line. It is split at spaces, and `more` is not. */
   start(line: string, ...more: readonly string[]): Program {

@@ -1,15 +1,15 @@
 // Follows docs/tutorial.md with the installed package, outside the checkout. A `js` block is saved under the name in its
-// first line. A command of a `console` block must print the lines that follow it, in their order. PORT moves the ports.
+// first line. A command of a `console` block must print the lines that follow it, in their order.
 
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { type Program, run } from "../sites/program.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
-import { makeScratch, Project, tarballIn } from "./project.node.ts";
+import { makeScratch, Project } from "./project.node.ts";
 
-const port = await freeFrontDoor(Number(process.env.PORT ?? 27_540));
+const port = await freeFrontDoor();
 const tutorial = readFileSync(`${ROOT}docs/tutorial.md`, "utf8")
   .replaceAll(/\b8787\b/g, `${port}`)
   .replaceAll(/\b3000\b/g, `${port + 12}`)
@@ -26,7 +26,7 @@ const project = new Project(join(scratch, "tea shop"));
 const servers: Program[] = [];
 
 beforeAll(async () => {
-  await project.run("npm install --prefix .", await tarballIn(scratch));
+  await project.copyFrom(inject("installation"));
   for (const file of blocks("js")) project.write(/^\/\/ (.+)/.exec(file)?.[1] ?? "", file);
 });
 afterAll(async () => {
