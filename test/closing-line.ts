@@ -1,7 +1,9 @@
 // A reporter in addition to vitest's own. The last line of a run has the numbers of passed, failed and skipped tests,
-// in the form that CI reads. A run without tests is a failure.
+// in the form that CI reads. A run without tests is a failure. If MERIDIAN_TEST_TIMES names a file, each test file's
+// seconds and path are appended to it.
 
-import type { Reporter, TestModule } from "vitest/node";
+import { appendFileSync } from "node:fs";
+import type { Reporter, TestModule, TestState } from "vitest/node";
 
 /** Tests by how they ended. */
 export interface Tally {
@@ -25,20 +27,33 @@ export function tallyOf(line: string): Tally | undefined {
 export const verdict = ({ passed, failed }: Tally): "ran" | "ran-nothing" =>
   passed + failed === 0 ? "ran-nothing" : "ran";
 
+function statesIn(modules: readonly TestModule[]): Record<TestState, number> {
+  const counts = { passed: 0, failed: 0, skipped: 0, pending: 0 };
+  for (const module of modules) {
+    for (const test of module.children.allTests()) counts[test.result().state] += 1;
+    // A file that fails before its tests are defined counts as one failure, so a broken import is never "0 failed".
+    if (module.errors().length > 0) counts.failed += 1;
+  }
+  return counts;
+}
+
 export default class ClosingLine implements Reporter {
+  onTestModuleEnd(module: TestModule): void {
+    const { MERIDIAN_TEST_TIMES } = process.env;
+    if (MERIDIAN_TEST_TIMES === undefined) return;
+    const { collectDuration, duration } = module.diagnostic();
+    appendFileSync(
+      MERIDIAN_TEST_TIMES,
+      `${Math.round((collectDuration + duration) / 1000)} ${module.relativeModuleId}\n`,
+    );
+  }
+
   onTestRunEnd(modules: readonly TestModule[]): void {
-    const counts = { passed: 0, failed: 0, skipped: 0 };
-    for (const module of modules) {
-      for (const test of module.children.allTests()) {
-        const { state } = test.result();
-        // A test that was still pending at the end of the run did not pass.
-        counts[state === "pending" ? "failed" : state] += 1;
-      }
-      // A file that fails before its tests are defined counts as one failure, so a broken import is never "0 failed".
-      if (module.errors().length > 0) counts.failed += 1;
-    }
+    const { pending, ...counts } = statesIn(modules);
+    // The first failure in CI cancels the other tests. Without a failure, a test that is still pending did not pass.
+    if (counts.failed === 0) counts.failed = pending;
     if (verdict(counts) === "ran-nothing") process.exitCode = 1;
-    if (counts.skipped > 0) {
+    if (counts.skipped > 0 && counts.failed === 0) {
       process.stdout.write(
         "Some tests need a browser (`npm run browser`) or Prometheus (`npm run observe -- --install`).\n",
       );

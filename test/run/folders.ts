@@ -1,0 +1,88 @@
+// Which slow tests belong to which folder or page, for `npm run test:changed`. A path has the tests of its longest entry.
+// An entry names the tests that are about its folder, not all that run its code: CI runs those. With `npm test`, each
+// entry should take less than ten minutes. Invariant: every slow test has an entry (selection.test.ts).
+
+const scenarios = (names: string): string[] => below("scenario", names);
+const platform = (names: string): string[] => below("platform", names);
+const sites = (names: string): string[] => below("sites", names);
+const below = (folder: string, names: string): string[] => names.split(" ").map((name) => `${folder}/${name}`);
+
+const DASHBOARD = scenarios("dashboard dashboard-live dashboard-views");
+
+/** Test files by the beginning of a changed path. A name is a path below `test/`, without its endings. */
+export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
+  "config/": [...scenarios("guides rollout upgrade"), "platform/scenarios"],
+  "config/deployment/": ["package/wrangler-file", "package/guide"],
+  "config/own-worker/": ["package/install"],
+  "config/runtime/metrics/": scenarios("alerts traces"),
+  "config/runtime/stored/": scenarios("migrations upgrade restart"),
+  "config/runtime/telemetry/": scenarios("traces"),
+  "config/runtime/world/": scenarios("places local/data-centres"),
+
+  "control-plane/": [...scenarios("control-plane"), "platform/scenarios"],
+  "control-plane/api/": scenarios("control-plane one-cdn drain local/tokens"),
+  "control-plane/api/compat/": scenarios("compat"),
+  "control-plane/api/prefetch/": scenarios("prefetch"),
+  "control-plane/api/refill/": ["platform/refill", "sites/deployments"],
+  "control-plane/api/rollout/": scenarios("rollout region-shards"),
+  "control-plane/client/": ["scenario/client-package", ...sites("api next wordpress-plugin")],
+  "control-plane/dashboard/": DASHBOARD,
+  "control-plane/hub/": [...scenarios("hub complete durability idle"), "platform/gossip", "sim/gossip-scale"],
+  "control-plane/hub/rollout/": scenarios("rollout long-lease"),
+  "control-plane/lists/": scenarios("prefetch"),
+  "control-plane/membership/": [...scenarios("hub drain"), "sim/gossip-scale"],
+  "control-plane/meter/": [...scenarios("control-plane top-cookies idle"), "cost/current"],
+  "control-plane/monitoring/": scenarios("alerts"),
+  "control-plane/purge/": [...scenarios("complete durability one-cdn"), "platform/tags", "sim/exhaustive"],
+  "control-plane/relay/": ["platform/purges", "sites/mediawiki"],
+  "control-plane/tools/": scenarios("local/up local/closed-output local/tokens one-cdn top-cookies"),
+  "control-plane/tools/chaos/": scenarios("local/chaos"),
+  "control-plane/tools/cli/cost/": ["cost/current"],
+  "control-plane/tools/cli/deploy/": ["package/guide"],
+  "control-plane/tools/cli/doctor/": [...scenarios("local/doctor local/doctor-site"), "platform/doctor"],
+  "control-plane/tools/cli/init/": ["package/tutorial", ...sites("django express nginx")],
+  "control-plane/tools/latency/": scenarios("latency/report-page"),
+  "control-plane/tools/local/": [
+    ...scenarios("local/busy-edge local/check-origins local/data-centres local/door local/held-ports local/launcher"),
+    ...scenarios("local/link local/silent-edge local/up hostile-requests upgrade wrangler-dev"),
+  ],
+  "control-plane/tools/monitoring/": scenarios("alerts"),
+  "control-plane/tools/package/": ["package/install"],
+  "control-plane/tools/testing/": ["scenario/test-api", "package/tutorial"],
+
+  "docs/deploying.md": ["scenario/guides", "package/guide"],
+  "docs/migration.md": ["scenario/guides", "sites/mediawiki"],
+  "docs/recipes.md": ["scenario/guides", ...sites("api deployments graphql images nginx")],
+  "docs/tutorial.md": ["package/tutorial"],
+
+  "edge/": [...scenarios("overload memory"), ...platform("scenarios objects clock")],
+  "edge/action/": scenarios("actions guides waiting-room"),
+  "edge/body/": [...scenarios("abandoned compression one-cdn memory"), "platform/scenarios"],
+  "edge/changes/": [...scenarios("one-cdn own-writes"), "sites/react-router"],
+  "edge/coalescing/": [...scenarios("abandoned sharing one-cdn deploys"), "sim/exhaustive"],
+  "edge/copies/": [...scenarios("complete long-lease"), "platform/store", "sim/exhaustive"],
+  "edge/http/": [...scenarios("conformance differential"), ...platform("fields tags")],
+  "edge/local/": scenarios("local/up local/data-centres test-api"),
+  "edge/observe/": [...scenarios("traces top-cookies"), "cost/current"],
+  "edge/regions/": scenarios("places drain residency"),
+  "edge/request/": [...scenarios("one-cdn hostile-requests"), ...sites("graphql sveltekit")],
+  "edge/ring/": ["scenario/region-shards", "platform/hot-keys"],
+  "edge/route/": scenarios("places guides residency"),
+  "edge/segments/": ["scenario/large-objects", "platform/downloads"],
+  "edge/serve/": [...scenarios("direct overload own-host one-cdn"), ...platform("loop scenarios"), "sites/socket-io"],
+  "edge/serve/explain/": scenarios("one-cdn"),
+  "edge/serve/self-check/": scenarios("self-check"),
+  "edge/shard/": [...scenarios("compression deploys sharing"), ...platform("connections objects"), "sim/exhaustive"],
+  "edge/shard/segments/": ["scenario/large-objects", "platform/downloads"],
+  "edge/shard/shelf/": scenarios("restart upgrade"),
+  "edge/sharing/": [...scenarios("differential one-cdn sharing"), ...sites("express wordpress")],
+  "edge/store/": scenarios("memory restart"),
+  "edge/tier/": [...scenarios("deploys one-cdn overload"), "platform/scenarios", "sim/simulate"],
+  "edge/upstream/": [...scenarios("direct failover origin-failures"), "platform/purges"],
+  "edge/version/": scenarios("rollout long-lease"),
+
+  "origin/": [...scenarios("failover healthy-origin host-names origin-failures"), ...platform("connections loop")],
+
+  "test/platform/fixture/": ["platform/rules"],
+  "wrangler.toml": ["scenario/wrangler-dev", "package/wrangler-file"],
+};

@@ -1,0 +1,85 @@
+// Runs test files in three lanes at once, so that one lane uses the cores while another waits. Each lane is a run of
+// vitest. The first lane that fails in CI ends the others. The last line counts the tests of all lanes.
+
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+import { closingLine, type Tally, tallyOf } from "../closing-line.ts";
+import { ROOT } from "../tidy/source-tree.ts";
+import { type Kind, kindOf } from "./kinds.ts";
+
+interface Lane {
+  readonly kinds: readonly Kind[];
+  /** The words before vitest's command. */
+  readonly prefix?: readonly string[];
+}
+
+const LANES: readonly Lane[] = [
+  { kinds: ["timed", "scenario", "platform", "sites", "package"] },
+  { kinds: ["alerts"] },
+  // With the lowest priority, the timed scenarios hardly notice it.
+  { kinds: ["proof"], prefix: ["nice", "-n", "19"] },
+];
+
+/** Runs these files, whose paths begin at the root, and returns the exit code. */
+export async function runInLanes(files: readonly string[]): Promise<number> {
+  const running = LANES.flatMap(({ kinds, prefix = [] }) => {
+    const own = files.filter((file) => kinds.some((kind) => kind === kindOf(file)));
+    return own.length === 0 ? [] : [startVitest(prefix, own)];
+  });
+  const failedCodes: number[] = [];
+  const tallies = await Promise.all(
+    running.map(async (vitest) => {
+      const closed = once(vitest, "close") as Promise<[code: number | null]>;
+      const tally = await printUntilEnd(vitest);
+      const [code] = await closed;
+      if (code === 0) return tally;
+      failedCodes.push(code ?? 1);
+      if (process.env.CI !== undefined) endDescendants();
+      return tally;
+    }),
+  );
+  const sum = (state: keyof Tally): number => tallies.reduce((total, tally) => total + (tally?.[state] ?? 0), 0);
+  // A lane that crashed has counted no failure.
+  const failed = Math.max(sum("failed"), Math.min(1, failedCodes.length));
+  console.log(closingLine({ passed: sum("passed"), failed, skipped: sum("skipped") }));
+  return failedCodes[0] ?? 0;
+}
+
+function startVitest(prefix: readonly string[], files: readonly string[]): ChildProcess {
+  const vitest = [`${ROOT}node_modules/.bin/vitest`, "run", "--config", `${ROOT}test/vitest.config.ts`];
+  const [command = "", ...parameters] = [...prefix, ...vitest, ...files.map((file) => ROOT + file)];
+  return spawn(command, parameters, {
+    stdio: ["ignore", "pipe", "inherit"],
+    env: { ...process.env, ...(process.stdout.isTTY && { FORCE_COLOR: "1" }) },
+  });
+}
+
+/** Prints a lane's output line by line, except for its closing line. Returns that line's tally, if there is one. */
+async function printUntilEnd({ stdout }: ChildProcess): Promise<Tally | undefined> {
+  let tally: Tally | undefined;
+  if (stdout === null) return tally;
+  for await (const line of createInterface({ input: stdout })) {
+    const counted = tallyOf(line);
+    if (counted === undefined) console.log(line);
+    else tally = counted;
+  }
+  return tally;
+}
+
+/** Ends all processes below this one. A signal to vitest alone would leave the servers of its tests behind. */
+function endDescendants(): void {
+  const listed = execFileSync("ps", ["-A", "-o", "pid=,ppid="], { encoding: "utf8" });
+  const processes = [...listed.matchAll(/(\d+) +(\d+)/g)].map(
+    ([, id, parent]) => [Number(id), Number(parent)] as const,
+  );
+  const below = (id: number): number[] =>
+    processes.flatMap(([child, parent]) => (parent === id ? [child, ...below(child)] : []));
+  for (const id of below(process.pid)) {
+    try {
+      process.kill(id, "SIGTERM");
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+    }
+  }
+}

@@ -1,0 +1,50 @@
+// Selects the slow tests for a change: those that belong to a changed folder, and those whose own code has changed.
+// Imports cannot select them for the product's code, because every scenario runs all of it. So folders.ts has a table.
+
+import { importsOf, resolveImport, type SourceFile } from "../tidy/source-tree.ts";
+import { TESTS_OF_FOLDERS } from "./folders.ts";
+import { kindOf, QUICK_KINDS } from "./kinds.ts";
+
+const MUTANTS = "test/sim/mutants.test.ts";
+
+/** Whether this is a test file that `npm test` leaves out. */
+export function isSlow(path: string): boolean {
+  const kind = kindOf(path);
+  return kind !== undefined && !QUICK_KINDS.includes(kind);
+}
+
+/** The tests of the longest entry of the table with which the path begins. */
+export function testsOfFolder(path: string): readonly string[] {
+  const [longest = ""] = Object.keys(TESTS_OF_FOLDERS)
+    .filter((start) => path.startsWith(start))
+    .sort((one, other) => other.length - one.length);
+  return TESTS_OF_FOLDERS[longest]?.map((name) => `test/${name}.test.ts`) ?? [];
+}
+
+/** The sorted paths of the slow tests for these changed paths. `tree` has the project's TypeScript files. */
+export function slowTestsFor(changed: readonly string[], tree: readonly SourceFile[]): string[] {
+  const hasMutant = ({ path, text }: SourceFile): boolean =>
+    /^\s*\/\/ mutant: /m.test(text) && changed.some((each) => folderOf(each) === folderOf(path));
+  const selected = new Set([
+    ...changed.flatMap(testsOfFolder),
+    ...withImporters(changed, tree),
+    ...(tree.some(hasMutant) ? [MUTANTS] : []),
+  ]);
+  return tree.map(({ path }) => path).filter((path) => selected.has(path) && isSlow(path));
+}
+
+const folderOf = (path: string): string => path.slice(0, path.lastIndexOf("/") + 1);
+
+/** The changed files below test/, and the files there that import them, also through others. */
+function withImporters(changed: readonly string[], tree: readonly SourceFile[]): Set<string> {
+  const isTestCode = (path: string): boolean => path.startsWith("test/");
+  const imports = tree
+    .filter(({ path }) => isTestCode(path))
+    .flatMap((file) => importsOf(file).map((specifier) => [file.path, resolveImport(file.path, specifier)] as const));
+  const reached = new Set(changed.filter(isTestCode));
+  // The loop also visits the paths that it adds.
+  for (const path of reached) {
+    for (const [importer, imported] of imports) if (imported === path) reached.add(importer);
+  }
+  return reached;
+}
