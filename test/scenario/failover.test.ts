@@ -6,8 +6,8 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { ConfigInput } from "../../config/schema/schema.ts";
-import { HeldPorts, holdFreePort } from "../../control-plane/tools/local/prepare/free-ports.node.ts";
 import { type Answer, type Asking, cacheStatusOf, type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 
 const MAIN = fileURLToPath(new URL("./failover/copy.node.ts", import.meta.url));
 
@@ -49,24 +49,23 @@ class Copy {
   }
 }
 
-/** So many tests there are. Each has a host and origins of its own, because breakers stay open until their next request. */
+/** One for each test. Each has its own host and origins, because a breaker stays open until its next request. */
 const SITES = 9;
 // With such a timeout, no test passes by waiting for it.
 const LIMITS = { breakerFailures: 3, breakerOpenSeconds: 1, headerTimeoutSeconds: 3600 };
 
 let cdn: Running;
-const held = new HeldPorts();
 const unused: { readonly host: string; readonly a: Copy; readonly b: Copy }[] = [];
 let host: string;
 let a: Copy;
 let b: Copy;
 
 beforeAll(async () => {
-  const taken = new Set<number>();
+  const firstPort = await freeFrontDoor();
   const origins: ConfigInput["origins"] = {};
   const routes: ConfigInput["routes"][number][] = [];
   for (let site = 0; site < SITES; site += 1) {
-    const [a, b] = [new Copy("a", await holdFreePort(held, taken)), new Copy("b", await holdFreePort(held, taken))];
+    const [a, b] = [new Copy("a", firstPort + 2 * site), new Copy("b", firstPort + 2 * site + 1)];
     const hosts = [`site-${site}.test`];
     unused.push({ host: `site-${site}.test`, a, b });
     Object.assign(origins, {
@@ -86,16 +85,12 @@ beforeAll(async () => {
   }
   cdn = await startCdn(22_107, { input: { origins, regions: { weur: {}, enam: {} }, routes } });
 });
-afterAll(async () => {
-  await cdn?.end();
-  await held.release();
-});
+afterAll(() => cdn?.end());
 
 beforeEach(async () => {
   const site = unused.shift();
   if (site === undefined) throw new Error("there are more tests than SITES");
   ({ host, a, b } = site);
-  await held.release(a.port, b.port);
   await Promise.all([a.start(), b.start()]);
 });
 afterEach(() => Promise.all([a?.kill(), b?.kill()]));

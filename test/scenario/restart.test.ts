@@ -10,6 +10,7 @@ import type { LiveRegion } from "../../config/runtime/explanation.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { type Page, type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 import { Faults } from "./soak/faults.node.ts";
 
@@ -132,6 +133,8 @@ test("files that one visitor requested outlast a deployment and a restart, in ev
 
 test("a page that changed while shards stored nothing on disk does not return with the earlier configuration", async () => {
   const stateFolder = await mkdtemp(join(tmpdir(), "meridian-"));
+  // The port is part of the site's URLs, so all releases need the same one.
+  const frontDoor = await freeFrontDoor();
   const path = "/changes";
   const publish = (text: string) =>
     origin.pages.set(path, { body: Buffer.from(text), fields: { "cache-control": "max-age=3600" } });
@@ -139,7 +142,7 @@ test("a page that changed while shards stored nothing on disk does not return wi
   const release = async (shelfMiB: number, use: (running: Running) => Promise<void>): Promise<void> => {
     const routes = [{ name: "all", origin: "site", edgeCache: "never" as const }];
     const input = { origins: { site: { url: origin.url } }, regions: { weur: { shards: 1 } }, routes, shelfMiB };
-    const running = await startCdn(25_150, { regions: ["weur"], stateFolder, input });
+    const running = await startCdn(25_150, { regions: ["weur"], frontDoor, stateFolder, input });
     await use(running).finally(() => running.end());
   };
   try {

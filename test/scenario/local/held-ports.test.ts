@@ -5,13 +5,14 @@ import { createServer } from "node:http";
 import { connect } from "node:net";
 import { afterEach, expect, it } from "vitest";
 import { closeDoor, openOn } from "../../../control-plane/tools/local/door/door.node.ts";
-import { freePort, HeldPorts, isFree, PortInUse } from "../../../control-plane/tools/local/prepare/free-ports.node.ts";
+import { HeldPorts, isFree, PortInUse } from "../../../control-plane/tools/local/prepare/free-ports.node.ts";
+import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 
 const held = new HeldPorts();
 afterEach(() => held.release());
 
 it("a reserved port is unavailable to others, and free for its server once it is released", async () => {
-  const port = await freePort(new Set());
+  const port = await freeFrontDoor();
   await held.hold(port, "front door");
   expect(await isFree(port)).toBe(false);
   const early = connect(port, "127.0.0.1");
@@ -24,7 +25,7 @@ it("a reserved port is unavailable to others, and free for its server once it is
 });
 
 it("a port in use by another process is reported with its purpose and what to do, wherever it is detected", async () => {
-  const port = await freePort(new Set());
+  const port = await freeFrontDoor();
   const other = createServer();
   await openOn(other, port);
   const advice = `port ${port}, which the control API needs, is in use. Stop the program`;
