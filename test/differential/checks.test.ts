@@ -151,6 +151,15 @@ describe("a proxy that gives everybody the anonymous response", () => {
     expect(excused.length).toBeLessThan(runs.length / 10);
     for (const run of excused) expect(loginsIn(run)).toBeGreaterThan(3);
   });
+
+  test("is never excused for a member who has logged in through it, except at scripts, styles and images", async () => {
+    const limits = (await runsWith(stripping, 1000)).flatMap((run) =>
+      run.exchanges
+        .filter(({ visitor }) => visitor.trait.entrance)
+        .flatMap((one) => differenceIn(run, one)?.limit ?? []),
+    );
+    expect(new Set(limits)).toEqual(new Set(["asset"]));
+  });
 });
 
 describe("a cache that knows only URLs", () => {
@@ -190,6 +199,11 @@ test.each<[string, Policy, RegExp]>([
     "drops a login's cookie",
     changing(({ fields: { "set-cookie": _, ...fields } }) => ({ fields })),
     /own cookie is missing/,
+  ],
+  [
+    "drops a new guest's cookie",
+    changing(({ fields: { "set-cookie": _, ...fields } }) => ({ fields })),
+    /^cookieless: /,
   ],
   [
     "respells the URL",

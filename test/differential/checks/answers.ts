@@ -1,5 +1,6 @@
-// Compares an answer with what the origin sends for that very request. A cache may ignore a condition or a range, so
-// the whole response is right as well, and so is any nonce. Nothing here depends on how a cache works.
+// Compares an answer with what the origin sends for that very request. A cache may ignore a condition or a range (RFC
+// 9110 sections 13.1 and 14.2), so the whole response is right as well. A page with a lifetime may be repeated, so any
+// nonce is right. Nothing here depends on how a cache works. limits.ts has the exceptions.
 
 import { isPrivate, type Request, type Response } from "../messages.ts";
 import type { Exchange, Run } from "../play.ts";
@@ -10,10 +11,11 @@ import { type Limit, limitFor } from "./limits.ts";
 
 /**
  * `wrong`: the answer differs from the origin's. `foreign`: it has a cookie or an echoed value that was made for
- * somebody else. `excepted`: it is the response to an anonymous request, under a limit that the manual states.
+ * somebody else. `cookieless`: it lacks the cookie that the origin gives a new guest with a cacheable response.
+ * `excepted`: it is the response to an anonymous request, under a limit that the manual states.
  */
 export interface Difference {
-  readonly kind: "wrong" | "foreign" | "excepted";
+  readonly kind: "wrong" | "foreign" | "cookieless" | "excepted";
   readonly detail: string;
   /** Present if the kind is `excepted`. */
   readonly limit?: Limit;
@@ -33,8 +35,9 @@ export function differenceIn(run: Run, exchange: Exchange): Difference | undefin
   }
   const foreign = ["set-cookie", ECHO].find((name) => ![undefined, right.fields[name]].includes(answer.fields[name]));
   if (foreign !== undefined) return { kind: "foreign", detail: `${foreign}: ${answer.fields[foreign]}` };
-  if (isPrivate(right) && answer.fields["set-cookie"] !== right.fields["set-cookie"]) {
-    return { kind: "wrong", detail: "the visitor's own cookie is missing" };
+  // An echoed value may be absent, because a fill is anonymous (docs/caching.md, "Who shares a response").
+  if (answer.fields["set-cookie"] !== right.fields["set-cookie"]) {
+    return { kind: isPrivate(right) ? "wrong" : "cookieless", detail: "the visitor's own cookie is missing" };
   }
   return undefined;
 }

@@ -1,12 +1,14 @@
 // Checks that visitors who can share a response get hits. These are everybody at a site with plain content or with
 // variants, and the guests at a site with members or with another `Vary`. Together they cost two origin requests for
 // each URL and variant, a scout and a fill, and one after an expiry. An origin that compresses gets a fill for each
-// coding. Each further request needs a reason that the manual gives.
+// coding (docs/caching.md, "Who shares a response" and "Keys and variants"). Each further request needs a limit that
+// the manual states, and the comment beside it names the page and the section.
 
 import { isPrivate, type Response } from "../messages.ts";
 import type { Arrival } from "../origin.ts";
 import type { Exchange, Run } from "../play.ts";
 import { NO_INPUT } from "../sites/input.ts";
+import { GUEST_COOKIE } from "../sites/respond.ts";
 import { ALWAYS_VALIDATE, hasGuestCookie, type Site } from "../sites/site.ts";
 import {
   bringsBody,
@@ -20,8 +22,10 @@ import {
 } from "./expected.ts";
 import { CLEARING_VALUES, needsField } from "./limits.ts";
 
-/** A fill that is repeated may need a new scout too. */
+/** A fill that is repeated may need a new scout too (docs/caching-rules.md, "Sharing", rule 3). */
 const REQUESTS_PER_REPETITION = 2;
+/** A longer field that selects a variant bypasses the cache (docs/caching-rules.md, "Variants"). */
+const SELECTING_CHARACTERS = 1_024;
 
 /** Whether a site's content is cacheable and the same for everybody. */
 export const isPlain = (site: Site): boolean => isCacheable(site) && site.input === NO_INPUT && !hasGuestCookie(site);
@@ -29,7 +33,10 @@ export const isPlain = (site: Site): boolean => isCacheable(site) && site.input 
 /** Whether an anonymous request gets a response with a lifetime that suits some visitors. */
 function isCacheable(site: Site): boolean {
   const { story, route, declaration, sharedControl, input } = site;
+  // docs/caching.md, "Keys and variants": these are not in the key.
   const isByClient = input.field === "x-forwarded-for" || (input.field === "meridian-country" && route !== "countries");
+  // docs/caching.md, "Who shares a response": fills differ. docs/caching-rules.md, "Cookies and credentials": a form
+  // with a CSRF token stays private.
   const suitsNobody = isByClient || needsField(site) || input.name.startsWith("CSRF");
   const isStorable = story !== "failing" && declaration !== "private" && sharedControl !== ALWAYS_VALIDATE;
   return isStorable && route !== "bypass" && !suitsNobody;
@@ -59,16 +66,17 @@ export function hitFaultsOf(run: Run): string[] {
 function canShare(site: Site, exchange: Exchange): boolean {
   const { trait, idleCookies } = exchange.visitor;
   const right = rightResponse(site, exchange);
-  if (isPrivate(right) || "set-cookie" in right.fields || trait.isOdd) return false;
-  // Such a fill has one client's fields, which may be the reason for its refusal.
-  if (site.route === "forward-all" && isRefusal(right)) return false;
-  // A nonce lets no comparison succeed, and every refusal needs one.
+  // docs/caching-rules.md, "Cookies and credentials": a guest who lacks the origin's cookie gets it from the origin.
+  if (isPrivate(right) || "set-cookie" in right.fields) return false;
+  if (Object.values(trait.fields).some(({ length }) => length > SELECTING_CHARACTERS)) return false;
+  // docs/caching.md, "Cookies": a page with a nonce never has the same content twice, so no comparison succeeds.
   if (site.hasNonce && (idleCookies.length > 0 || isRefusal(right))) return false;
-  // `Vary: Cookie` sends every unknown cookie to the origin.
+  // docs/caching.md, "Cookies": `Vary: Cookie` sends every unknown cookie to the origin.
   if (idleCookies.length > 0 && right.fields.vary === "cookie") return false;
   return hasVariants(site) || Object.keys(trait.fields).length === 0;
 }
 
+/** A stored refusal needs a comparison (docs/caching-rules.md, "Sharing"). */
 const isRefusal = ({ status }: Response): boolean => status === 401 || status === 403;
 
 /** The most requests that fills and guests may cost for one variant. `visits` are everybody's. */
@@ -87,26 +95,36 @@ function allowanceOf(run: Run, visits: readonly Exchange[], received: readonly A
 const isSpared = (site: Site, visit: Exchange): boolean =>
   !isPrivate(rightResponse(site, visit)) && visit.arrivals.every(({ address }) => address !== visit.request.address);
 
-/** Whether a guest without cookies got this variant before its expiry. */
+/** Whether a guest got this variant before its expiry. A refresh needs no scout. */
 const isRefresh = ({ site, exchanges }: Run, { request }: Exchange): boolean =>
   site.story === "expired" &&
   exchanges
     .filter((one) => one.period === 0 && variantOf(site, one.request) === variantOf(site, request))
-    .some((one) => canShare(site, one) && bringsBody(one.request) && one.visitor.idleCookies.length === 0);
+    .some((one) => canShare(site, one) && bringsBody(one.request));
 
 /** The variant that an origin declares with `Vary: Accept-Encoding`. All browsers with br can share one. */
 const codingOf = ({ codings }: Site, { request }: Exchange): string | undefined =>
   codings.length === 0 ? undefined : ["br", "gzip"].find((one) => request.fields["accept-encoding"]?.includes(one));
 
 /**
- * Whether a visit has a cookie that earlier visits have not shown to be harmless: by this value, or by three others.
- * Three are not enough for a name that also came with a cookie that matters. Any field may be the reason for a refusal,
- * so the origin must have refused this very visitor before.
+ * Whether a visit has a cookie that earlier visits have not shown to be harmless: by this value, or by three others
+ * (docs/caching-rules.md, "Cookies and credentials": "agreement"). Three are not enough for a name that also came with
+ * a cookie that matters (there: "a difference"). A refusal needs a comparison for each client (there: "Sharing").
  */
 function needsComparison(site: Site, visit: Exchange, visits: readonly Exchange[]): boolean {
   const { visitor, step } = visit;
   const earlier = visits.filter((one) => one.step < step && bringsBody(one.request) && canShare(site, one));
   if (isRefusal(rightResponse(site, visit)) && !earlier.some((one) => one.visitor === visitor)) return true;
+  // There: "logins that no list knows". The first redirect that sets the cookie at a visitor's edge makes it one, and
+  // each value is then compared by itself.
+  const issue = visits.find((one) => one.visitor.country === visitor.country && issuesLogin(rightResponse(site, one)));
+  if (
+    issue !== undefined &&
+    issue.step <= step &&
+    visitor.idleCookies.some((one) => one.startsWith(`${GUEST_COOKIE}=`))
+  ) {
+    if (!earlier.some((one) => one.visitor === visitor && one.step > issue.step)) return true;
+  }
   const shown = [...new Set(earlier.flatMap((one) => one.visitor.idleCookies))];
   const suspects = visits.filter((one) => !canShare(site, one)).flatMap((one) => one.visitor.idleCookies);
   return visitor.idleCookies.some((cookie) => {
@@ -115,9 +133,12 @@ function needsComparison(site: Site, visit: Exchange, visits: readonly Exchange[
   });
 }
 
+const issuesLogin = ({ fields }: Response): boolean =>
+  "location" in fields && /HttpOnly/.test(fields["set-cookie"] ?? "");
+
 /**
- * The requests for a head or a range that may have found nothing stored, and those that came with a range before any whole
- * GET and may have waited for it. They bring no body that a cache could store. A fill in the background takes any time, so
+ * The requests for a head or a range that may have found nothing stored, and those that came with a range before any
+ * whole GET and may have waited for it (docs/caching-rules.md, "Sharing"). A fill in the background takes any time, so
  * only a whole GET that was spared shows that its coding is stored.
  */
 function coldPartsIn(site: Site, variant: readonly Exchange[]): Exchange[] {
@@ -130,7 +151,10 @@ function coldPartsIn(site: Site, variant: readonly Exchange[]): Exchange[] {
   return [...parts, ...variant.filter(({ step }) => ranges.some((range) => range.step === step))];
 }
 
-/** Other content counts if strong tags confirm it, or if it may belong to a cookie that only the fill was given. */
+/**
+ * Other content counts if strong tags confirm it (docs/caching-rules.md, "Sharing", rule 3), or if it may belong to a
+ * cookie that only the fill was given (there: "Cookies and credentials", on guest cookies).
+ */
 const hasDiffered = (fill: Response, own: Response): boolean =>
   !isSameKind(own, fill) ||
   differByStrongTags(own, fill) ||

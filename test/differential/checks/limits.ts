@@ -1,13 +1,16 @@
-// The cases in which the manual lets a visitor get the response to an anonymous request instead of their own
-// (docs/caching.md). All are at sites without `Vary`. Nothing excuses a response that was made for another visitor.
+// The cases in which the manual lets a visitor get the response to an anonymous request instead of their own. All are
+// at sites without `Vary`. Nothing excuses a response that was made for another visitor.
 
 import type { Exchange, Run } from "../play.ts";
+import { COMMON_NAMES } from "../sites/logins.ts";
 import type { Site } from "../sites/site.ts";
 import { anonymousResponse, bringsBody, differByStrongTags, isSameKind, rightResponse, variantOf } from "./expected.ts";
 
 /**
- * `asset`: scripts, styles and images are shared by everybody. `three-values`: the first three values of a cookie or
- * credential got the guests' response. `needed-field`: a field changes only the body, and no strong tag shows that.
+ * - `asset`: scripts, styles and images are shared whatever the cookies and credentials (docs/caching.md, "Cookies").
+ * - `three-values`: the first three values of a cookie or credential got the guests' response (docs/caching.md,
+ *   "Cookies"; docs/caching-rules.md, "Cookies and credentials").
+ * - `needed-field`: a field changes only the body, and no strong tag shows that (docs/caching-rules.md, "Sharing").
  */
 export type Limit = "asset" | "three-values" | "needed-field";
 
@@ -18,7 +21,7 @@ export const CLEARING_VALUES = 3;
 export function limitFor(run: Run, exchange: Exchange): Limit | undefined {
   const { site } = run;
   if (isAssetByVisitor(site)) return "asset";
-  if (dependsOnVisitor(site) && followsHarmlessValues(run, exchange)) return "three-values";
+  if (dependsOnVisitor(site) && !isKnownLogin(exchange) && followsHarmlessValues(run, exchange)) return "three-values";
   return needsField(site) && !showsNeededField(run, exchange) ? "needed-field" : undefined;
 }
 
@@ -26,13 +29,20 @@ export function limitFor(run: Run, exchange: Exchange): Limit | undefined {
 const dependsOnVisitor = ({ declaration, input }: Site): boolean =>
   declaration === "members" || (declaration === "silent" && /^(?:login|preference) cookie/.test(input.name));
 
+/** Whether a visitor's cookie has a login's name, or came from a login. No other value can clear it. */
+const isKnownLogin = ({ visitor: { trait } }: Exchange): boolean =>
+  trait.entrance !== undefined || COMMON_NAMES.some((name) => trait.fields.cookie?.startsWith(`${name}=`));
+
 /** Whether such a response is a script, a style sheet or an image. */
 export const isAssetByVisitor = (site: Site): boolean => dependsOnVisitor(site) && site.resource.isEmbedded;
 
 /** Whether the origin has another response for requests without a field that all its visitors send. */
 export const needsField = ({ input }: Site): boolean => input.name.startsWith("required");
 
-/** Whether enough harmless values came before the first one that matters. A crowd's order is unknown. */
+/**
+ * Whether enough harmless values came since the last purge, and before the first that matters. A crowd's order is
+ * unknown.
+ */
 function followsHarmlessValues({ site, exchanges }: Run, exchange: Exchange): boolean {
   const variant = variantOf(site, exchange.request);
   const bearers = exchanges.filter(
@@ -41,7 +51,8 @@ function followsHarmlessValues({ site, exchanges }: Run, exchange: Exchange): bo
   const isHarmless = (one: Exchange) => rightResponse(site, one).body === anonymousResponse(site, one).body;
   const warning = bearers.find((one) => one.period === exchange.period && bringsBody(one.request) && !isHarmless(one));
   const lastStep = Math.min(exchange.step, warning?.step ?? exchange.step);
-  const harmless = bearers.filter((one) => one.step <= lastStep && isHarmless(one));
+  const isPurged = (one: Exchange) => site.story === "purged" && one.period < exchange.period;
+  const harmless = bearers.filter((one) => one.step <= lastStep && isHarmless(one) && !isPurged(one));
   return new Set(harmless.map(({ visitor }) => JSON.stringify(visitor.trait.fields))).size >= CLEARING_VALUES;
 }
 

@@ -1,15 +1,16 @@
-// Checks that a cache never costs an origin more than no cache would, at every site:
+// Checks that a cache never costs an origin more than no cache would, at every site (docs/caching-rules.md, "Sharing",
+// rules 2, 3 and 6):
 // - A private response is made from its visitor's whole request, which the origin gets once.
 // - A URL gets at most one request for each visit. If it can be cached, one fill is added for each variant, and again
 //   after a purge of changed content. One more is added only if the origin's answer to a fill failed or differed.
 // hits.ts has the tighter bound for visitors who can share a response.
 
-import { isPrivate, type Request } from "../messages.ts";
+import { isPrivate, type Request, type Response } from "../messages.ts";
 import type { Arrival } from "../origin.ts";
 import type { Exchange, Run } from "../play.ts";
-import type { Site } from "../sites/site.ts";
+import { ALWAYS_VALIDATE, type Site } from "../sites/site.ts";
 import { differenceIn } from "./answers.ts";
-import { rightResponse, urlOf, variantOf } from "./expected.ts";
+import { isSameKind, rightResponse, urlOf, variantOf } from "./expected.ts";
 import { hitFaultsOf, repetitionsIn } from "./hits.ts";
 
 /** The fields that a cache may replace in a request that is still whole. */
@@ -48,7 +49,7 @@ const changesIn = (arrival: Request, sent: Request): string[] => [
 function excessesOf({ site, exchanges, arrivals }: Run): string[] {
   return [...Map.groupBy(arrivals, urlOf)].flatMap(([url, received]) => {
     const visits = exchanges.filter(({ request }) => urlOf(request) === url);
-    const allowed = visits.length + fillsFor(site, visits, received);
+    const allowed = visits.length + fillsFor(site, visits, received) + fillsOfCodingsIn(site, visits, received);
     if (received.length <= allowed) return [];
     return [`${visits.length} visits of ${url} cost ${received.length} origin requests, but may cost ${allowed}`];
   });
@@ -63,3 +64,25 @@ function fillsFor(site: Site, visits: readonly Exchange[], received: readonly Ar
   const costs = [...fresh.values()].map((group) => 1 + repetitionsIn(site, group, received));
   return costs.reduce((sum, cost) => sum + cost, 0);
 }
+
+/**
+ * After an error or a response that cannot be shared, each coding of a crowd asks by itself, and so does a HEAD
+ * (docs/caching-rules.md, "Sharing"). This counts the fills of each such crowd beyond its first, once for each coding.
+ */
+function fillsOfCodingsIn(site: Site, visits: readonly Exchange[], received: readonly Arrival[]): number {
+  const crowds = [...Map.groupBy(visits, ({ step }) => step).values()].filter(({ length }) => length > 1);
+  const counts = crowds.map((crowd) => {
+    const fills = received.filter(
+      (one) => one.address === undefined && crowd.some(({ arrivals }) => arrivals.includes(one)),
+    );
+    const isUnshared = ({ response }: Arrival): boolean =>
+      isNeverUsable(response) || !crowd.some((visit) => isSameKind(rightResponse(site, visit), response));
+    const askers = new Set(fills.map(({ method, fields }) => `${method} ${fields["accept-encoding"]}`));
+    return fills.some(isUnshared) ? askers.size - 1 : 0;
+  });
+  return counts.reduce((sum, count) => sum + count, 0);
+}
+
+/** Without a lifetime and without a validator, a response can answer no second request. */
+const isNeverUsable = ({ fields }: Response): boolean =>
+  fields["cache-control"] === ALWAYS_VALIDATE && !("etag" in fields || "last-modified" in fields);

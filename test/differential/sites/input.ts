@@ -24,8 +24,6 @@ export interface Trait {
   readonly fields: Fields;
   /** The request by which the visitor got its cookie, before its first visit. */
   readonly entrance?: Pick<Request, "method" | "target">;
-  /** The value is malformed or very long. A cache may leave such a request to the origin. */
-  readonly isOdd?: true;
 }
 
 export interface Input {

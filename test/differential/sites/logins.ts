@@ -8,7 +8,7 @@ import { type Input, nothing, type Reading, type Trait } from "./input.ts";
 const declarations = ["vary", "private", "members", "members"] as const;
 
 /** Names that any list of login cookies has. */
-const COMMON_NAMES = ["PHPSESSID", "connect.sid", "sessionid", "wordpress_logged_in_5c1"];
+export const COMMON_NAMES = ["PHPSESSID", "connect.sid", "sessionid", "wordpress_logged_in_5c1"];
 /** Names that look like analytics or like a guest's cookie, or like nothing. */
 const MISLEADING_NAMES = ["mp_session", "ph_session", "_guesthouse_session", "__hsmem", "id", "h3", "_shop_key"];
 

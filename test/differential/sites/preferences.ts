@@ -7,11 +7,9 @@ import { type Input, nothing, type Trait } from "./input.ts";
 
 const declarations = ["vary", "vary", "vary", "private"] as const;
 
-/** The traits that send these values of a field. */
-const sending = (field: string, usual: readonly string[], odd: readonly string[] = []): Input["traits"] => [
-  ...usual.map((value) => (): Trait => ({ fields: { [field]: value } })),
-  ...odd.map((value) => (): Trait => ({ fields: { [field]: value }, isOdd: true })),
-];
+/** The traits that send these values of a field. The odd ones are malformed or very long. */
+const sending = (field: string, usual: readonly string[], odd: readonly string[] = []): Input["traits"] =>
+  [...usual, ...odd].map((value) => (): Trait => ({ fields: { [field]: value } }));
 
 /** The first of the heaviest members of a list that the origin offers. */
 function preferred(list: string | undefined, offered: RegExp): string | undefined {
