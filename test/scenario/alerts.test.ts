@@ -8,15 +8,15 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { Pool } from "undici";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, type ExpectStatic, expect, test } from "vitest";
 import projectConfig from "../../config/example.config.ts";
 import { type ClientOptions, SteadyClients } from "../../control-plane/tools/chaos/clients.node.ts";
 import { parseFault } from "../../control-plane/tools/chaos/faults.ts";
 import { PLACE_OF_REGION } from "../../control-plane/tools/latency/places.ts";
-import { freePort } from "../../control-plane/tools/local/prepare/free-ports.node.ts";
 import { grafanaDashboard } from "../../control-plane/tools/monitoring/dashboard.ts";
 import { findPrometheus } from "../../control-plane/tools/monitoring/programs.node.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { type PlainOrigin, startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 import { type WatchingPrometheus, watchWithPrometheus } from "../fixtures/prometheus.node.ts";
 
@@ -54,10 +54,10 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
   const firing = async () =>
     (await prometheus.firing()).filter((name) => ![...SLOW, "MeridianNoAnswer", "MeridianHitRatioDrop"].includes(name));
   /** Waits until one alert fires, and then until it has ended. Others may fire too. */
-  const firesAndEnds = async (name: string, end: () => unknown = () => undefined) => {
-    await expect.poll(prometheus.firing, WAIT).toContain(name);
+  const firesAndEnds = async ({ poll }: ExpectStatic, name: string, end: () => unknown) => {
+    await poll(prometheus.firing, WAIT).toContain(name);
     await end();
-    await expect.poll(prometheus.firing, WAIT).not.toContain(name);
+    await poll(prometheus.firing, WAIT).not.toContain(name);
   };
   /**
    * Causes a fault until these alerts have fired, not always at once, and waits for their end. No other alert may fire,
@@ -128,7 +128,7 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
     tokenFile = join(folder, "token");
     await writeFile(tokenFile, cdn.cluster.token);
     const api = { url: cdn.cluster.control, tokenFile };
-    prometheus = await watchWithPrometheus(program ?? "", { api, folder, port: await freePort(new Set()) });
+    prometheus = await watchWithPrometheus(program ?? "", { api, folder, port: await freeFrontDoor() });
     clients = visitors({ uncachedEvery: 5 });
   });
   afterAll(async () => {
@@ -173,18 +173,11 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
     await expectAlerts(["MeridianPurgeUnapplied", "MeridianRegionDown"], begin, () => each("start"));
   });
 
-  test("a response that ignores a complete purge causes MeridianOutdatedResponse, until it is purged again", async () => {
-    await cdn.api("/v1/purges", { tags: ["forgotten"], wait: "complete" });
-    await firesAndEnds("MeridianOutdatedResponse", () =>
-      cdn.api("/v1/purges", { urls: [`${cdn.cluster.frontDoor}/purged`], wait: "complete" }),
-    );
-  });
-
   test("clients that request what no cache has cause MeridianHitRatioDrop", async () => {
     await expect.poll(prometheus.firing, WAIT).not.toContain("MeridianHitRatioDrop");
     await clients.stop();
     clients = visitors({ uncachedEvery: 1 });
-    await firesAndEnds("MeridianHitRatioDrop", async () => {
+    await firesAndEnds(expect, "MeridianHitRatioDrop", async () => {
       await clients.stop();
       clients = visitors({ uncachedEvery: 5 });
     });
@@ -217,29 +210,44 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
       }
     };
     const crowding = Promise.all(Array.from({ length: 60 }, (_, client) => visit(client)));
-    await firesAndEnds("MeridianOverloaded", async () => {
+    await firesAndEnds(expect, "MeridianOverloaded", async () => {
       isOver = true;
       await crowding;
       await crowd.close();
     });
   });
 
-  test("an origin that varies on User-Agent causes MeridianVaryWithheld, which ends with it", async () => {
-    await firesAndEnds("MeridianVaryWithheld", () => plain.pages.set("/varies", { body: Buffer.from("for all") }));
-  });
+  describe.concurrent("of faults that do not affect each other", () => {
+    test("a response that ignores a complete purge causes MeridianOutdatedResponse, until it is purged again", async ({
+      expect,
+    }) => {
+      await cdn.api("/v1/purges", { tags: ["forgotten"], wait: "complete" });
+      await firesAndEnds(expect, "MeridianOutdatedResponse", () =>
+        cdn.api("/v1/purges", { urls: [`${cdn.cluster.frontDoor}/purged`], wait: "complete" }),
+      );
+    });
 
-  test("a cache in front of an origin causes MeridianOriginBehindCache, which ends with it", async () => {
-    await firesAndEnds("MeridianOriginBehindCache", () => plain.pages.set("/plain", { body: Buffer.from("repaired") }));
-  });
+    test("an origin that varies on User-Agent causes MeridianVaryWithheld, which ends with it", async ({ expect }) => {
+      await firesAndEnds(expect, "MeridianVaryWithheld", () =>
+        plain.pages.set("/varies", { body: Buffer.from("for all") }),
+      );
+    });
 
-  test("a meter that fails causes MeridianMetricsMissing, which ends with it", async () => {
-    await cdn.visit("/products/1?meter=fails", "JP");
-    await firesAndEnds("MeridianMetricsMissing", () => cdn.visit("/products/1?meter=works", "JP"));
+    test("a cache in front of an origin causes MeridianOriginBehindCache, which ends with it", async ({ expect }) => {
+      await firesAndEnds(expect, "MeridianOriginBehindCache", () =>
+        plain.pages.set("/plain", { body: Buffer.from("repaired") }),
+      );
+    });
+
+    test("a meter that fails causes MeridianMetricsMissing, which ends with it", async ({ expect }) => {
+      await cdn.visit("/products/1?meter=fails", "JP");
+      await firesAndEnds(expect, "MeridianMetricsMissing", () => cdn.visit("/products/1?meter=works", "JP"));
+    });
   });
 
   test("a revoked token causes MeridianNoAnswer", async () => {
     await writeFile(tokenFile, "mrd_revoked");
-    await firesAndEnds("MeridianNoAnswer", () => writeFile(tokenFile, cdn.cluster.token));
+    await firesAndEnds(expect, "MeridianNoAnswer", () => writeFile(tokenFile, cdn.cluster.token));
   });
 
   test("every query of the dashboard has an answer", async () => {

@@ -32,7 +32,7 @@ const SCREENS = [
   ["a telephone", 390, ["light", "dark"]],
 ] as const;
 type Scheme = "light" | "dark";
-/** The options of axe-core. The dark scheme changes only colours, so only the rules about colours can find more in it. */
+/** The options of axe-core. The dark scheme changes only colours, so it needs only the rules about colours. */
 const AXE_OPTIONS: Record<Scheme, RunOptions> = {
   light: { resultTypes: ["violations"] },
   dark: { resultTypes: ["violations"], runOnly: ["color-contrast", "link-in-text-block"] },

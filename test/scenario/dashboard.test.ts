@@ -30,7 +30,7 @@ describe.skipIf(executable === undefined)(`the dashboard${reason}`, () => {
   beforeAll(async () => {
     html = await bundleDashboard();
     browser = await startBrowser(executable ?? "");
-    // A new session would start a process. Each test's API has another origin, so the page remembers nothing of the last.
+    // A new session would start a process. Each test's API has another origin, so the page starts empty.
     watched = await watchedPage(browser);
     page = watched.page;
     await page.clock.install();
