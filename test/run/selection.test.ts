@@ -31,10 +31,10 @@ test("a folder with a mutant's tag selects the mutants", () => {
   expect(slowTestsFor(["edge/copies/new.ts"], tree)).toContain("test/sim/mutants.test.ts");
 });
 
-test("changed test code selects the slow tests that import it, also through other files", () => {
+test("changed test code selects the slow tests that import or start it, also through other files", () => {
   const files = [
     { path: "test/fixtures/inner.ts", text: "" },
-    { path: "test/fixtures/outer.ts", text: 'import "./inner.ts";' },
+    { path: "test/fixtures/outer.ts", text: 'start(new URL("./inner.ts", import.meta.url));' },
     { path: "test/scenario/uses.test.ts", text: 'import "../fixtures/outer.ts";' },
     { path: "test/scenario/edited.test.ts", text: "" },
     { path: "test/scenario/other.test.ts", text: "" },

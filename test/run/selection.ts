@@ -1,7 +1,7 @@
 // Selects the slow tests for a change: those that belong to a changed folder, and those whose own code has changed.
 // Imports cannot select them for the product's code, because every scenario runs all of it. So folders.ts has a table.
 
-import { importsOf, resolveImport, type SourceFile } from "../tidy/source-tree.ts";
+import { resolveImport, type SourceFile } from "../tidy/source-tree.ts";
 import { TESTS_OF_FOLDERS } from "./folders.ts";
 import { kindOf, QUICK_KINDS } from "./kinds.ts";
 
@@ -35,12 +35,17 @@ export function slowTestsFor(changed: readonly string[], tree: readonly SourceFi
 
 const folderOf = (path: string): string => path.slice(0, path.lastIndexOf("/") + 1);
 
-/** The changed files below test/, and the files there that import them, also through others. */
+/** A relative path in a string: an import, or a script that a test starts. */
+const RELATIVE_PATH = /(?<=")\.\.?\/[^"\s]+(?=")/g;
+
+/** The changed files below test/, and the files there that name them, also through others. */
 function withImporters(changed: readonly string[], tree: readonly SourceFile[]): Set<string> {
   const isTestCode = (path: string): boolean => path.startsWith("test/");
   const imports = tree
     .filter(({ path }) => isTestCode(path))
-    .flatMap((file) => importsOf(file).map((specifier) => [file.path, resolveImport(file.path, specifier)] as const));
+    .flatMap(({ path, text }) =>
+      (text.match(RELATIVE_PATH) ?? []).map((to) => [path, resolveImport(path, to)] as const),
+    );
   const reached = new Set(changed.filter(isTestCode));
   // The loop also visits the paths that it adds.
   for (const path of reached) {
