@@ -111,7 +111,8 @@ async function measure(): Promise<void> {
   });
   await once(origin.listen(0, "127.0.0.1"), "listening");
   const { startCdn } = await import("../fixtures/cluster.node.ts");
-  const cdn = await startCdn(Number(values.port), {
+  const cdn = await startCdn({
+    frontDoor: Number(values.port),
     regions: ["weur"],
     waits: "as-deployed",
     onEvent: (event) => event.kind === "notice" && console.log(event.text),

@@ -26,7 +26,7 @@ const origin = createServer((_request, response) => {
 origin.listen(0, "127.0.0.1");
 await once(origin, "listening");
 const { port } = origin.address() as AddressInfo;
-const cdn = await startCdn(26_800, {
+const cdn = await startCdn({
   regions: ["weur"],
   waits: "as-deployed",
   input: {

@@ -37,7 +37,8 @@ const WARM_REQUESTS = 20;
 const PAGE = { body: Buffer.from("page"), fields: { "cache-control": "max-age=86400" } };
 
 const origin = await startPlainOrigin();
-const cdn = await startCdn(Number(values.port), {
+const cdn = await startCdn({
+  frontDoor: Number(values.port),
   regions: NINE_REGIONS,
   distances: "emulated",
   input: {

@@ -8,7 +8,6 @@ import { replaceIsolate } from "../fixtures/new-isolates.node.ts";
 import { startPlainOrigin } from "../fixtures/plain-origin.node.ts";
 import { quantile } from "./ratios.ts";
 
-const PORT = 23_587;
 const ROUNDS = 9;
 /** The pause is what is measured: it outlasts the default lease. */
 const PAUSE_MILLIS = 2_000;
@@ -21,7 +20,7 @@ const ROWS = [
 ] as const;
 
 const origin = await startPlainOrigin();
-const cdn = await startCdn(PORT, {
+const cdn = await startCdn({
   regions: ["enam"],
   distances: "emulated",
   input: {

@@ -70,7 +70,8 @@ const origin = createServer({ keepAliveTimeout: 0 }, async ({ url = "" }, respon
 });
 await once(origin.listen(0, "127.0.0.1"), "listening");
 const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
-const cdn = await startCdn(Number(values.port), {
+const cdn = await startCdn({
+  frontDoor: Number(values.port),
   waits: "as-deployed",
   input: { origins: { site: { url } }, regions: { weur: {} }, routes: [{ name: "all", origin: "site" }] },
 });

@@ -9,7 +9,7 @@ import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { isHit, makeScratch, Project, tarballIn } from "../package/project.node.ts";
 
 const port = await freeFrontDoor(Number(process.env.PORT ?? 27_500));
-const site = createExampleOrigin(new Shop()).listen(port + 50, "127.0.0.1");
+const site = createExampleOrigin(new Shop()).listen(port + 30, "127.0.0.1");
 const scratch = makeScratch();
 const megabytes = (files: ReturnType<Project["installed"]>): string =>
   // Install scripts make hard links to programs.
@@ -21,7 +21,7 @@ try {
   const installedAt = performance.now();
   const report = (step: string): void =>
     console.log(`${((performance.now() - installedAt) / 1000).toFixed(1)} s  ${step}`);
-  await project.run(`npx meridian init http://127.0.0.1:${port + 50}`);
+  await project.run(`npx meridian init http://127.0.0.1:${port + 30}`);
   report("init is done");
   await project.serving(`npx meridian up --port ${port}`, async () => {
     report("up is ready");

@@ -28,7 +28,11 @@ const places = String(values.from).split(",") as RegionId[];
 /** The region of the shop's shield in the project's configuration, and so of the shop. */
 const ORIGIN: RegionId = "enam";
 
-const cdn = await startCdn(Number(values.port), { regions: [...new Set([ORIGIN, ...places])], distances: "emulated" });
+const cdn = await startCdn({
+  frontDoor: Number(values.port),
+  regions: [...new Set([ORIGIN, ...places])],
+  distances: "emulated",
+});
 const dispatcher = new Agent({ connections: 4 });
 
 /** Megabytes per second of one body, from sending the request to its last byte. `expected` is its `Cache-Status`. */

@@ -64,7 +64,8 @@ const origin = createServer((asked, answer) => {
   answer.end(Buffer.alloc(length, number));
 });
 await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
-const cdn = await startCdn(Number(values.port), {
+const cdn = await startCdn({
+  frontDoor: Number(values.port),
   regions,
   waits: "as-deployed",
   input: {

@@ -49,7 +49,8 @@ const seconds = Number(values.seconds);
 const scopes = Number(values.scopes);
 
 const origin = await startPlainOrigin();
-const cdn = await startCdn(Number(values.port), {
+const cdn = await startCdn({
+  frontDoor: Number(values.port),
   regions,
   distances: "emulated",
   input: {

@@ -24,7 +24,8 @@ const origin = createServer((request, response) => {
 });
 await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
 const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
-const cdn = await startCdn(Number(process.env.PORT ?? 24_787), {
+const cdn = await startCdn({
+  frontDoor: Number(process.env.PORT ?? 24_787),
   distances: "emulated",
   // All regions share this machine, and none must look lost when it is busy.
   waits: "endless",

@@ -62,7 +62,12 @@ async function countHops(): Promise<Map<string, number>> {
 }
 
 const hops = await countHops();
-const cdn = await startCdn(Number(values.port), { regions: [...REGIONS], distances: "emulated", input: config });
+const cdn = await startCdn({
+  frontDoor: Number(values.port),
+  regions: [...REGIONS],
+  distances: "emulated",
+  input: config,
+});
 const table = new Table({ head: ["", ...KINDS.flatMap(({ name }) => [`${name}, ms`, "shards asked"])] });
 try {
   for (const region of REGIONS) {

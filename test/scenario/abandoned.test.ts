@@ -31,7 +31,7 @@ beforeAll(async () => {
     origin.listen(0, "127.0.0.1", resolve);
   });
   const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
-  cdn = await startCdn(26_987, {
+  cdn = await startCdn({
     input: {
       origins: { slow: { url, shield: "enam", maxConcurrent: 3 } },
       regions: { weur: { shards: 1 }, enam: { shards: 1 }, apac: {} },

@@ -123,7 +123,7 @@ const elsewhere = new Agent({ localAddress: "127.0.0.2" });
 beforeAll(async () => {
   process.env[KEY] = "a secret of the scenario";
   stateFolder = await mkdtemp(join(tmpdir(), "meridian-actions-"));
-  cdn = await startCdn(27_787, { input, stateFolder });
+  cdn = await startCdn({ input, stateFolder });
 });
 afterAll(async () => {
   delete process.env[KEY];

@@ -123,7 +123,7 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
         ...projectConfig.routes,
       ],
     };
-    cdn = await startCdn(24_300, { input, regions: REGIONS, workerEntry: FAULTY, waits: "as-deployed" });
+    cdn = await startCdn({ input, regions: REGIONS, workerEntry: FAULTY, waits: "as-deployed" });
     folder = await mkdtemp(join(tmpdir(), "meridian-observe-"));
     tokenFile = join(folder, "token");
     await writeFile(tokenFile, cdn.cluster.token);

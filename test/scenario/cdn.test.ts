@@ -13,7 +13,7 @@ import { NINE_REGIONS } from "../fixtures/nine-regions.ts";
 
 let cdn: Running;
 beforeAll(async () => {
-  cdn = await startCdn(23_787, { regions: NINE_REGIONS });
+  cdn = await startCdn({ regions: NINE_REGIONS });
 });
 afterAll(() => cdn?.end());
 

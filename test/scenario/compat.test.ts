@@ -11,7 +11,7 @@ let cdn: Running;
 let cloudflare: Cloudflare;
 let fastly: InstanceType<typeof Fastly.PurgeApi>;
 beforeAll(async () => {
-  cdn = await startCdn(22_787, { regions: ["weur", "enam"] });
+  cdn = await startCdn({ regions: ["weur", "enam"] });
   const { control, token } = cdn.cluster;
   cloudflare = new Cloudflare({ baseURL: `${control}/client/v4`, apiToken: token, maxRetries: 0 });
   fastly = new Fastly.PurgeApi(fastlyClient(token));

@@ -24,7 +24,7 @@ let cdn: Running;
 let origin: PlainOrigin;
 beforeAll(async () => {
   origin = await startPlainOrigin();
-  cdn = await startCdn(22_187, {
+  cdn = await startCdn({
     regions: REGIONS,
     distances: "emulated",
     waits: "as-deployed",

@@ -33,7 +33,7 @@ let origin: PlainOrigin;
 const agent = new Agent();
 beforeAll(async () => {
   origin = await startPlainOrigin();
-  cdn = await startCdn(26_787, {
+  cdn = await startCdn({
     // The shield is in another region, so every response passes through both tiers.
     regions: ["weur", "enam"],
     input: {

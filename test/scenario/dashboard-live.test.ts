@@ -10,7 +10,6 @@ import { findBrowser } from "../../control-plane/tools/cli/doctor/find-browser.n
 import { startBrowser, type WatchedPage, watchedPage } from "../fixtures/browser.node.ts";
 import { cacheStatusOf, HIT, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
-const FRONT_DOOR = 21_700;
 const SHORT_HEARING = fileURLToPath(new URL("./short-hearing/local.worker.ts", import.meta.url));
 /** Edges learn of a listener within some seconds. */
 const LISTENED = { timeout: 30_000, interval: 500 };
@@ -25,7 +24,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
 
   beforeAll(async () => {
     [cdn, browser] = await Promise.all([
-      startCdn(FRONT_DOOR, { regions: ["weur", "enam", "apac"], waits: "as-deployed", workerEntry: SHORT_HEARING }),
+      startCdn({ regions: ["weur", "enam", "apac"], waits: "as-deployed", workerEntry: SHORT_HEARING }),
       startBrowser(executable ?? ""),
     ]);
     watched = await watchedPage(browser);

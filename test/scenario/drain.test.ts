@@ -33,7 +33,7 @@ let cdn: Running;
 beforeAll(async () => {
   origin.listen(0, "127.0.0.1");
   await once(origin, "listening");
-  cdn = await startCdn(23_500, {
+  cdn = await startCdn({
     input: {
       origins: { shop: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}`, shield: "weur" } },
       regions: { weur: {}, enam: {} },

@@ -20,7 +20,7 @@ let site: Site;
 let cdn: Running;
 beforeAll(async () => {
   site = await startSite(book, chances.of("origin"));
-  cdn = await startCdn(24_600, {
+  cdn = await startCdn({
     regions: REGIONS,
     distances: "emulated",
     input: configurationFor(site.url, REGIONS),

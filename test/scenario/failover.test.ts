@@ -83,7 +83,7 @@ beforeAll(async () => {
       { name: `pages-${site}`, match: { hosts }, origin },
     );
   }
-  cdn = await startCdn(22_107, { input: { origins, regions: { weur: {}, enam: {} }, routes } });
+  cdn = await startCdn({ input: { origins, regions: { weur: {}, enam: {} }, routes } });
 });
 afterAll(() => cdn?.end());
 

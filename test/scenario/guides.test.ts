@@ -85,7 +85,7 @@ beforeAll(async () => {
       match: { ...route.match, hosts: [`${name}.test`] },
     })),
   );
-  cdn = await startCdn(27_387, {
+  cdn = await startCdn({
     input: { origins: { site: { url } }, regions: { weur: {} }, routes: [...routes, { name: "rest", origin: "site" }] },
   });
 });

@@ -51,7 +51,7 @@ describe("after quick files, the origin gets at once", () => {
   beforeAll(async () => {
     const live = { name: "live", match: { paths: ["/live/*"] }, origin: "site", mode: "bypass" as const };
     const routes = [live, { name: "all", origin: "site" }];
-    cdn = await startCdn(30_207, { input: { origins: { site: { url } }, regions: { weur: {} }, routes } });
+    cdn = await startCdn({ input: { origins: { site: { url } }, regions: { weur: {} }, routes } });
     for (let index = 0; index < 100; index += 1) await visit(`/${index}.css`, subresourceFields("style", 1));
   });
   afterAll(async () => {

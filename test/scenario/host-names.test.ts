@@ -61,7 +61,7 @@ beforeAll(async () => {
     }),
   };
   const routes = Object.keys(others).map((name) => ({ name, origin: name, match: { paths: [`/${name}`] } }));
-  cdn = await startCdn(24_600, {
+  cdn = await startCdn({
     input: {
       origins: { site: { url, host: HOST }, ...others },
       regions: { weur: {} },

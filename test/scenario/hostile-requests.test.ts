@@ -10,7 +10,7 @@ import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 
 let cdn: Running;
 beforeAll(async () => {
-  cdn = await startCdn(24_387, { regions: ["weur", "apac"] });
+  cdn = await startCdn({ regions: ["weur", "apac"] });
 });
 afterAll(async () => {
   await cdn.end();

@@ -19,7 +19,7 @@ beforeAll(async () => {
   origin = createServer(answer);
   await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
   const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
-  cdn = await startCdn(25_787, {
+  cdn = await startCdn({
     input: {
       origins: { files: { url, shield: "enam", retryBudget: 0 } },
       regions: { weur: {}, enam: {} },

@@ -22,7 +22,7 @@ const settings = (edgeLeaseSeconds: number) => ({
 
 beforeAll(async () => {
   origin = await startPlainOrigin();
-  cdn = await startCdn(29_387, { input: { ...settings(LEASE_SECONDS), regions: { weur: {}, enam: {} } } });
+  cdn = await startCdn({ input: { ...settings(LEASE_SECONDS), regions: { weur: {}, enam: {} } } });
 });
 afterAll(async () => {
   await cdn?.end();

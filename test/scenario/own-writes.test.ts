@@ -27,7 +27,7 @@ let cdn: Running;
 beforeAll(async () => {
   await once(origin.listen(0, "127.0.0.1"), "listening");
   const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
-  cdn = await startCdn(26_387, {
+  cdn = await startCdn({
     input: {
       origins: { shop: { url, shield: ["weur", "enam"] }, blog: { url, shield: ["enam", "weur"] } },
       regions: { weur: { shards: 1 }, enam: { shards: 1 }, apac: { shards: 2 } },

@@ -39,7 +39,7 @@ beforeAll(async () => {
     response.end(sitemap ?? `page ${request.url}`);
   });
   await new Promise<void>((resolve) => site.listen(0, "127.0.0.1", resolve));
-  cdn = await startCdn(22_787, {
+  cdn = await startCdn({
     input: {
       origins: {
         shop: { url: "http://127.0.0.1:8799", place: "enam", shield: "enam" },

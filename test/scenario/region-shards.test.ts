@@ -43,7 +43,7 @@ beforeAll(async () => {
   await new Promise<void>((resolve) => {
     origin.listen(0, "127.0.0.1", resolve);
   });
-  cdn = await startCdn(21_087, {
+  cdn = await startCdn({
     input: {
       origins: { shop: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}`, shield: "weur" } },
       regions: { weur: { shards: 4 }, enam: { shards: 1 } },

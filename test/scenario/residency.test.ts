@@ -37,7 +37,7 @@ beforeAll(async () => {
   origin.listen(0, "127.0.0.1");
   await once(origin, "listening");
   recorder.start();
-  cdn = await startCdn(23_100, {
+  cdn = await startCdn({
     input: {
       origins: { shop: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}`, shield: "enam" } },
       regions: { weur: {}, eeur: {}, enam: {}, apac: {} },

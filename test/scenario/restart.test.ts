@@ -29,7 +29,7 @@ beforeAll(async () => {
   }
   const routes = [{ name: "all", origin: "site", edgeCache: "never" as const }];
   const regions = Object.fromEntries(REGIONS.map((region) => [region, { shards: 2 }]));
-  cdn = await startCdn(25_100, {
+  cdn = await startCdn({
     regions: REGIONS,
     input: { origins: { site: { url: origin.url, shield: "enam" } }, regions, routes },
     onEvent: (event) => void (event.kind === "notice" && notices.push(event.text)),
@@ -142,7 +142,7 @@ test("a page that changed while shards stored nothing on disk does not return wi
   const release = async (shelfMiB: number, use: (running: Running) => Promise<void>): Promise<void> => {
     const routes = [{ name: "all", origin: "site", edgeCache: "never" as const }];
     const input = { origins: { site: { url: origin.url } }, regions: { weur: { shards: 1 } }, routes, shelfMiB };
-    const running = await startCdn(25_150, { regions: ["weur"], frontDoor, stateFolder, input });
+    const running = await startCdn({ regions: ["weur"], frontDoor, stateFolder, input });
     await use(running).finally(() => running.end());
   };
   try {

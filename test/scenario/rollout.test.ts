@@ -26,7 +26,7 @@ beforeAll(async () => {
   });
   const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
   settings = { origins: { shop: { url, shield: "enam" } }, routes: [{ name: "pages", origin: "shop" }] };
-  cdn = await startCdn(21_187, {
+  cdn = await startCdn({
     input: { ...(settings as never as { origins: never; routes: never }), regions: { weur: {}, enam: {}, apac: {} } },
   });
 });

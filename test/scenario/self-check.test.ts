@@ -13,7 +13,7 @@ let origin: PlainOrigin;
 let cdn: Running;
 beforeAll(async () => {
   origin = await startPlainOrigin();
-  cdn = await startCdn(25_170, {
+  cdn = await startCdn({
     regions: ["weur"],
     workerEntry: EAGER,
     input: {

@@ -59,7 +59,7 @@ beforeAll(async () => {
   await once(origin.listen(0, "127.0.0.1"), "listening");
   const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
   recorder.start();
-  cdn = await startCdn(24_600, {
+  cdn = await startCdn({
     input: {
       origins: { site: { url, shield: "enam", maxConcurrent: 1, queueTimeoutSeconds: 600 } },
       regions: Object.fromEntries(REGIONS.map((region) => [region, { shards: 1 }])),

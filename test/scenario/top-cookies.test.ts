@@ -22,7 +22,7 @@ const origin = createServer(async ({ url = "", headers: { cookie = "" } }, respo
 let cdn: Running;
 beforeAll(async () => {
   await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
-  cdn = await startCdn(25_410, {
+  cdn = await startCdn({
     input: {
       regions: { weur: {} },
       origins: { site: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}` } },

@@ -50,7 +50,7 @@ interface Run {
 async function start(stateFolder: string, { stoppedAt }: Recorded): Promise<Run> {
   const ahead = stoppedAt + 60_000 - realNow();
   vi.spyOn(Date, "now").mockImplementation(() => realNow() + ahead);
-  const frontDoor = await freeFrontDoor(28_200);
+  const frontDoor = await freeFrontDoor();
   const notices: string[] = [];
   const cluster = await launch({
     config: configSchema.parse(CONFIG),

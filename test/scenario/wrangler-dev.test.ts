@@ -32,7 +32,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "meridian-wrangler-"));
   for (const part of TREE) await cp(join(ROOT, part), join(folder, part), { recursive: true });
   await symlink(join(ROOT, "node_modules"), join(folder, "node_modules"));
-  const port = await freeFrontDoor(25_227);
+  const port = await freeFrontDoor();
   [site, control] = [`http://localhost:${port}`, `http://control.localhost:${port}`];
   const words = [join(folder, "node_modules/wrangler/bin/wrangler.js"), "dev", "--port", `${port}`];
   wrangler = spawn(process.execPath, words, { cwd: folder, env });

@@ -47,7 +47,7 @@ async function listen(port: number, listener: RequestListener): Promise<() => vo
 beforeAll(() => listen(ports.site, api));
 beforeAll(() => listen(ports.site + 1, (_, response) => response.end("The web app")));
 beforeAll(async () => {
-  cdn = await startRecipe("An API", `http://127.0.0.1:${ports.site}`, ports.cdn, app);
+  cdn = await startRecipe("An API", `http://127.0.0.1:${ports.site}`, app);
   const code = recipeCode("An API", "js").replaceAll(/^import .*|^export /gm, "");
   const env = { MERIDIAN_API: cdn.cluster.control, MERIDIAN_TOKEN: cdn.cluster.token };
   productChanged = runInNewContext(`${code}; productChanged`, { MeridianClient, process: { env } });

@@ -43,7 +43,7 @@ describe.each(["Apollo", "Yoga"])("%s", (server) => {
     direct = `http://127.0.0.1:${site}`;
     const env = { PORT: String(site) };
     program = await serve(site, process.execPath, [`${ROOT}test/sites/apps/graphql/server.js`, server], { env });
-    cdn = await startRecipe("GraphQL", direct, (await freePorts()).cdn);
+    cdn = await startRecipe("GraphQL", direct);
   });
   afterAll(() => Promise.all([cdn?.end(), program?.stop()]));
 

@@ -26,7 +26,7 @@ let relay: Program;
 beforeAll(async () => {
   const origins = { wiki: { url: `http://127.0.0.1:${ports.site}` } };
   const routes = [{ name: "all", origin: "wiki" }];
-  cdn = await startCdn(ports.cdn, { input: { origins, routes, regions: { weur: {}, apac: {} } } });
+  cdn = await startCdn({ input: { origins, routes, regions: { weur: {}, apac: {} } } });
   return () => cdn.end();
 });
 beforeAll(async () => {

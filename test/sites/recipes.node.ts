@@ -22,10 +22,10 @@ export const recipeConfiguration = (heading: string, site: string): string =>
   recipeCode(heading, "ts").replace(/url: "[^"]+"/, `url: "${site}"`);
 
 /** Starts one region with a recipe's configuration, in front of `site`. `app` replaces its web app's address. */
-export function startRecipe(heading: string, site: string, port: number, app?: string): Promise<Running> {
+export function startRecipe(heading: string, site: string, app?: string): Promise<Running> {
   const code = recipeConfiguration(heading, site)
     .replace(/^import .*\n/m, "")
     .replace("export default defineConfig", "JSON.stringify")
     .replaceAll("https://app.example.com", (printed) => app ?? printed);
-  return startCdn(port, { input: { ...(JSON.parse(runInNewContext(code)) as ConfigInput), regions: { weur: {} } } });
+  return startCdn({ input: { ...(JSON.parse(runInNewContext(code)) as ConfigInput), regions: { weur: {} } } });
 }

@@ -49,7 +49,7 @@ beforeAll(async () => {
     "wp-content/themes/plain/index.php": "<?php wp_nav_menu(['menu' => 'Main']);",
   });
   await site.php("wp_insert_attachment(['import_id' => 50, 'post_title' => 'Leaflet'], '2020/01/leaflet.txt')");
-  cdn = await startRecipe("WordPress", site.url, ports.cdn);
+  cdn = await startRecipe("WordPress", site.url);
   await connect(cdn.cluster.token);
   return () => cdn.end();
 });

@@ -8,7 +8,7 @@ import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 import { requirePackages } from "../../sites/debian.node.ts";
 import { serve } from "../../sites/program.node.ts";
 import { send } from "./client.node.ts";
-import { PREFERRED_PORT, type StartCache } from "./trial.node.ts";
+import type { StartCache } from "./trial.node.ts";
 
 interface Place {
   readonly port: number;
@@ -58,7 +58,7 @@ export const startVarnish: StartCache = packaged("varnish", "/usr/sbin/varnishd"
 function packaged(name: string, command: string, prepare: (place: Place) => string[] | Promise<string[]>): StartCache {
   return async (originPort) => {
     await requirePackages([name]);
-    const port = await freeFrontDoor(PREFERRED_PORT);
+    const port = await freeFrontDoor();
     const folder = await mkdtemp(join(tmpdir(), `meridian-${name}-`));
     const program = await serve(port, command, await prepare({ port, originPort, folder }));
     // Neither can purge without further rules. A purged site gets a new host name, for which nothing is stored.

@@ -4,7 +4,7 @@ import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { startCdn } from "../../fixtures/cluster.node.ts";
 import { ROUTES } from "../sites/routes.ts";
 import { send } from "./client.node.ts";
-import { PREFERRED_PORT, type StartCache } from "./trial.node.ts";
+import type { StartCache } from "./trial.node.ts";
 
 const configOf = (originPort: number): ConfigInput => ({
   // All sites share this origin, so the failing ones must not open its breaker for the others.
@@ -19,7 +19,7 @@ const configOf = (originPort: number): ConfigInput => ({
 });
 
 export const startMeridian: StartCache = async (originPort) => {
-  const cdn = await startCdn(PREFERRED_PORT, { input: configOf(originPort) });
+  const cdn = await startCdn({ input: configOf(originPort) });
   const port = Number(new URL(cdn.cluster.frontDoor).port);
   return {
     send: ({ host }, request) => send(port, request, { host, "meridian-from": request.country ?? "" }),

@@ -7,9 +7,6 @@ import { serveOrigins } from "./origin-server.node.ts";
 /** Starts a cache in front of the origins' server. */
 export type StartCache = (originPort: number) => Promise<Omit<Cache, "expire"> & { stop(): Promise<void> }>;
 
-/** The first port to try for a cache. The variable `PORT` moves it. */
-export const PREFERRED_PORT = Number(process.env.PORT ?? 24_200);
-
 /**
  * The short lifetime of a second has certainly ended after this time, also in nginx, which counts whole seconds from a
  * response's arrival. A longer wait changes no result, and the other sites go on meanwhile.

@@ -15,7 +15,7 @@ let folder: string;
 let cdn: Running;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "meridian-chaos-"));
-  cdn = await startCdn(25_727, {
+  cdn = await startCdn({
     stateFolder: join(folder, ".meridian"),
     regions: ["weur", "enam"],
     waits: "as-deployed",

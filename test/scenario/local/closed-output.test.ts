@@ -45,7 +45,7 @@ describe("a command whose output is closed", () => {
 
 describe("a run whose output is closed", () => {
   it("continues, whatever it would have printed", async () => {
-    const port = await freeFrontDoor(24_427);
+    const port = await freeFrontDoor();
     const words = ["up", "--port", String(port), "--regions", "weur,apac", "--no-delay", "--state", folder];
     const child: ChildProcess = spawn(process.execPath, [MAIN, ...words], { stdio: ["ignore", "pipe", "pipe"] });
     try {

@@ -27,7 +27,7 @@ beforeAll(async () => {
   for (const path of ["/near", "/own", "/counted", "/private"]) {
     origin.pages.set(path, { body: Buffer.from("page"), fields: { "cache-control": "max-age=600" } });
   }
-  cdn = await startCdn(26_327, {
+  cdn = await startCdn({
     distances: "emulated",
     waits: "endless",
     workerEntry: fileURLToPath(new URL("./measured.worker.ts", import.meta.url)),

@@ -117,7 +117,7 @@ beforeAll(async () => {
   await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
   const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
   const below = (name: string) => ({ name, origin: "site", match: { paths: [`/${name}/*`] } });
-  cdn = await startCdn(28_627, {
+  cdn = await startCdn({
     input: {
       regions: { weur: {} },
       origins: {

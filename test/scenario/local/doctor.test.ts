@@ -18,7 +18,7 @@ let folder: string;
 let cdn: Running;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "meridian-doctor-"));
-  cdn = await startCdn(25_627, {
+  cdn = await startCdn({
     stateFolder: join(folder, ".meridian"),
     regions: ["weur", "enam", "apac"],
     distances: "emulated",

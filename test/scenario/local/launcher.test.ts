@@ -35,8 +35,8 @@ const events: LaunchEvent[] = [];
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "meridian-launcher-"));
-  frontDoor = await freeFrontDoor(23_027);
-  secondDoor = await freeFrontDoor(frontDoor + 40);
+  frontDoor = await freeFrontDoor();
+  secondDoor = await freeFrontDoor();
   const loaded = await loadConfiguration(DEFAULT_CONFIG);
   if (loaded.kind === "unusable") throw new Error(loaded.lines.join("\n"));
   options = {

@@ -17,7 +17,7 @@ let folder: string;
 let cdn: Running;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "meridian-tokens-"));
-  cdn = await startCdn(24_827, { stateFolder: join(folder, ".meridian"), regions: [...REGIONS] });
+  cdn = await startCdn({ stateFolder: join(folder, ".meridian"), regions: [...REGIONS] });
 });
 afterAll(async () => {
   await cdn?.end();
@@ -51,7 +51,7 @@ it("tokens and the audit log survive restarts, and tokens.json of release 539236
   const stateFolder = join(folder, ".meridian");
   const restart = async (): Promise<void> => {
     await cdn.end();
-    cdn = await startCdn(24_827, { stateFolder, regions: [...REGIONS] });
+    cdn = await startCdn({ stateFolder, regions: [...REGIONS] });
   };
   const made = await token("create", "--name", "kept", "--scopes", "read");
   const staying = makeToken({ name: "staying", scopes: ["read"] });

@@ -28,7 +28,7 @@ let folder: string;
 let child: ChildProcess | undefined;
 
 beforeEach(async () => {
-  port = await freeFrontDoor(24_027);
+  port = await freeFrontDoor();
   folder = await mkdtemp(join(tmpdir(), "meridian-up-"));
 });
 afterEach(async () => {

@@ -9,9 +9,9 @@ import { Pool } from "undici";
 import { KiB, MiB } from "../../../config/runtime/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { bundleWorker, COMPATIBILITY } from "../../../control-plane/tools/local/prepare/bundle.node.ts";
-import { freePort } from "../../../control-plane/tools/local/prepare/free-ports.node.ts";
 import { limitHeap } from "../../../control-plane/tools/local/region.node.ts";
 import { answerFilm } from "../../fixtures/film-origin.node.ts";
+import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 
 export interface Isolate {
   /** Sends requests for these paths, a few at a time, and returns how many had the status 200. */
@@ -60,8 +60,8 @@ const startOrigin = async () => {
 
 export async function startIsolate(shards: number): Promise<Isolate> {
   const origin = await startOrigin();
-  const taken = new Set<number>();
-  const [unused, port, inspectorPort] = [await freePort(taken), await freePort(taken), await freePort(taken)];
+  const port = await freeFrontDoor();
+  const [unused, inspectorPort] = [port + 1, port + 2];
   const script = fileURLToPath(new URL("./full.worker.ts", import.meta.url));
   const config = {
     origins: {

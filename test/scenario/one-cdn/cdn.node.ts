@@ -18,7 +18,7 @@ export let cdn: Running;
 /** Starts the CDN before the calling file's tests, and ends it after them. */
 export function useOneCdn(): void {
   beforeAll(async () => {
-    cdn = await startCdn(26_487, { input: { origins, regions: { weur: {}, enam: {}, apac: {} }, routes } });
+    cdn = await startCdn({ input: { origins, regions: { weur: {}, enam: {}, apac: {} }, routes } });
   });
   afterAll(() => cdn?.end());
 }

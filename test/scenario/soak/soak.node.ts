@@ -61,7 +61,8 @@ export async function soak(options: SoakOptions): Promise<SoakOutcome> {
   const site = await startSite(book, chances.of("origin"));
   let cdn: Running | undefined;
   try {
-    cdn = await startCdn(options.frontDoor, {
+    cdn = await startCdn({
+      frontDoor: options.frontDoor,
       regions: options.regions,
       distances: "emulated",
       input: configurationFor(site.url, options.regions),
