@@ -91,7 +91,7 @@ class World {
         purgeRecords: 1_000,
         thinks: 20,
         releases,
-        fetches: new FetchChecks(findings, this.time, this.origin),
+        fetches: new FetchChecks(findings, this.time, this.origin, purges),
         isolate: () => isolate,
         shard,
         sync: (of: RegionId, request: Parameters<HubNode["sync"]>[0]) => (this.hubs.get(of) as HubNode).sync(request),

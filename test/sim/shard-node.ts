@@ -9,6 +9,7 @@ import type { VersionId } from "../../config/version/version.ts";
 import type { KnownVersion } from "../../control-plane/hub/rollout/messages.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
+import type { Vector } from "../../control-plane/purge/vector.ts";
 import type {
   ApplyRequest,
   ApplyResponse,
@@ -71,6 +72,8 @@ export interface Isolate {
   readonly name: string;
   readonly permits: CopyPermits;
   knowledge: IsolateKnowledge | undefined;
+  /** The vector of `knowledge` at the end of the last event. */
+  knewBefore: Vector;
   versions: KnownVersions | undefined;
   /** When one of its shards last requested a lease and got none. The others then do not wait for one either. */
   unleasedAt: number;
@@ -86,6 +89,7 @@ export const newIsolate = (capacity: number, lists: ListsPlan = {}): Isolate => 
     name,
     permits: new CopyPermits(lists),
     knowledge: undefined,
+    knewBefore: {},
     versions: undefined,
     unleasedAt: Number.NEGATIVE_INFINITY,
   };
@@ -398,6 +402,10 @@ export class Instance {
     const { knowledge } = this.#isolate;
     const now = this.#site.now();
     return knowledge !== undefined && knowledge.leaseLeft(now) + knowledge.provisionalLeft(now) > 0;
+  }
+
+  get knewBefore(): Vector {
+    return this.#isolate.knewBefore;
   }
 
   get lag(): number {

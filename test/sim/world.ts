@@ -114,7 +114,7 @@ class World {
     const servesWhenCutOff = plan.whenCutOff === "serve" && plan.isCutOffCovered !== true;
     const site = { servesWhenCutOff, otherCache: plan.otherCache };
     this.#releases = new ReleaseChecks(this.#findings, this.#time, this.#origin, this.#purges, this.#hubs, site);
-    this.#fetches = new FetchChecks(this.#findings, this.#time, this.#origin);
+    this.#fetches = new FetchChecks(this.#findings, this.#time, this.#origin, this.#purges);
     this.#sharing = new SharingChecks(this.#findings, this.#time, this.#origin, plan);
     this.#changes = new ChangeChecks(this.#findings, this.#time, this.#origin);
     this.#copies = new CopyChecks(this.#findings, this.#origin, plan);
@@ -132,12 +132,12 @@ class World {
   async run(): Promise<Result> {
     const { steps, lasts } = this.#plan;
     for (const step of steps) this.#time.at(step.at, () => this.#take(step));
-    const between = (): void => this.#checkBytes();
+    const between = (): void => this.#afterEvent();
     await this.#time.run(lasts, between);
     this.#checkFetches();
     this.#mend();
     await this.#time.run(this.#time.now + SETTLING_MILLIS, between);
-    // A change that only a lost disk had is not covered by the guarantee.
+    // A delayed change may be lost with a log (docs/consistency.md#changes-by-unsafe-methods).
     if (!steps.some(({ kind }) => kind === "lose-disk" || kind === "configure")) this.#changes.settled();
     // The first may find that hubs have not heard each other for long; it has them do so. Edges hear only by the
     // answers to it that a region is not drained any more, and what goes there then is its first.
@@ -502,11 +502,12 @@ class World {
     }
   }
 
-  /** Memory stays within its limits at all times. */
-  #checkBytes(): void {
+  /** Notes what the shards know. Memory stays within its limits at all times. */
+  #afterEvent(): void {
     for (const { isolates, region } of this.#regions.values()) {
-      for (const { entries } of isolates) {
-        const { bytes } = entries.held;
+      for (const isolate of isolates) {
+        isolate.knewBefore = isolate.knowledge?.vector ?? isolate.knewBefore;
+        const { bytes } = isolate.entries.held;
         if (bytes > this.#plan.capacity) this.#findings.report("too-many-bytes", `${region} holds ${bytes}`);
       }
     }

@@ -27,7 +27,8 @@ export class HubChecks {
   readonly #scheduler: Scheduler;
   readonly #purges: PurgeChecks;
   readonly #held = new Map<RegionId, Held[]>();
-  #disksLost = 0;
+  /** For each event, the number of logs that were lost with it. */
+  readonly #losses = new Map<string, number>();
 
   constructor(findings: Findings, scheduler: Scheduler, purges: PurgeChecks) {
     this.#findings = findings;
@@ -62,7 +63,8 @@ export class HubChecks {
 
   /** The disk of a region's hub is lost, with all its events. */
   lost(region: RegionId): void {
-    this.#disksLost++;
+    const ids = new Set(this.#held.get(region)?.map(({ dot }) => formatDot(dot)));
+    for (const id of ids) this.#losses.set(id, (this.#losses.get(id) ?? 0) + 1);
     this.#held.delete(region);
   }
 
@@ -88,8 +90,9 @@ export class HubChecks {
       if (logOf(other) === text) continue;
       this.#findings.report("logs-differ", `${first.site.region}: ${text} but ${other.site.region}: ${logOf(other)}`);
     }
-    // An accepted purge is in two hubs' logs, so the loss of both is not covered by the guarantee.
-    for (const id of this.#disksLost > 1 ? [] : this.#purges.accepted) {
+    for (const id of this.#purges.accepted) {
+      // An accepted purge is durable at two hubs, so it may be lost with both logs (docs/consistency.md#the-promises).
+      if ((this.#losses.get(id) ?? 0) >= 2) continue;
       if (!text.includes(` ${id} `)) this.#findings.report("accepted-purge-lost", id);
     }
     for (const hub of hubs) this.#diskAtRest(hub, objects);

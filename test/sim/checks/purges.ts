@@ -5,11 +5,13 @@
 
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Receipt } from "../../../control-plane/hub/commands.ts";
-import type { ControlEvent, PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
-import { type Dot, formatDot, join, parseDot, type Vector } from "../../../control-plane/purge/vector.ts";
+import type { ControlEvent, PurgeEvent, Scope, Severity } from "../../../control-plane/purge/event.ts";
+import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import { covers, type Dot, formatDot, join, parseDot, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { Findings } from "../findings.ts";
 import { type Fetch, tagsOf, urlOf } from "../origin.ts";
 import type { Scheduler } from "../scheduler.ts";
+import type { ObservedShard } from "./observed.ts";
 
 /** A purge, with the state of the world when it was first logged. */
 export interface KnownPurge {
@@ -78,7 +80,8 @@ export class PurgeChecks {
   /** A client was told that a purge is accepted. */
   reportedAccepted(id: string, regions: number): void {
     this.accepted.push(id);
-    // Both disks may be lost immediately afterwards, so two hubs must have stored the purge before.
+    // Both disks may be lost immediately afterwards, so two hubs must have stored the purge before. With one region, one
+    // is enough (docs/consistency.md#the-promises).
     const holders = this.#holders.get(id) ?? new Set();
     if (holders.size < Math.min(2, regions)) {
       this.#findings.report("accepted-before-durable", `${id} was held by ${[...holders].join(", ") || "nobody"}`);
@@ -101,8 +104,8 @@ export class PurgeChecks {
   }
 
   /**
-   * A client got a list of purges. A purge that was ever reported as complete is complete on every list, except for
-   * those of hubs that could not be told: they were down or cut off then, and are now. No run asks such a hub.
+   * A client got a list of purges. A purge that was ever reported as complete is complete on every list. No run asks a
+   * hub for which docs/consistency.md#why-it-stays-complete makes an exception.
    */
   listed(region: RegionId, receipts: readonly Pick<Receipt, "id" | "state">[]): void {
     for (const { id, state } of receipts) {
@@ -130,6 +133,22 @@ export class PurgeChecks {
     }
   }
 
+  /**
+   * How many purges beyond `vector` a shard has heard of that may have invalidated `object` there; soft ones too, unless
+   * `severity` is given. Once the shard has purged more than was named, every event counts: purges are widened
+   * (docs/limits.md#purges), and new hubs purge everything (docs/consistency.md#why-it-holds).
+   */
+  countSince(vector: Vector, { knowledge: { purges } }: ObservedShard, object: number, severity?: Severity): number {
+    const { heard } = purges;
+    if (purges.verdict(ELSEWHERE, vector) !== "alive") {
+      return Object.entries(heard).reduce((sum, [hub, last]) => sum + Math.max(0, last - (vector[hub] ?? 0)), 0);
+    }
+    return [...this.within(heard)].filter(
+      ({ event }) =>
+        !covers(vector, event.dot) && matches(event, object) && event.severity === (severity ?? event.severity),
+    ).length;
+  }
+
   /** Whether `vector` covers a purge that has not reached every hub, as when it was lost with the only log that had it. */
   coversStray(vector: Vector): boolean {
     const regions = Math.max(...[...this.#holders.values()].map(({ size }) => size));
@@ -141,6 +160,9 @@ export class PurgeChecks {
   }
 }
 
+/** A target that only purges of its host or of everything match, into which a purge set folds older ones. */
+const ELSEWHERE = purgeTarget("http://site.test/elsewhere/", []);
+
 /** Sorts members, so that events can be compared. */
 const inOrder = (event: ControlEvent): unknown =>
   Object.fromEntries(Object.entries(event).sort(([a], [b]) => (a < b ? -1 : 1)));
@@ -148,7 +170,7 @@ const inOrder = (event: ControlEvent): unknown =>
 export const matches = (event: PurgeEvent, object: number): boolean =>
   event.scopes.some((scope) => matchesScope(scope, object));
 
-/** Whether a purge applies to the response of a fetch. */
+/** Whether a purge applies to the response of a fetch. It may spare files (docs/purging.md#keeping-immutable-files). */
 export const applies = (event: PurgeEvent, { object, isImmutable }: Fetch): boolean =>
   matches(event, object) && !(event.keepImmutable && isImmutable);
 

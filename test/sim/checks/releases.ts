@@ -8,13 +8,12 @@
 // - a hit without `cut-off` is based on everything that the region's hub knew one lease ago.
 // At the edge, when the first byte goes to a client, no response is older than a purge that was reported as complete, or
 // that the client demanded. A copy is not older than one that the edge, or the shard that confirmed it, knew of.
+// Each exception is a limit that the manual states, and names its section.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
-import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { covers, coversAll, join, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { Body, ByteSource } from "../../../edge/body/source.ts";
-import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer } from "../../../edge/tier/tier.ts";
 import type { ResponseFacts } from "../../../edge/tier/wire.ts";
 import type { Findings } from "../findings.ts";
@@ -88,9 +87,16 @@ export class ReleaseChecks {
     return { instance, request, at: this.#scheduler.now, vector: instance.knowledge.vector };
   }
 
-  /** Checks a release, and returns its body. The body's first chunk is checked when it is sent. */
+  /**
+   * Checks a release, and returns its body. The body's first chunk is checked when it is sent.
+   * 1. A shard takes a request and its hub's answer in one event, because both have waited for its clock.
+   * 2. It releases a hit, and then applies the purge in that answer.
+   * 3. The hit arrives here, some microtasks later.
+   * So a purge from the present event counts only if the response says that its shard knew it.
+   */
   released(arrival: Arrival, answer: TierResponse): Body {
-    const known = join(arrival.instance.knowledge.vector, arrival.request.context.vector);
+    const { knewBefore, knowledge } = arrival.instance;
+    const known = join(join(knewBefore, answer.facts.vector ?? knowledge.vector), arrival.request.context.vector);
     const release: Release = { ...arrival, answer, known };
     this.#findings.trace(() => this.#line(release));
     this.#checkShield(release);
@@ -125,18 +131,16 @@ export class ReleaseChecks {
     }
   }
 
-  /**
-   * The guarantee itself. A route that chose to serve while cut off marks its responses. One that chose to revalidate
-   * may release what the origin has just confirmed, if that is not older than the origin's version at the time of the
-   * purge.
-   */
+  /** The promise itself (docs/consistency.md#the-promises). */
   #checkComplete(client: string, { facts }: Delivered, at: number, { fetch, object, version }: Content): void {
     const isCutOff = facts?.cacheStatus.some((member) => member.includes("detail=cut-off")) === true;
-    if (isCutOff && this.#site.servesWhenCutOff) return;
-    if (this.#site.otherCache && facts !== undefined && isJustFetched(facts)) return;
     for (const { event, issuedAt, completeAt, versions } of this.#purges.all()) {
       if (event.severity !== "hard" || completeAt === undefined || completeAt > at) continue;
-      if (fetch.startedAt >= issuedAt || !applies(event, fetch) || this.#outlivedDistrust(fetch, issuedAt)) continue;
+      if (fetch.startedAt >= issuedAt || !applies(event, fetch) || this.#isFromOtherCache(facts, fetch, issuedAt))
+        continue;
+      // A route may choose to serve for a minute, or to revalidate (docs/consistency.md#when-a-region-is-cut-off). An origin
+      // that lags also confirms old versions (docs/purging.md#origins-that-lag).
+      if (isCutOff && this.#site.servesWhenCutOff && at - completeAt <= SERVES_MILLIS) continue;
       if (isCutOff && (this.#mayLag || version >= (versions[object] ?? 0))) continue;
       this.#findings.report(
         "old-after-complete",
@@ -153,14 +157,14 @@ export class ReleaseChecks {
 
   #checkKnown(release: Knowing, bytes: Uint8Array): void {
     const content = this.#origin.contentOf(bytes);
-    // Meridian's own problems are not content, and the guarantee does not cover private responses.
+    // Meridian's own problems are not content, and purges do not cover one client's response (docs/consistency.md#the-promises).
     if (content?.fetch.audience !== "all" || isOwn(release.answer)) return;
-    if (this.#site.otherCache && isJustFetched(release.answer.facts)) return;
     const { fetch, object, version } = content;
     for (const { event, issuedAt, versions } of this.#purges.within(release.known)) {
       if (event.severity !== "hard" || !applies(event, fetch)) continue;
+      // A later fetch from an origin that lags may bring an old version (docs/purging.md#origins-that-lag).
       const isOld = fetch.startedAt < issuedAt || (!this.#mayLag && version < (versions[object] ?? 0));
-      if (!isOld || this.#outlivedDistrust(fetch, issuedAt)) continue;
+      if (!isOld || this.#isFromOtherCache(release.answer.facts, fetch, issuedAt)) continue;
       const demanded = covers(release.demanded, event.dot);
       const check = this.#hasLaterSoft(release, object, issuedAt)
         ? "soft-revives-hard"
@@ -176,18 +180,27 @@ export class ReleaseChecks {
     }
   }
 
-  /** Whether another cache still returned a response when the theorem assumes that it has dropped it. */
-  #outlivedDistrust({ repeatedAt = 0 }: Fetch, purgedAt: number): boolean {
-    return this.#site.otherCache && repeatedAt - purgedAt > PURGE_LIMITS.otherCacheMillis - CLOCKS_APART;
+  /**
+   * Whether a cache in front of the origin has repeated an old response. That reaches the waiting requests, and is stored a
+   * minute after the purge (docs/consistency.md#the-promises).
+   */
+  #isFromOtherCache(facts: ResponseFacts | undefined, { repeatedAt = 0 }: Fetch, purgedAt: number): boolean {
+    if (!this.#site.otherCache) return false;
+    return (
+      (facts !== undefined && isJustFetched(facts)) ||
+      repeatedAt - purgedAt > PURGE_LIMITS.otherCacheMillis - CLOCKS_APART
+    );
   }
 
-  /** A hub that missed a purge may date it as late as the repair of its log, so the last change of any log counts. */
+  /**
+   * Hits of another cache are stored again a minute after a purge. That minute begins later while a hub or the shard lacks
+   * a purge (docs/caching-rules.md#origin-requests). So the last change of any log counts.
+   */
   #checkDistrust({ answer, instance, at }: Release): void {
     if (!answer.facts.cacheStatus.at(-1)?.includes("other-cache")) return;
     const { vector, heard } = instance.knowledge.purges;
     const since = at - this.#purges.changedAt;
     if (since < PURGE_LIMITS.otherCacheMillis + CLOCKS_APART + 2 * MOST_DRIFT * at || !coversAll(vector, heard)) return;
-    // Shards pass such a purge on whenever they meet, and its minute begins then.
     if (this.#purges.coversStray(vector)) return;
     this.#findings.report(
       "distrust-for-ever",
@@ -212,23 +225,14 @@ export class ReleaseChecks {
     this.#findings.report("stale-from-shield", `${instance.life.name} answers ${request.context.url} stale`);
   }
 
-  /**
-   * For each attempt a matching purge must have become known since the request arrived; otherwise it failed without
-   * reason.
-   */
-  #checkGivenUp({ request, answer, instance, vector, known, at }: Release): void {
-    // Without a lease, only a new fetch can be released, so a fill that takes as long as a lease fails in the same way.
-    const isSlow = this.#scheduler.now - at > LIMITS.leaseMillis / 2;
-    if (!isFailure(answer, "purged-while-filling") || (isSlow && hasNoLease(instance, at))) return;
+  /** A request fails with `purged-while-filling` only if its URL is purged repeatedly meanwhile (docs/errors.md#a-region-fails). */
+  #checkGivenUp({ request, answer, instance, vector, at }: Release): void {
+    if (!isFailure(answer, "purged-while-filling")) return;
+    // Without a lease, a slow fill fails in the same way (docs/consistency.md#when-a-region-is-cut-off).
+    if (this.#scheduler.now - at > LIMITS.leaseMillis / 2 && hasNoLease(instance, at)) return;
     const object = objectAt(new URL(request.context.url).pathname);
-    let count = 0;
-    for (const { event } of this.#purges.within(known)) {
-      if (event.severity === "hard" && matches(event, object) && !covers(vector, event.dot)) count++;
-    }
-    // A folded set or an emptied region invalidates more than was purged, but not repeatedly.
-    if (instance.knowledge.purges.verdict(ELSEWHERE, vector) === "hard") return;
-    // One attempt may be lost on a flight whose tags revealed only at the end that a known purge had invalidated it.
-    if (count >= SHARD_LIMITS.fetchAttempts - 1) return;
+    const count = this.#purges.countSince(vector, instance, object, "hard");
+    if (count >= 2) return;
     this.#findings.report(
       "gave-up-for-nothing",
       `${instance.life.name} gave up ${request.context.url} of ${at} after ${count} purges that match`,
@@ -237,6 +241,7 @@ export class ReleaseChecks {
 
   #checkAge({ request, answer, instance, known }: Release): void {
     const said = answer.facts.cacheStatus.at(-1) ?? "";
+    // A hit without a lease says so (docs/consistency.md#when-a-region-is-cut-off).
     if (answer.facts.answered.outcome !== "hit" || said.includes("cut-off")) return;
     if (answer.facts.answered.by !== request.context.tier) return;
     const longest = LIMITS.leaseMillis * (1 + 2 * MOST_DRIFT) + 2;
@@ -255,11 +260,11 @@ export class ReleaseChecks {
   }
 }
 
-/** How far skew and drift take two clocks apart until the distrust after a purge ends, in milliseconds. */
+/** How far skew and drift take two clocks apart until the distrust after a purge ends (docs/consistency.md#assumptions). */
 const CLOCKS_APART = 7_000;
 
-/** A target that only purges of its host or of everything match, into which a purge set folds older ones. */
-const ELSEWHERE = purgeTarget("http://site.test/elsewhere/", []);
+/** How long a response may be released after the last lease: by a slow clock, and with its way to the edge. */
+const SERVES_MILLIS = LIMITS.cutOffServeMillis * (1 + 2 * MOST_DRIFT) + LIMITS.leaseMillis;
 
 /** Whether a shard has no lease now, or had none at some time since `at`. */
 const hasNoLease = ({ knowledge, unleasedAt }: ObservedShard, at: number): boolean =>

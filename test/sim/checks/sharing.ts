@@ -1,4 +1,4 @@
-// Who gets which response, checked at the client against the origin's log (docs/caching.md). In every run:
+// Who gets which response, checked at the client against the origin's log. In every run:
 // - a response that was made from one client's unkeyed input goes to no other client;
 // - a client gets the variant that the origin makes for its whole request, also of an error, in a coding that it accepts;
 // - no `Set-Cookie` reaches a second client, and a client gets the guest cookie that the origin would have set;
@@ -7,7 +7,8 @@
 // - a client gets no message between tiers in place of a response, and none under a version that is known to be replaced;
 // - no more clients get an error than the plan allows;
 // - a file that purges spare is served after the origin has dropped it, where the plan says so.
-// Lost messages repeat requests, and lost isolates lose responses. So these hold only in calm runs:
+// A lost region makes a request repeat (docs/caching-rules.md#origin-requests), and a restart may lose a stored response
+// (docs/caching.md#memory-and-disk). So these hold only in calm runs:
 // - the origin gets a client's whole request at most once, and no other request for a page that was always private;
 // - an origin's error does not replace a stored response.
 
@@ -16,7 +17,6 @@ import { COMPILED } from "../../../config/version/version.ts";
 import type { Fields } from "../../../edge/http/fields.ts";
 import type { Admitted } from "../../../edge/request/admit.ts";
 import { codingOf } from "../codings.ts";
-import { OF_MERIDIAN } from "../customers.ts";
 import type { Check, Findings } from "../findings.ts";
 import { type Content, type Fetch, type Origin, pathOf } from "../origin.ts";
 import type { Plan } from "../plan.ts";
@@ -32,13 +32,14 @@ export interface Visit extends HttpRequest {
   readonly askedAt: number;
 }
 
-type SharingPlan = Pick<Plan, "isCalm" | "mostErrors" | "replacedAt" | "keepsFile">;
+type SharingPlan = Pick<Plan, "isCalm" | "mostErrors" | "replacedAt" | "keepsFile" | "keyCookie">;
 
 export class SharingChecks {
   readonly #findings: Findings;
   readonly #scheduler: Scheduler;
   readonly #origin: Origin;
   readonly #isCalm: boolean;
+  readonly #hasKeyCookie: boolean;
   readonly #replacedAt: number;
   readonly #keepsFile: Plan["keepsFile"];
   #errorsLeft: number;
@@ -55,6 +56,7 @@ export class SharingChecks {
     this.#scheduler = scheduler;
     this.#origin = origin;
     this.#isCalm = isCalm;
+    this.#hasKeyCookie = plan.keyCookie !== undefined;
     this.#replacedAt = replacedAt ?? Number.POSITIVE_INFINITY;
   }
 
@@ -64,6 +66,7 @@ export class SharingChecks {
     if (status === 204) this.#report("not-a-response", visit, "gets a 204");
     if (status >= 429 && --this.#errorsLeft < 0) this.#report("too-many-errors", visit, `gets ${status}`);
     const isKept = visit.object === this.#keepsFile?.object && visit.askedAt < this.#keepsFile.until;
+    // A file that nobody has requested is not kept (docs/consistency.md#files-that-are-not-kept).
     const wasFetched = (): boolean => this.#origin.fetches.some(({ isImmutable }) => isImmutable);
     if (isKept && status !== 200 && wasFetched()) this.#report("file-lost", visit, `gets ${status}`);
     const isCompiled = config.handledUnder?.version === COMPILED;
@@ -75,7 +78,7 @@ export class SharingChecks {
     const content = this.#origin.contentOf(bytes);
     const fetch = content?.fetch;
     if (content !== undefined) {
-      this.#checkVariant(visit, status, content);
+      this.#checkVariant(visit, content);
       this.#checkCoding(visit, fields.get("content-encoding") ?? "identity", bytes);
     }
     this.#checkCookies(visit, status, fields.all("set-cookie"));
@@ -85,12 +88,9 @@ export class SharingChecks {
     this.#checkKept(visit, status, fetch);
   }
 
-  #checkVariant(visit: Visit, status: number, { fetch, variant }: Content): void {
+  #checkVariant(visit: Visit, { fetch, variant }: Content): void {
     const own = this.#origin.variantFor(visit.object, visit.fields);
     if (variant === undefined || variant === own) return;
-    // A fill that lacked a field of Meridian's is not repeated for its own client if it fails.
-    const isOfMeridian = OF_MERIDIAN.some((name) => name === this.#origin.selectorOf(visit.object));
-    if (status >= 429 && fetch.client === visit.id && isOfMeridian) return;
     this.#report("wrong-variant", visit, `gets fetch ${fetch.id}, made for ${variant} instead of ${own}`);
   }
 
@@ -114,9 +114,11 @@ export class SharingChecks {
 
   #checkInput(visit: Visit, status: number, fetch: Fetch): void {
     if (fetch.client === visit.id && fetch.input === this.#origin.inputOf(visit)) return;
-    if (visit.kind === "regular" && fetch.input === REGULAR) return;
+    // A cookie in the key is shared by those who have its value (docs/caching.md#keys-and-variants).
+    if (this.#hasKeyCookie && visit.kind === "regular" && fetch.input === REGULAR) return;
     const detail = `gets fetch ${fetch.id} for ${fetch.client}, made from "${fetch.input}"`;
     const { object, fields } = visit;
+    // An origin's error goes to all requests that wait for the same fill (docs/caching-rules.md#shared-errors).
     const hasOwnPage =
       status < 429 && (this.#origin.isPersonal(object, fields) || this.#origin.setsGuestCookie(object, fields));
     if (fetch.input !== "" && fetch.client !== visit.id) this.#report("unkeyed-input-shared", visit, detail);
@@ -131,6 +133,7 @@ export class SharingChecks {
 
   /** Calm runs in which the origin fails have no hard purges, and their objects may be served stale throughout. */
   #checkKept(visit: Visit, status: number, fetch: Fetch | undefined): void {
+    // A login is not answered from the cache during an outage (docs/caching-rules.md#cookies-and-credentials).
     if (!ANONYMOUS.includes(visit.kind)) return;
     const variant = ["accept-language", "accept-encoding"].map((name) => visit.fields.get(name));
     const place = `${visit.region} ${visit.object} ${variant}`;
