@@ -21,8 +21,13 @@ const processes = {
   expect: { poll: { timeout: 50_000 } },
 } as const;
 
-/** Hooks and tests install the package, or build real applications. */
-const builds = { ...processes, testTimeout: 600_000, hookTimeout: 900_000 } as const;
+/** Hooks and tests install the package, or build real applications. Visitors wait so often that one more file fits. */
+const builds = {
+  ...processes,
+  maxWorkers: processes.maxWorkers + 1,
+  testTimeout: 600_000,
+  hookTimeout: 900_000,
+} as const;
 
 /** Projects with the same `groupOrder` share the workers. A later group begins when the one before has ended. */
 const project = (
