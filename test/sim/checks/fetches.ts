@@ -46,6 +46,8 @@ export class FetchChecks {
   readonly #underWay = new Map<string, Set<Fill>>();
   /** By the shard's name and the object, and then by the id of the request. */
   readonly #asking = new Map<string, Map<string, Asking>>();
+  /** The shards' names and objects whose last fill has failed. */
+  readonly #failing = new Set<string>();
 
   constructor(findings: Findings, scheduler: Scheduler, origin: Origin, purges: PurgeChecks) {
     this.#origin = origin;
@@ -76,14 +78,14 @@ export class FetchChecks {
     }
     this.#underWay.set(subject, others.add(own));
     return {
-      landed: ({ fields }) => {
+      landed: ({ status, fields }) => {
         // A private response, or one with another status than visitors got, is not shared (docs/caching-rules.md#sharing).
         const isUnshared =
           fetch.audience === "one" ||
           this.#origin.hasWavered(fetch.object) ||
           fields.has("set-cookie") ||
           /private|no-store/.test(fields.get("cache-control") ?? "");
-        if (isUnshared) this.unshared(instance, fetch.object);
+        if (isUnshared || this.#failsAgain(instance, fetch.object, status)) this.unshared(instance, fetch.object);
         // An error or another cache's hit is only for those that wait already (docs/caching-rules.md#origin-requests).
         if (isUnshared || fetch.audience === "those-waiting") others.delete(own);
       },
@@ -110,6 +112,15 @@ export class FetchChecks {
     return () => {
       asking.isWaiting = false;
     };
+  }
+
+  /** After two failed fills in a row, each visitor may ask the origin alone (docs/caching-rules.md#sharing). */
+  #failsAgain({ life }: ObservedShard, object: number, status: number): boolean {
+    const name = `${life.name} ${object}`;
+    const hasFailed = this.#failing.delete(name);
+    if (status !== 429 && status < 500) return false;
+    this.#failing.add(name);
+    return hasFailed;
   }
 
   #askingFor({ life }: ObservedShard, object: number): Map<string, Asking> {
