@@ -11,7 +11,7 @@ const PATTERNS = {
   alerts: ["test/scenario/alerts.test.ts"],
   /** Scenarios with the deployed timeouts or with real durations. Other processes on the same cores can fail them. */
   timed: [
-    "test/scenario/{complete,conformance,dashboard-live,deploys,durability,local/chaos,long-lease}.test.ts",
+    "test/scenario/{complete,conformance,dashboard-live,deploys,durability,local/chaos,long-lease,region-shards}.test.ts",
     "test/platform/doctor.test.ts",
   ],
   scenario: ["test/scenario/**/*.test.ts"],
