@@ -35,7 +35,7 @@ export class FakeRollout {
   #of(region: RegionId): Rollout {
     return new Rollout({
       longLeases: { until: () => undefined },
-      place: { region, regions: REGIONS },
+      setup: { region, regions: REGIONS },
       ports: { log: new MemoryLog(), now: () => epochMillis(1_000) },
       ledger: this.#ledger,
       logged: async () => undefined,
