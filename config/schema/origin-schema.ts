@@ -116,7 +116,8 @@ export const originSchema = z.strictObject({
   /**
    * The path of a small page that shows whether this origin works: it does if the status is below 500. The page is
    * requested only if the site has other origins, and only together with clients' requests: after failures, and before
-   * uploads to an origin that has not answered for ten seconds.
+   * uploads to an origin that has not answered for ten seconds. For a site with one origin, `meridian doctor` begins
+   * its comparison here.
    */
   checkPath: z
     .string()

@@ -45,7 +45,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       .command("doctor")
       .description("check this machine, the configuration and a running CDN, and compare the site with its origin")
       .option("--config <file>", `configuration file (default: ${CONFIG_NAME})`)
-      .option("--url <url>", "the first page to compare, as a URL or a path (default: /)")
+      .option("--url <url>", "the first page to compare, as a URL or a path (default: where init looked, or /)")
       .option(
         "--cookie <name=value>",
         "also compare as the user whose login cookie this is (default: MERIDIAN_COOKIE)",
@@ -70,8 +70,8 @@ Warnings are no problems.`,
 
 async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const options = command.optsWithGlobals<DoctorOptions>();
-  const { url: page = "/" } = options;
-  if (!/^\/(?![/\\])/.test(page) && !(/^https?:\/\//.test(page) && URL.canParse(page))) {
+  const { url: page } = options;
+  if (page !== undefined && !/^\/(?![/\\])/.test(page) && !(/^https?:\/\//.test(page) && URL.canParse(page))) {
     command.error(`error: --url takes an http or https URL, or a path such as /shop/, not "${page}"`);
   }
   const cookies = givenCookies(command, options, terminal);
@@ -127,7 +127,8 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   terminal.out(options.json ? JSON.stringify({ results, ...diagnosis }) : doctorText(results, terminal));
   const missing = (options.url ?? cookies) === undefined ? undefined : whatWasNotCompared(visited);
   const reason = visited.kind === "not-compared" ? `: ${visited.reason}` : "";
-  if (missing !== undefined) terminal.err(`${missing === "page" ? page : "The login"} was not compared${reason}.`);
+  if (missing !== undefined)
+    terminal.err(`${missing === "page" ? (page ?? "The first page") : "The login"} was not compared${reason}.`);
   if (results.some(({ severity }) => severity === "problem")) return terminal.exit(EXIT.failed);
   terminal.exit(missing === undefined ? EXIT.done : EXIT.partial);
 }

@@ -94,6 +94,7 @@ async function init(
   // With --print, the output is the configuration alone.
   const say = print === true ? terminal.err : terminal.out;
   for (const line of summaryOf(found, advice)) say(line);
+  if (found.hasOnlyFiles) say("Cookies:    unknown ones are ignored, because the site serves only files");
   if (print === true) terminal.out(configuration.trimEnd());
   else {
     await writeFile(DEFAULT_CONFIG, configuration);

@@ -69,7 +69,7 @@ function routesForForge(seen: readonly Seen[]): RouteAdvice {
   };
 }
 
-function routesFor({ seen, byLanguage }: SiteSurvey, framework: Framework | undefined): RouteAdvice {
+function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Framework | undefined): RouteAdvice {
   const silent = seen.filter((one) => one.status === 200 && !saysHowLong(one));
   const isSilentWordPress = framework === "wordpress" && silent.some((one) => one === seen[0]);
   const onDisk = isSilentWordPress ? [] : silent.filter(isPageOnDisk);
@@ -78,7 +78,8 @@ function routesFor({ seen, byLanguage }: SiteSurvey, framework: Framework | unde
   // seen.
   const translated = byLanguage.filter((one) => framework === "next" || isSilentWordPress || mayBeStored(one));
   const varying = otherVariants(seen, framework);
-  const common = { origin: "site", key: KEY, ...(varying.length > 0 && { detectVary: true }) };
+  const cookies = hasOnlyFiles && ({ unknownCookies: "ignore" } as const);
+  const common = { origin: "site", key: KEY, ...cookies, ...(varying.length > 0 && { detectVary: true }) };
   const preset = framework && { framework };
   const pages = { ...common, ...preset, ...(translated.length > 0 && { variantHeaders: ["Accept-Language"] }) };
   const routes: AdvisedRoute[] = [];
@@ -110,6 +111,8 @@ function routesFor({ seen, byLanguage }: SiteSurvey, framework: Framework | unde
   add(
     { name: "all", ...pages, ...(isSilentWordPress && { ttl: { defaultSeconds: SHORT_LIFE_SECONDS } }) },
     "Visitors with a common session cookie get their own pages. If your login cookie has an unusual name, add it to bypassCookies.",
+    hasOnlyFiles &&
+      "Every response was a file, and a file server reads no cookies: with unknownCookies, visitors who have some get cached pages at once. Remove it if a program answers other paths of this site.",
     isSilentWordPress &&
       "WordPress gives its pages no lifetime, so guests see a change after at most five minutes. With the plugin in docs/recipes.md they see it at once, and pages are stored for longer.",
     framework === "next" &&

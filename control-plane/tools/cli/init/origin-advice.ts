@@ -5,10 +5,11 @@
 import { isLoopback } from "../../../../config/runtime/spelling/loopback.ts";
 import { parseIpAddress } from "../../../../config/runtime/world/ip-address.ts";
 import { READS_FORWARDED_HOST } from "../../../../config/schema/frameworks.ts";
+import { originSchema } from "../../../../config/schema/origin-schema.ts";
 import type { ConfigInput } from "../../../../config/schema/schema.ts";
 import { namesOf } from "./naming.ts";
 import type { Recognized } from "./programs.ts";
-import { mentions, redirectOf, referencesIn, type Seen, tagsOf } from "./seen.ts";
+import { hasLogin, mentions, redirectOf, type Seen, tagsOf } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 
 /** The origin `site`, sentences for the comment above it, and what the user has to change elsewhere. */
@@ -54,6 +55,11 @@ export function originAdvice(survey: SiteSurvey, site: Recognized): OriginAdvice
       : `Set its base URL to the public one (here http://${door}).`;
     const isLikely = isNoPublicName(url) && seen.some(hasLogin) && !seen.some((one) => knowsItsName(one, door));
     (isLikely ? warnings : originNotes).push(`${mails} ${remedy}`);
+  }
+  const { pathname, search } = new URL(survey.start);
+  if (pathname + search !== "/" && originSchema.shape.checkPath.safeParse(pathname + search).success) {
+    origin.checkPath = pathname + search;
+    originNotes.push("`checkPath` is the page at which this look began. npx meridian doctor begins there too.");
   }
   if (seen.some(isFromCache)) {
     originNotes.push(
@@ -106,11 +112,6 @@ function isNoPublicName(origin: string): boolean {
   const { hostname } = new URL(origin);
   return !hostname.includes(".") || isLoopback(hostname) || parseIpAddress(hostname) !== undefined;
 }
-
-/** A site with accounts sends mails, such as those that reset a password. */
-const hasLogin = (page: Seen): boolean =>
-  /type=["']?password/i.test(page.text) ||
-  [page.fields.location ?? "", ...referencesIn(page)].some((link) => /(?:log|sign)[-_]?in\b/i.test(link));
 
 /** Whether a page shows that the site has a base URL. */
 const knowsItsName = (page: Seen, door: string): boolean =>

@@ -49,6 +49,14 @@ export const tagsOf = ({ text }: Seen, element: "link" | "meta"): readonly Recor
 export const mentions = ({ text, xml = "" }: Seen, host: string): boolean =>
   [...(text + xml).matchAll(/\/\\?\/([\w.:[\]-]+)/g)].some(([, name]) => name?.toLowerCase() === host);
 
+/** Whether a response has a login form, or links or redirects to a login. */
+export const hasLogin = (page: Seen): boolean =>
+  /type=["']?password/i.test(page.text) ||
+  [page.fields.location ?? "", ...referencesIn(page)].some((link) => /(?:log|sign)[-_]?in\b/i.test(link));
+
+/** Whether a page has a form that is sent by POST. */
+export const hasForm = ({ text }: Seen): boolean => /<form\s[^<>]*method=["']?post/i.test(text);
+
 /** The path of the first feed that a page of `site` announces on its own host. */
 export function feedOf(page: Seen, site: string): string | undefined {
   const feed = tagsOf(page, "link")

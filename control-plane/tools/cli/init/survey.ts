@@ -6,6 +6,7 @@ import { looksLikeAction } from "../doctor/site/page-links.ts";
 import { CLI_LIMITS } from "../limits.ts";
 import { type FirstPage, findHost } from "./find-host.ts";
 import { namingOf, type SiteNaming } from "./naming.ts";
+import { servesOnlyFiles } from "./only-files.ts";
 import { type AskSite, cookiesSetBy, feedOf, isFile, linksIn, redirectOf, type Seen, variesBy } from "./seen.ts";
 
 /** How many linked pages `init` requests, each up to four times: enough for a site's main navigation. */
@@ -26,6 +27,8 @@ export interface SiteSurvey extends SiteNaming {
   readonly seen: readonly Seen[];
   /** Responses that depend on `Accept-Language`, although their `Vary` does not say so. */
   readonly byLanguage: readonly Seen[];
+  /** Whether everything shows that the site is a file server or a bucket. */
+  readonly hasOnlyFiles: boolean;
 }
 
 /** Why a site has no page to look at, and what to do. */
@@ -75,7 +78,8 @@ export async function survey(ask: AskSite, start: URL, door: string, host?: stri
   const names = { origin: start.origin, host: visit.host, door };
   const bodies = [...seen.slice(1), ...(feed ? [feed] : [])].filter(({ status }) => status === 200);
   const naming = await namingOf(ask, names, [page, ...bodies]);
-  return { kind: "survey", ...names, ...naming, start: start.href, seen, byLanguage };
+  const hasOnlyFiles = await servesOnlyFiles(tryTo, feed ? [...seen, feed] : seen);
+  return { kind: "survey", ...names, ...naming, start: start.href, seen, byLanguage, hasOnlyFiles };
 }
 
 /** Like `AskSite`, for a request without which the look continues. */

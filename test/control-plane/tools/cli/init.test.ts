@@ -7,8 +7,10 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import example from "../../../../config/example.config.ts";
+import { configSchema } from "../../../../config/schema/schema.ts";
 import { validate } from "../../../../config/schema/validate.ts";
 import { frontDoorBeside, mayReplace, register } from "../../../../control-plane/tools/cli/commands/init.node.ts";
+import { firstPathOf } from "../../../../control-plane/tools/cli/doctor/first-path.ts";
 import { adaptExample } from "../../../../control-plane/tools/cli/init/adapt-example.node.ts";
 import { type Advice, adviceOn } from "../../../../control-plane/tools/cli/init/advice.ts";
 import { configurationText } from "../../../../control-plane/tools/cli/init/configuration-text.ts";
@@ -342,6 +344,63 @@ describe("a lifetime", () => {
     expect((await routesOf(server))[1]?.match?.paths).toEqual(["*.html", "/", "*/"]);
     const mixed = await routesOf((_, path) => (path === "/me/" ? seen("<p>", {}) : server({}, path)));
     expect([mixed[1]?.match?.paths, mixed[2]?.ttl]).toEqual([["/", "/docs/"], undefined]);
+  });
+});
+
+describe("unknown cookies", () => {
+  const FILE = { "last-modified": "Tue, 01 Dec 2026 10:00:00 GMT", "accept-ranges": "bytes" };
+  const BUCKET = { "x-amz-request-id": "1" };
+  const HOME = seen('<a href="/about"><script src="/a.js">', FILE);
+  const MISSING = { ...seen("", {}), status: 404 };
+  const files =
+    (changes: Readonly<Record<string, Seen>>, missing: Seen = MISSING): Site =>
+    (_, path) =>
+      ({ "/": HOME, "/about": seen("<p>", FILE), "/a.js": seen("", FILE), ...changes })[path] ?? missing;
+
+  test.each<[string, Site]>([
+    ["a file server", files({})],
+    ["a file server with folders", files({ "/about": redirect("/about/"), "/about/": seen("<p>", FILE) })],
+    ["a bucket", files({ "/": seen("", BUCKET) }, { ...seen("", BUCKET), status: 403 })],
+  ])("are ignored on every route of %s, with a note", async (_, site) => {
+    const { routes } = await advised(site);
+    expect(routes.map(({ route }) => route.unknownCookies)).toEqual(routes.map(() => "ignore"));
+    expect(routes.at(-1)?.notes).toContainEqual(expect.stringContaining("reads no cookies"));
+  });
+
+  test.each<[string, Site]>([
+    ["a rendered page", files({ "/about": seen("<p>") })],
+    ["a cookie", files({ "/about": seen("<p>", { ...FILE, "set-cookie": "a=1" }) })],
+    ["Vary: Cookie", files({ "/about": seen("<p>", { ...FILE, vary: "Cookie" }) })],
+    ["a private file", files({ "/about": seen("<p>", { ...FILE, "cache-control": "private" }) })],
+    ["files from Express", files({ "/": seen("<p>", { ...FILE, "x-powered-by": "Express" }) })],
+    ["a form", files({ "/about": seen('<form action="/cart" method="POST">', FILE) })],
+    ["a login", files({ "/about": seen('<a href="/login">', FILE) })],
+    ["a page for members", files({ "/about": refusal })],
+    ["a redirect", files({ "/about": redirect("/en/about") })],
+    ["a script that calls a program", files({ "/about": seen('<script>fetch("/me")</script>', FILE) })],
+    ["an empty page with a script", files({ "/": seen('<script src="/a.js">', FILE) })],
+    ["a page for every path", files({}, HOME)],
+    ["a program behind the files", files({}, { ...MISSING, fields: { "set-cookie": "a=1" } })],
+    ["only one download", files({ "/": seen("", FILE) })],
+  ])("are still compared for a site with %s", async (_, site) => {
+    expect((await routesOf(site)).filter((route) => "unknownCookies" in route)).toEqual([]);
+  });
+});
+
+describe("the first page of doctor", () => {
+  const firstPath = (origins: object): string =>
+    firstPathOf("site", configSchema.pick({ origins: true }).parse({ origins }));
+
+  test.each(["/", "/w_100/a.png", "/graphql?query=%7Ba%7D"])("is %s if init looked there", async (path) => {
+    const { origin } = await advised(() => seen(""), undefined, SITE + path);
+    expect(firstPath({ site: origin })).toBe(path);
+  });
+
+  test("is neither the health check of a site with several origins, nor another host", () => {
+    const site = { url: SITE, checkPath: "/health" };
+    expect(firstPath({ site: { ...site, backups: ["copy"] }, copy: site })).toBe("/");
+    expect(firstPath({ site, main: { ...site, backups: ["site"] } })).toBe("/");
+    expect(firstPath({ site: { ...site, checkPath: "//other.test/" } })).toBe("/");
   });
 });
 

@@ -13,6 +13,7 @@ import { isLoopback } from "../../common-options.node.ts";
 import { originKind } from "../../platform-settings.ts";
 import type { Terminal } from "../../terminal.node.ts";
 import type { ConfigurationFacts } from "../configuration-checks.ts";
+import { firstPathOf } from "../first-path.ts";
 import { fetchResponse } from "./fetch-response.node.ts";
 import type { LoginFacts } from "./login-checks.ts";
 import { withoutSecrets } from "./login-cookie.ts";
@@ -25,8 +26,8 @@ export interface SiteSources {
   readonly configuration: ConfigurationFacts;
   /** The local run, if `client` is connected to it. */
   readonly run: RunRecord | undefined;
-  /** The first page: an absolute URL, or a path. */
-  readonly page: string;
+  /** The first page: an absolute URL, or a path. By default, that of the last route's origin. */
+  readonly page: string | undefined;
   /** The `name=value` pairs of a logged-in user. */
   readonly cookies?: readonly string[] | undefined;
   readonly environment: Terminal["environment"];
@@ -46,7 +47,8 @@ export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
     return notCompared("the CDN's routes cannot be read", "npx meridian config diff shows why");
   }
   const door = await localDoor(sources);
-  const start = URL.parse(sources.page, door === undefined ? deployedSite(sources) : localSite(door, settings));
+  const page = sources.page ?? firstPathOf(settings.routes.at(-1)?.origin ?? "", settings);
+  const start = URL.parse(page, door === undefined ? deployedSite(sources) : localSite(door, settings));
   if (start === null) return notCompared("the site's address is unknown");
   // A local run has no TLS.
   if (door !== undefined) start.protocol = "http:";
