@@ -1,11 +1,12 @@
 // A route's actions on a response on its way to the client, stored or not, in this fixed order: response fields, the
 // fields from before (rates), CORS, error pages. They apply here and not before storing, so that a changed
 // configuration takes effect at once. Meridian's own responses keep their fields: a route that sets `Cache-Control`
-// must not cause our errors to be cached.
+// must not cause our errors to be cached. error-caching.ts does the same for the origin's errors.
 
 import type { FieldLine, Fields } from "../http/fields.ts";
 import { toClient } from "../request/field-rules.ts";
 import { permit } from "./cors.ts";
+import { rulesForError } from "./error-caching.ts";
 import { type ErrorPages, pageFor } from "./error-page.ts";
 import type { RouteActions } from "./route-actions.ts";
 
@@ -26,7 +27,9 @@ export interface Leaving {
 /** Applies the actions. Returns the text of an error page that replaces the body, if there is one. */
 export function actAfterwards(actions: RouteActions, leaving: Leaving): string | undefined {
   const { fields, request, status, requestId } = leaving;
-  if (leaving.from === "origin" && actions.response !== undefined) toClient(fields, actions.response);
+  if (leaving.from === "origin" && actions.response !== undefined) {
+    toClient(fields, status < 400 ? actions.response : rulesForError(actions.response, fields));
+  }
   for (const [name, value] of leaving.said) {
     if (name === "set-cookie") fields.append(name, value);
     else fields.set(name, value);

@@ -303,10 +303,11 @@ describe("on a response", () => {
     });
   });
 
-  test("an error of the origin gets both", () => {
+  test("an error of the origin gets both, but no lifetime", () => {
     const { page, fields } = leave(500, "origin", []);
     expect(page).toBe("page");
-    expect(fields).toMatchObject({ "x-a": "1", "cache-control": "max-age=5" });
+    expect(fields).toMatchObject({ "x-a": "1" });
+    expect(fields).not.toHaveProperty("cache-control");
   });
 
   test("the response to a preflight keeps its permissions", () => {

@@ -1,0 +1,46 @@
+// Which of a route's rules for response fields apply to an error. A rule that gives files a year would give it to the
+// 404 during a deployment too, and no purge reaches a browser. Invariant: no rule lets a cache keep a response with a
+// status from 400 for longer than the origin allows. Rules for other fields apply, and so do rules that forbid caching.
+
+import type { Actions } from "../../config/schema/action-schema.ts";
+import { parseCacheControl } from "../http/cache-control.ts";
+import type { Fields } from "../http/fields.ts";
+import { parseHttpDate } from "../http/http-date.ts";
+import { membersOf } from "../http/list.ts";
+
+type Rules = NonNullable<Actions["response"]>;
+
+/** The fields by which browsers cache, and those for caches in between, such as `CDN-Cache-Control`. */
+const FOR_BROWSERS = /^(?:cache-control|expires|pragma)$/i;
+const FOR_PROXIES = /^(?:.+-cache-control|surrogate-control)$/i;
+
+/** The rules for an error that has these fields. */
+export function rulesForError({ remove = [], set = {}, add = {} }: Rules, error: Fields): Rules {
+  const applies = ([name, value]: readonly [string, string]): boolean =>
+    !(FOR_BROWSERS.test(name) || FOR_PROXIES.test(name)) || forbidsReuse(name, value, error);
+  // Without its fields, a browser may guess a lifetime for a 404 (RFC 9111 section 4.2.2).
+  const mayRemove = (name: string): boolean =>
+    !FOR_BROWSERS.test(name) &&
+    !(FOR_PROXIES.test(name) && forbidsReuse(name, error.get(name.toLowerCase()) ?? "", error));
+  // Of `private, max-age=60`, the first half still applies.
+  const privately = [...Object.entries(set), ...Object.entries(add)]
+    .filter((rule) => !applies(rule) && parseCacheControl(rule[1]).private)
+    .map(([name]) => [name, "private"] as const);
+  return {
+    remove: remove.filter(mayRemove),
+    set: Object.fromEntries(Object.entries(set).filter(applies)),
+    add: Object.fromEntries([...privately, ...Object.entries(add).filter(applies)]),
+  };
+}
+
+/** Whether this value of a caching field makes every cache ask again before it uses the response. */
+function forbidsReuse(name: string, value: string, error: Fields): boolean {
+  if (name.toLowerCase() === "expires") {
+    // An invalid date, such as "0", is in the past (RFC 9111 section 5.3).
+    return (parseHttpDate(value) ?? 0) <= (parseHttpDate(error.get("date")) ?? 0);
+  }
+  const { noStore, maxAge, sMaxAge, staleWhileRevalidate, staleIfError } = parseCacheControl(value);
+  // With an argument, `no-cache` is only about the fields that it names (RFC 9111 section 5.2.2.4).
+  if (noStore || membersOf(value).some((member) => member.toLowerCase() === "no-cache")) return true;
+  return maxAge === 0 && !sMaxAge && !staleWhileRevalidate && !staleIfError;
+}

@@ -1,0 +1,62 @@
+// What a route's rules for response headers do to the origin's errors.
+
+import { expect, test } from "vitest";
+import { actAfterwards } from "../../../edge/action/afterwards.ts";
+import { actionsOf, type RouteActions } from "../../../edge/action/route-actions.ts";
+import { dateIn, fieldsOf, routeOf } from "../http/exchange.ts";
+
+type Sent = Record<string, string>;
+
+const YEAR = "public, max-age=31536000, immutable";
+const NO_STORE = { "cache-control": "no-store" };
+
+/** The fields that a client gets, without the date. */
+function delivered(response: object, status: number, sent: Sent): Sent {
+  const actions = actionsOf(routeOf({ actions: { response } })) as RouteActions;
+  const fields = fieldsOf({ ...sent, date: dateIn(0) });
+  actAfterwards(actions, { status, fields, from: "origin", request: fieldsOf({}), said: [], requestId: "1" });
+  fields.delete("date");
+  return Object.fromEntries(fields);
+}
+
+test.each([200, 206, 301, 304, 399])("a rule gives a lifetime to the status %i", (status) => {
+  expect(delivered({ set: { "Cache-Control": YEAR } }, status, NO_STORE)).toEqual({ "cache-control": YEAR });
+});
+
+test.each([
+  { set: { "Cache-Control": YEAR } },
+  { add: { "Cache-Control": "max-age=60" } },
+  { set: { "Cache-Control": "max-age=0, s-maxage=60" } },
+  { set: { "Cache-Control": "max-age=0, stale-while-revalidate=60" } },
+  { set: { "Cache-Control": 'no-cache="Set-Cookie", max-age=60' } },
+  { set: { Expires: dateIn(1) } },
+  { set: { "CDN-Cache-Control": "max-age=60", "Surrogate-Control": "max-age=60" } },
+  { remove: ["Cache-Control", "Expires", "Pragma", "CDN-Cache-Control"] },
+])("the rule %j leaves an error as it is", (rules) => {
+  const forbidding = { ...NO_STORE, expires: "0", pragma: "no-cache", "cdn-cache-control": "no-store" };
+  for (const status of [400, 404, 503]) {
+    for (const sent of [{}, forbidding]) expect(delivered(rules, status, sent)).toEqual(sent);
+  }
+});
+
+test.each([
+  ["cache-control", "no-store"],
+  ["cache-control", "No-Cache"],
+  ["cache-control", "public, max-age=0, must-revalidate"],
+  ["cdn-cache-control", "no-store"],
+  ["expires", "0"],
+  ["expires", dateIn(0)],
+])("a rule forbids caching an error with %s: %s", (name, value) => {
+  expect(delivered({ set: { [name]: value } }, 404, { [name]: "max-age=60" })).toEqual({ [name]: value });
+});
+
+test("a rule makes an error private, without giving it its lifetime", () => {
+  const rules = { set: { "Cache-Control": "private, max-age=3600" } };
+  expect(delivered(rules, 404, { "cache-control": "max-age=5" })).toEqual({ "cache-control": "max-age=5, private" });
+});
+
+test("rules for other headers apply to errors", () => {
+  const rules = { remove: ["Server", "Surrogate-Control"], set: { "X-Frame-Options": "DENY" }, add: { Link: "</a>" } };
+  const sent = { server: "nginx", "surrogate-control": "max-age=5" };
+  expect(delivered(rules, 500, sent)).toEqual({ "x-frame-options": "DENY", link: "</a>" });
+});
