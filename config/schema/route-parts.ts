@@ -15,11 +15,15 @@ export const ttlSchema = z.strictObject({
    * or `Last-Modified`. Browsers still get the origin's headers.
    */
   maxSeconds: durationSeconds.optional(),
-  /** The lifetime if the origin gives none, also for pages and JSON. */
+  /**
+   * The lifetime if the origin gives none, also for pages and JSON. A stream's playlist gets a second at most, unless
+   * `match.paths` names its ending.
+   */
   defaultSeconds: durationSeconds.optional(),
   /**
    * The lifetime of static files if neither the origin nor `defaultSeconds` gives one. Without it, a file with
-   * `Last-Modified` is fresh for a tenth of its age, at most a day.
+   * `Last-Modified` is fresh for a tenth of its age, at most a day, and a stream's segment for a second. For
+   * playlists, it applies as `defaultSeconds` does.
    */
   fileSeconds: durationSeconds.optional(),
   /** Lifetimes by status, for errors to which the origin gives none (`{ 404: 5 }`). */

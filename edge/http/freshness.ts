@@ -2,6 +2,8 @@
 // responses; the origin's s-maxage, max-age or Expires; the route's default; a guess. Only a static file gets a guess,
 // because an application's page may change with any request. Lifetimes count from the response's birth, so all tiers
 // compute the same result.
+// **Decided: a stream's playlists and segments get a second in place of the guess** (stream-parts.ts), so a video on
+// demand needs a lifetime from its origin or route. A playlist also gets it in place of a default for other responses.
 
 import { isFromFileServer } from "../../config/runtime/file-server.ts";
 import {
@@ -17,6 +19,7 @@ import { originTag, plainFacts } from "./compression.ts";
 import { isWeak } from "./entity-tag.ts";
 import type { Fields } from "./fields.ts";
 import { parseHttpDate } from "./http-date.ts";
+import { type StreamPart, streamPartOf } from "./stream-parts.ts";
 import { type Selected, selectDirectives } from "./targeted.ts";
 import type { Policy } from "./terms.ts";
 
@@ -24,11 +27,19 @@ import type { Policy } from "./terms.ts";
 const HEURISTIC_MILLIS = 86_400_000;
 /** The same for an error such as 404: its date is that of the error page, and the missing file may be deployed next. */
 const ERROR_HEURISTIC_MILLIS = 5_000;
+/**
+ * The lifetime of a stream's parts. An encoder that restarts needs a segment's duration before it lists the first one,
+ * and that is rarely shorter. By then, the earlier broadcast's segment of that name has expired.
+ */
+const STREAM_PART_FOR = seconds(1);
 
-/** A freshness lifetime and its source; `silent`, with lifetime zero, if nothing specifies one. */
+/**
+ * A freshness lifetime and its source; `silent`, with lifetime zero, if nothing specifies one. `stream`: the response is
+ * a part of a stream that may be live.
+ */
 export interface Lifetime {
   readonly freshFor: Millis;
-  readonly source: "route" | "origin" | "heuristic" | "silent";
+  readonly source: "route" | "origin" | "heuristic" | "stream" | "silent";
 }
 
 /** Statuses that allow heuristic freshness (RFC 9110 section 15.1), except 206, which is never stored by itself. */
@@ -47,11 +58,18 @@ const RENDERING_FOR = seconds(2);
 export const isHeuristicallyCacheable = (status: number, selected: Selected): boolean =>
   HEURISTICALLY_CACHEABLE.has(status) || selected.directives.public;
 
-/** The freshness lifetime of a storable response; never negative. */
+interface DatedResponse {
+  readonly status: number;
+  readonly fields: Fields;
+  readonly bornAt: EpochMillis;
+}
+
+/** The freshness lifetime of a storable response to a request for `url`; never negative. */
 export function lifetimeOf(
-  response: { readonly status: number; readonly fields: Fields; readonly bornAt: EpochMillis },
+  response: DatedResponse,
   selected: Selected,
   policy: Policy,
+  url: string | undefined,
 ): Lifetime {
   const { status, fields } = response;
   const explicit = explicitLifetime(response, selected);
@@ -67,6 +85,23 @@ export function lifetimeOf(
   const byStatus = policy.byStatus[status];
   if (byStatus !== undefined) return { freshFor: toMillis(byStatus), source: "route" };
   if (!keepable) return SILENT;
+  const assumed = assumedLifetime(response, policy);
+  if (!mayBeLive(streamPartOf(fields, url), assumed, policy)) return assumed;
+  // A tenth of a new file's age is nothing, and all viewers want a live stream's files while they are new.
+  const isNewFile = assumed.source === "heuristic" && isSuccess(status) && isFileOnDisk(fields);
+  const freshFor = isNewFile ? atMost(policy.maxSeconds, toMillis(STREAM_PART_FOR)) : assumed.freshFor;
+  return { freshFor: atMost(STREAM_PART_FOR, freshFor), source: "stream" };
+}
+
+/** Whether a lifetime was assumed without regard to streams. A route that names playlists by their ending means them. */
+function mayBeLive(part: StreamPart | undefined, { source }: Lifetime, policy: Policy): boolean {
+  if (source === "route") return part === "playlist" && !policy.namesPlaylists;
+  return source === "heuristic" && part !== undefined;
+}
+
+/** The route's default or the guess, for a response without a lifetime whose status allows one. */
+function assumedLifetime(response: DatedResponse, policy: Policy): Lifetime {
+  const { status, fields } = response;
   // The route's default is meant for content, not for errors; `byStatus` covers those. It precedes the heuristic, as in
   // other caches: otherwise it would have no effect for files, which nearly always have a Last-Modified.
   if (policy.defaultSeconds !== undefined && status < 400) {
@@ -88,9 +123,11 @@ const RENDERED_TYPES = /^(?:text|application)\/[^;]*(?:html|json|xml|x-component
 
 /** Whether a response is a static file, by its type and its validators. */
 export function isStaticFile(fields: Fields): boolean {
-  if (plainFacts(fields)?.file || isFromFileServer(fields)) return true;
+  if (isFileOnDisk(fields)) return true;
   return !RENDERED_TYPES.test(fields.get("content-type") ?? "") && !hasRenderedTag(fields);
 }
+
+const isFileOnDisk = (fields: Fields): boolean => Boolean(plainFacts(fields)?.file) || isFromFileServer(fields);
 
 /** Express and Rails add a weak tag to each body that they render, such as a user's avatar. A file has a date too. */
 export const hasRenderedTag = (fields: Fields): boolean =>

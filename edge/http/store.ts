@@ -52,6 +52,8 @@ export type StoreDecision =
 /** The parts of the request that matter. Hop-by-hop fields have already been removed. */
 export interface StoreRequest {
   readonly method: string;
+  /** Its ending shows a stream's playlist or segment if the response has a generic media type. */
+  readonly url?: string | undefined;
   readonly fields: Fields;
   /**
    * Whether the response may be personal. By default any Cookie or Authorization makes it so; the caller may know
@@ -87,7 +89,7 @@ export function decideStore(request: StoreRequest, response: StoreResponse, poli
   const selected = selectDirectives(response.fields, policy.targets);
   const refused = refusal(request, response, selected, policy);
   if (refused !== undefined) return refuse(refused, request, response, selected);
-  const lifetime = lifetimeOf(response, selected, policy);
+  const lifetime = lifetimeOf(response, selected, policy, request.url);
   // Neither the origin nor the route specifies a lifetime, and the status does not allow a heuristic.
   if (lifetime.source === "silent" && !isHeuristicallyCacheable(response.status, selected)) {
     return refuse("no-freshness", request, response, selected);
@@ -179,8 +181,10 @@ function staleWindows(status: number, directives: Directives, lifetime: Lifetime
   if (lifetime.source === "silent") return { ...none, forbidden: true };
   // A stale error is no better than a new one.
   if (isOriginError(status)) return { ...none, forbidden: false };
+  // The route's window would give the first viewer of a new broadcast the earlier one.
+  const ofRoute = lifetime.source === "stream" ? undefined : policy.staleWhileRevalidateSeconds;
   return {
-    whileRevalidate: toMillis(staleWhileRevalidate ?? policy.staleWhileRevalidateSeconds),
+    whileRevalidate: said(staleWhileRevalidate ?? ofRoute),
     ifError: toMillis(staleIfError ?? policy.staleIfErrorSeconds),
     forbidden: false,
   };

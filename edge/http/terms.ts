@@ -16,6 +16,7 @@ import {
 import type { Route } from "../../config/schema/schema.ts";
 import { deltaSeconds } from "./cache-control.ts";
 import type { Fields } from "./fields.ts";
+import { namesPlaylist } from "./stream-parts.ts";
 import { OWN_TARGETED_FIELD } from "./targeted.ts";
 
 /** How long a stored response is fresh, and how it may be used afterwards. All durations count from `bornAt`. */
@@ -51,6 +52,8 @@ export interface Policy {
   readonly defaultSeconds?: Seconds | undefined;
   /** The same for static files only. */
   readonly fileSeconds?: Seconds | undefined;
+  /** The route's paths name playlists by their ending, so both defaults are meant for them. */
+  readonly namesPlaylists?: boolean | undefined;
   /** Freshness by status if the origin specifies none. */
   readonly byStatus: Readonly<Record<string, Seconds>>;
   readonly staleWhileRevalidateSeconds: Seconds;
@@ -87,6 +90,7 @@ export function policyOf(route: Route, maxRetentionSeconds: number): Policy {
     maxSeconds: maxSeconds === undefined ? undefined : seconds(maxSeconds),
     defaultSeconds: defaultSeconds === undefined ? undefined : seconds(defaultSeconds),
     fileSeconds: fileSeconds === undefined ? undefined : seconds(fileSeconds),
+    namesPlaylists: route.match.paths?.some(namesPlaylist),
     byStatus: byStatus as Readonly<Record<string, Seconds>>,
     staleWhileRevalidateSeconds: seconds(staleWhileRevalidateSeconds),
     staleIfErrorSeconds: seconds(staleIfErrorSeconds),

@@ -105,7 +105,7 @@ export function lessonOf(answer: StoreResponse, visitor: VisitorFacts, policy: P
   const isIdle = unless.length > 0 && unless.every(isDeletion) && !missesCookies(visitor, unless);
   const fields = isIdle ? given.only((name) => name !== "set-cookie") : given;
   const response = { ...answer, fields, status: wholeStatus(answer.status) };
-  const decision = decideStore({ method: "GET", fields, personal: false }, response, policy);
+  const decision = decideStore({ method: "GET", url: visitor.url, fields, personal: false }, response, policy);
   if (decision.kind === "refuse") {
     const { reason } = decision;
     const isOfGuests = reason === "set-cookie" && missesCookies(visitor, unless);

@@ -312,11 +312,11 @@ function isWithheld({ request, route, key, personal }: CodingRequest, answer: Up
 }
 
 /** Whether the cache will store the response, so that it is encoded only once. */
-function isKept({ request, policy, personal, visitor }: CodingRequest, answer: UpstreamAnswer): boolean {
+function isKept({ request, url, policy, personal, visitor }: CodingRequest, answer: UpstreamAnswer): boolean {
   if (!mayAnswerOthers(answer, visitor)) return false;
   const { status, fields, responseAt } = answer;
   const response = { status, fields, bornAt: bornAt(answer), receivedAt: responseAt };
-  return decideStore({ method: "GET", fields: request.fields, personal }, response, policy).kind === "store";
+  return decideStore({ method: "GET", url, fields: request.fields, personal }, response, policy).kind === "store";
 }
 
 /** Whether the origin sends the same for every Accept-Encoding. */

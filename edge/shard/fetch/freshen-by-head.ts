@@ -45,7 +45,7 @@ export function applyHead(
       if (isSettling(knowledge, entry.target, answer.fields, answer)) return;
       const fields = mergeNotModified(response, answer);
       const decision = decideStore(
-        { method: "GET", fields: shardRequest.request.fields, personal: false },
+        { method: "GET", url: shardRequest.url, fields: shardRequest.request.fields, personal: false },
         { status: response.status, fields, bornAt, receivedAt: answer.responseAt },
         shardRequest.policy,
       );

@@ -101,7 +101,7 @@ function fetchAgain(
 /** Whether the whole representation, of which this is a part, may be stored. */
 const decideWhole = (fetch: Fetch, fields: Fields, answer: UpstreamAnswer, bornAt: EpochMillis) =>
   decideStore(
-    { method: "GET", fields: fetch.request.fields, personal: fetch.personal },
+    { method: "GET", url: fetch.url, fields: fetch.request.fields, personal: fetch.personal },
     { status: 200, fields, bornAt, receivedAt: answer.responseAt },
     fetch.policy,
   );

@@ -97,7 +97,7 @@ function conclude(ports: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): Fetc
     );
   }
   const decision = decideStore(
-    { method: request.method, fields: request.fields, personal: fetch.personal },
+    { method: request.method, url: fetch.url, fields: request.fields, personal: fetch.personal },
     { status: answer.status, fields: answer.fields, bornAt, receivedAt: answer.responseAt },
     fetch.policy,
   );
@@ -150,7 +150,7 @@ async function mergeConfirmation(
   const guestCookies = answer.fields.get(GUEST_COOKIES_FIELD);
   if (guestCookies !== undefined) fields.set(GUEST_COOKIES_FIELD, guestCookies);
   const decision = decideStore(
-    { method: "GET", fields: fetch.request.fields, personal: fetch.personal },
+    { method: "GET", url: fetch.url, fields: fetch.request.fields, personal: fetch.personal },
     { status: confirm.response.status, fields, bornAt: bornAtOfAnswer(answer), receivedAt: answer.responseAt },
     fetch.policy,
   );

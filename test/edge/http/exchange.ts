@@ -40,6 +40,7 @@ export function decide(
   options: {
     request?: Readonly<Record<string, string>>;
     method?: string;
+    url?: string;
     status?: number;
     policy?: Policy;
     bornAt?: EpochMillis;
@@ -48,7 +49,7 @@ export function decide(
 ): StoreDecision {
   const { request = {}, method = "GET", status = 200, policy = POLICY, bornAt = NOW, personal } = options;
   return decideStore(
-    { method, fields: fieldsOf(request), ...(personal === undefined ? {} : { personal }) },
+    { method, url: options.url, fields: fieldsOf(request), ...(personal === undefined ? {} : { personal }) },
     { status, fields: fieldsOf(response), bornAt, receivedAt: NOW },
     policy,
   );

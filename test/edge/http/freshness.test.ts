@@ -2,7 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { decodedFields, fieldsInCoding, identityFields } from "../../../edge/http/compression.ts";
-import { dateIn, decide, fieldsOf, NOW, policyWith } from "./exchange.ts";
+import type { Terms } from "../../../edge/http/terms.ts";
+import { dateIn, decide, fieldsOf, NOW, policyWith, type RouteOptions, termsOf } from "./exchange.ts";
 
 type Sent = Record<string, string>;
 
@@ -70,5 +71,73 @@ describe("what an application renders gets a lifetime only from defaultSeconds",
     ["an avatar from Express", { "content-type": "image/svg+xml", etag: 'W/"2a-Zm9vYmFy"' }],
   ])("%s", (_, fields) => {
     expect(lifetimesOf(fields)).toEqual([0, 0, 60]);
+  });
+});
+
+describe("a stream may be live", () => {
+  const FILE = { "last-modified": dateIn(-72_000), "accept-ranges": "bytes" };
+  const HLS = "application/vnd.apple.mpegurl";
+
+  function termsAt(path: string, type: string, route: RouteOptions = {}, more: Sent = {}, status = 200): Terms {
+    const options = { policy: policyWith(route), url: `https://h.example${path}`, status };
+    return termsOf({ ...FILE, "content-type": type, ...more }, options);
+  }
+
+  /** Without settings, with `fileSeconds`, and with `defaultSeconds`. */
+  const secondsAt = (path: string, type: string): number[] =>
+    [{}, { fileSeconds: 300 }, { defaultSeconds: 60 }].map((ttl) => termsAt(path, type, { ttl }).freshFor / 1000);
+
+  test.each([
+    ["/live", HLS],
+    ["/live", "application/x-mpegURL; charset=utf-8"],
+    ["/live", "audio/mpegurl"],
+    ["/live", "application/dash+xml"],
+    ["/live", "application/vnd.ms-sstr+xml"],
+    ["/live.m3u8?v=1.2", "application/octet-stream"],
+    ["/LIVE.MPD", "text/plain"],
+    ["/live.isml/Manifest", "text/xml"],
+    ["/init.mp4", "video/mp4"],
+  ])("so the playlist %s of type %s gets a second, whatever the route's defaults", (path, type) => {
+    expect(secondsAt(path, type)).toEqual([1, 1, 1]);
+  });
+
+  test.each([
+    ["/7", "video/MP2T"],
+    ["/index7.ts", "text/vnd.trolltech.linguist"],
+    ["/chunk-stream0-00007.m4s", "application/octet-stream"],
+    ["/chunk-stream0-00007.webm", "video/webm"],
+  ])("so the segment %s of type %s gets a second, or the route's default", (path, type) => {
+    expect(secondsAt(path, type)).toEqual([1, 300, 60]);
+  });
+
+  test.each([
+    ["/film.mp4", "video/mp4"],
+    ["/app.ts", "text/javascript"],
+    ["/about.m3u8", "text/html"],
+    ["/cover.jpg?of=live.m3u8", "image/jpeg"],
+  ])("but %s of type %s is no part of one", (path, type) => {
+    expect(secondsAt(path, type)).toEqual([7200, 300, 60]);
+  });
+
+  test("a file that was just written gets that second too, unless an application made it", () => {
+    const now = { "last-modified": dateIn(0) };
+    expect(termsAt("/7.ts", "video/mp2t", {}, now).freshFor).toBe(1000);
+    expect(termsAt("/7.ts", "video/mp2t", { ttl: { maxSeconds: 0 } }, now).freshFor).toBe(0);
+    expect(freshSeconds({ ...now, "content-type": HLS })).toBe(0);
+    expect(freshSeconds({ "content-type": HLS })).toBe(0);
+  });
+
+  test("a lifetime that is meant for playlists applies", () => {
+    const named = { match: { paths: ["*.m3u8"] }, ttl: { defaultSeconds: 60 } };
+    expect(termsAt("/films/a.m3u8", HLS, named).freshFor).toBe(60_000);
+    expect(termsAt("/a.m3u8", HLS, { ttl: { edgeSeconds: 60 } }).freshFor).toBe(60_000);
+    expect(termsAt("/a.m3u8", HLS, {}, { "cache-control": "max-age=60" }).freshFor).toBe(60_000);
+  });
+
+  test("the route's window does not serve the earlier broadcast while it is revalidated", () => {
+    const route = { ttl: { staleWhileRevalidateSeconds: 600 } };
+    expect(termsAt("/a.m3u8", HLS, route).staleWhileRevalidateFor).toBe(0);
+    expect(termsAt("/7.ts", "video/mp2t", route).staleWhileRevalidateFor).toBe(0);
+    expect(termsAt("/a.png", "image/png", route).staleWhileRevalidateFor).toBe(600_000);
   });
 });
