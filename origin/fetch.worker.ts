@@ -64,7 +64,7 @@ export function originSender(
   origin: Origin,
   after: After,
 ): OriginPorts<WorkerBody, WebSocket>["send"] {
-  const binding = hasMoved(environment, name, origin) ? undefined : bindingOf(environment[originBinding(name)]);
+  const binding = bindingFor(environment, name, origin);
   return (request) => {
     const controller = new AbortController();
     const cancel = () => controller.abort();
@@ -121,6 +121,15 @@ export async function sendOnward(request: Request, target: Target): Promise<Resp
  */
 const hasMoved = (environment: Environment, name: string, { url }: Origin): boolean =>
   environment.MERIDIAN_CONFIG !== undefined && configOf(environment).origins[name]?.url !== url;
+
+const bindingFor = (environment: Environment, name: string, origin: Origin): ReturnType<typeof bindingOf> =>
+  hasMoved(environment, name, origin) ? undefined : bindingOf(environment[originBinding(name)]);
+
+/** The origin's settings with the `host` that `originSender` really sends for a client. */
+export const asReached = (environment: Environment, name: string, origin: Origin, clientHost: string): Origin =>
+  origin.host !== "client" || bindingFor(environment, name, origin)
+    ? origin
+    : withKnownHost(environment, origin, clientHost);
 
 const notSent = (error: OriginError): Sending<WebSocket> => ({
   reply: Promise.resolve({ kind: "error", error }),

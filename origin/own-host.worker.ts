@@ -7,6 +7,7 @@
 import { coversHost, hostPattern, routesIn } from "../config/deployment/public-routes.ts";
 import type { Environment } from "../config/runtime/node/environment.worker.ts";
 import { makeMac, verifyMac } from "../config/runtime/node/peer-signature.worker.ts";
+import { isLoopback } from "../config/runtime/spelling/loopback.ts";
 import { INTERNAL_PREFIX } from "../config/schema/reserved-fields.ts";
 import type { Origin } from "../config/schema/schema.ts";
 import type { Target } from "./resolve-origin.ts";
@@ -19,12 +20,14 @@ export const OWN_FETCH_FIELD = `${INTERNAL_PREFIX}fetch`;
 
 /**
  * The origin with the client's `Host` as a fixed one, if it wants that and the name is known: its own, or one that a
- * route has in full. Any other name is never resolved, because the client could choose the server.
+ * route has in full. Any other name is never resolved, because the client could choose the server. A server on this
+ * machine then gets its own name: only `wrangler dev` reaches one, and it cannot send another.
  */
 export function withKnownHost(env: Environment, origin: Origin, clientHost: string | undefined): Origin {
   if (origin.host !== "client" || clientHost === undefined) return origin;
   const known = [new URL(origin.url).host, ...routesIn(env.MERIDIAN_ROUTES).map(hostPattern)];
-  return known.includes(clientHost) ? { ...origin, host: clientHost } : origin;
+  if (known.includes(clientHost)) return { ...origin, host: clientHost };
+  return isLoopback(new URL(origin.url).hostname) ? { ...origin, host: undefined } : origin;
 }
 
 /** The zone may normalize a URL on the way, so the signature covers the decoded form. */

@@ -5,8 +5,8 @@
 // request that the origin gets, so they may be stored.
 
 import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
-import { READS_FORWARDED_HOST } from "../../config/schema/frameworks.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
+import { hostSeenBy, presentedName, THIS_MACHINE, withoutPort } from "../../config/schema/presented-name.ts";
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";
 import { isSafe } from "../http/invalidate.ts";
@@ -39,11 +39,7 @@ export function presentAsSameOrigin(fields: Fields, { config, route, origin, sit
   const page = restOnSite(fields.get("referer"));
   if (fields.has("origin") ? restOnSite(fields.get("origin")) !== "" : page === undefined) return;
 
-  // A deployed site's origin may be configured with the public name, so only a setting replaces that.
-  const isTrial = THIS_MACHINE.includes(withoutPort(site.host));
-  const names = origin.originHeader ?? (isTrial && !READS_FORWARDED_HOST.has(route.framework) ? "host" : "site");
-  const scheme = names === "host" && new URL(origin.url).protocol === "https:" ? "https" : site.scheme;
-  const host = names === "host" ? hostSeenBy(origin, site.host) : site.host;
+  const { scheme, host } = presentedName(origin, route, site);
   const presented = `${scheme}://${host}`;
   if (fields.has("origin")) fields.set("origin", presented);
   if (page !== undefined) fields.set("referer", presented + page);
@@ -100,18 +96,6 @@ export function nameForClient(
   if (isOwnPage && (allowed.host === host || originHosts({ config, route, site }).has(allowed.host)))
     fields.set("access-control-allow-origin", from);
 }
-
-/** The `Host` of requests to an origin. */
-function hostSeenBy({ url, host }: Origin, siteHost: string): string {
-  if (host === "client") return siteHost;
-  const own = new URL(url);
-  return host === undefined ? own.host : new URL(`${own.protocol}//${host}`).host;
-}
-
-const withoutPort = (host: string): string => host.replace(/:\d+$/, "");
-
-/** A server that is reached by one of these may call itself by another. */
-const THIS_MACHINE: readonly string[] = ["localhost", "127.0.0.1", "[::1]", "0.0.0.0", "[::]"];
 
 /** The hosts by which the origins of a route may call themselves, except those of other sites that are served here. */
 function originHosts({ config, route, site }: Pick<NamedRequest, "config" | "route" | "site">): ReadonlySet<string> {

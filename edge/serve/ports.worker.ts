@@ -138,7 +138,7 @@ export class WorkerPorts implements EdgePorts {
   askOrigin(request: UpstreamRequest, { config, route }: Admitted, countedIn: RegionId): Promise<UpstreamResult> {
     const tally = edgeTally(countedIn);
     const clientOf = (name: string) => clientFor(this.#env, this.edge.clients, name, config.origins[name], tally);
-    return askOrigin(request, route, { config, tally, clientOf, waitUntil: this.waitUntil });
+    return askOrigin(request, route, { env: this.#env, config, tally, clientOf, waitUntil: this.waitUntil });
   }
 
   /** Its calls are counted for the client's best region. */

@@ -6,13 +6,14 @@
 import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { epochMillis, millis } from "../../config/runtime/units.ts";
 import { originGroup } from "../../config/schema/origin-group.ts";
 import type { Config, Origin, Route } from "../../config/schema/schema.ts";
 import { countFailure, countReply, countTransition } from "../../origin/count.ts";
 import { askWithFailover, type Tried } from "../../origin/failover.ts";
 import { FAILURES } from "../../origin/failure.ts";
-import type { WorkerOriginClient } from "../../origin/fetch.worker.ts";
+import { asReached, type WorkerOriginClient } from "../../origin/fetch.worker.ts";
 import type { OriginCheck, OriginMetric, OriginRequest, OriginResponse } from "../../origin/ports.ts";
 import { resendable } from "../../origin/resend.worker.ts";
 import { hostOf } from "../../origin/resolve-origin.ts";
@@ -33,6 +34,7 @@ import { compareStatus, hasRoomFor, isShadowed } from "./shadow.ts";
 
 /** What a request to origins needs besides the request. */
 export interface OriginAccess {
+  readonly env: Environment;
   readonly config: Config;
   readonly tally: Tally;
   /** The client of an origin, by its name. */
@@ -135,13 +137,14 @@ async function attempt(
   origin: string,
   request: UpstreamRequest,
   route: Route,
-  { config, tally, clientOf }: OriginAccess,
+  { env, config, tally, clientOf }: OriginAccess,
   check?: OriginCheck,
 ): Promise<Tried<UpstreamResult>> {
   const { context } = request;
   const target = originTarget(request, route);
   const method = context.content?.method ?? request.method;
-  const named = { config, route, origin: config.origins[origin] as Origin, site: context.client, method, target };
+  const reached = asReached(env, origin, config.origins[origin] as Origin, context.client.host);
+  const named = { config, route, origin: reached, site: context.client, method, target };
   const sent = fieldsFor(request, route, config, hostOf(named.origin.url));
   presentAsSameOrigin(sent, named);
   const sentAt = Date.now();

@@ -5,11 +5,25 @@ import { expect, test } from "vitest";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { after } from "../../config/runtime/node/timers.worker.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
-import { originSender } from "../../origin/fetch.worker.ts";
+import { asReached, originSender } from "../../origin/fetch.worker.ts";
 
 test("a request is refused rather than sent to the server that `host` names", async () => {
   const origin = originSchema.parse({ url: "https://origin.invalid", host: "site.invalid" });
   const send = originSender({ MERIDIAN_REGION: "weur" } as Environment, "shop", origin, after);
   const { reply } = send({ method: "GET", path: "/", fields: [], clientHost: "site.invalid" });
   expect(await reply).toEqual({ kind: "error", error: "not-configured" });
+});
+
+test.each([
+  ["on this machine gets its own Host under wrangler dev", "http://127.0.0.1:3000", {}, undefined],
+  [
+    "on this machine gets the client's Host through a link",
+    "http://127.0.0.1:3000",
+    { ORIGIN_SHOP: { fetch } },
+    "client",
+  ],
+  ["elsewhere never gets its own Host in place of the client's", "https://origin.invalid", {}, "client"],
+])('an origin with host: "client" %s', (_, url, bindings, host) => {
+  const origin = originSchema.parse({ url, host: "client" });
+  expect(asReached(bindings as unknown as Environment, "shop", origin, "localhost:8787").host).toBe(host);
 });

@@ -159,6 +159,7 @@ export class UpstreamShell {
   async #askOrigin(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
     const { config, tally } = this.#parts;
     const answer = await askOrigin(request, route, {
+      env: this.#env,
       config,
       tally,
       clientOf: (name) => this.#originClient(name),

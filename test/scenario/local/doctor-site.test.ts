@@ -277,16 +277,19 @@ test("a cookie's value is not reported, even if the site repeats it", async () =
   expect(lines).not.toContain("alices-secret");
 });
 
+/** The requested paths, without the one that asks for better-auth. */
+const comparedPaths = (): ReadonlySet<string> => new Set(asked).difference(new Set(["/api/auth/ok"]));
+
 test("only a few links are requested, and no action or other site among them", async () => {
   await findings("/portal");
-  expect(new Set(asked).size).toBe(1 + COMPARED_PAGES + COMPARED_FILES);
+  expect(comparedPaths().size).toBe(1 + COMPARED_PAGES + COMPARED_FILES);
   expect(asked).toContain("/trap");
   expect(asked.join()).not.toMatch(/logout|foreign/);
 });
 
 test("redirects to ever new URLs end at the limit", async () => {
   await findings("/endless");
-  expect(new Set(asked).size).toBe(COMPARED_URLS);
+  expect(comparedPaths().size).toBe(COMPARED_URLS);
 });
 
 test("a secret that only the control API names is not sent", async () => {

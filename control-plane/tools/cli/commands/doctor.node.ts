@@ -31,7 +31,7 @@ interface DoctorOptions extends CommonOptions {
   readonly cookie?: string;
 }
 
-const NO_CDN: SiteFacts = {
+const NO_CDN: SiteFacts & { readonly forms?: never } = {
   kind: "not-compared",
   reason: "no running CDN has answered",
   advice:
@@ -104,7 +104,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const ownRun = run?.control === client.api ? run : undefined;
   const sources = { client, configuration, run: ownRun, page, cookies, environment: terminal.environment };
   const visited = answer.kind === "answer" ? await siteFacts(sources) : NO_CDN;
-  const site = checkSite(visited);
+  const site = [...checkSite(visited), ...(visited.forms ?? [])];
   const isProbed = answer.kind === "answer" && isDeployment(client.api, answer.value);
   if (isProbed) begin("the platform");
   const platform = isProbed ? checkProbes(await platformFacts(client, visited)) : [];

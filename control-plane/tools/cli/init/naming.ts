@@ -2,6 +2,7 @@
 // visitors follow them. If they are relative, any other mention of the server's address does: a canonical URL, a feed
 // or a script's setting. A site makes the links in its mails in the same way.
 
+import { type AskServer, loginHostOf } from "../doctor/site/login-library.ts";
 import { type AskSite, mentions, referencesIn, resolved, type Seen } from "./seen.ts";
 
 /**
@@ -29,6 +30,26 @@ export function namesOf(origin: string): readonly string[] {
 const linksTo = (page: Seen, host: string): boolean =>
   referencesIn(page).some((link) => resolved(link, "http://relative.invalid")?.host === host);
 
+const titleOf = ({ text }: Seen): string | undefined => /<title[^<>]*>([^<]*)/i.exec(text)?.[1];
+
+const pathsIn = (page: Seen): readonly string[] =>
+  referencesIn(page).flatMap((link) => resolved(link, "http://relative.invalid")?.pathname ?? []);
+
+/** Whether two responses come from one site. For an unknown name, a server with several sites gives its default one. */
+function isAlike(one: Seen, other: Seen | undefined): boolean {
+  if (other?.status !== one.status || other.fields["content-type"] !== one.fields["content-type"]) return false;
+  const [paths, others] = [pathsIn(one), new Set(pathsIn(other))];
+  // Some links change with each request.
+  return titleOf(one) === titleOf(other) && paths.filter((path) => others.has(path)).length >= paths.length / 2;
+}
+
+/** The host of the base URL of a site's login library, unless that library takes it from each request. */
+export async function fixedLoginHost(ask: AskSite, host: string, door: string): Promise<string | undefined> {
+  const askServer: AskServer = (path, name) => ask(path, { host: name }).catch(() => undefined);
+  const found = await loginHostOf(askServer, host);
+  return found === host && host !== door && (await loginHostOf(askServer, door)) === door ? undefined : found;
+}
+
 /** The naming of the site at `origin`, which gave `seen` for `host`, when its clients ask for the host `door`. */
 export async function namingOf(
   ask: AskSite,
@@ -38,14 +59,15 @@ export async function namingOf(
   const [page] = seen;
   const askAs = (name: string, { path }: Seen): Promise<Seen | undefined> =>
     ask(path, { host: name, "x-forwarded-host": door }).catch(() => undefined);
-  if (page.text === "") return { naming: "relative", namedIn: "links", takesDoor: false };
+  if (page.text === "")
+    return { naming: "relative", namedIn: "links", takesDoor: isAlike(page, await askAs(door, page)) };
   const namedIn = linksTo(page, host) ? "links" : "text";
   const witness = namedIn === "links" ? page : seen.find((one) => namesOf(origin).some((name) => mentions(one, name)));
   const asked = witness ?? page;
   const namesDoor = (one: Seen | undefined): boolean =>
     one?.status === asked.status && (namedIn === "links" ? linksTo : mentions)(one, door);
   const [forwarded, atDoor] = [await askAs(host, asked), await askAs(door, asked)];
-  const found = (naming: Naming): SiteNaming => ({ naming, namedIn, takesDoor: atDoor?.status === asked.status });
+  const found = (naming: Naming): SiteNaming => ({ naming, namedIn, takesDoor: isAlike(asked, atDoor) });
   if (forwarded !== undefined && [400, 403, 404, 421].includes(forwarded.status)) return found("refused");
   if (witness === undefined) return found("relative");
   if (namesDoor(witness)) return found("fixed");

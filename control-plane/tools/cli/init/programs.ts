@@ -11,6 +11,11 @@ export interface Program {
   readonly made: (seen: Seen) => boolean;
 }
 
+/** Wagtail leaves its editor's keys in rich text, and the size of an image in its file name. */
+const isFromWagtail = ({ text }: Seen): boolean =>
+  /<(?:p|h\d|li) data-block-key="\w+"|Welcome to your new Wagtail site/.test(text) ||
+  /\/images\/[^"'\s/]+\.(?:[0-9a-f]{8}\.fill-\d+x\d+|(?:max|min)-\d+x\d+|(?:width|height)-\d+)[.-]/.test(text);
+
 /** A site's program is the first one that made one of its responses. */
 const PROGRAMS = [
   {
@@ -36,9 +41,11 @@ const PROGRAMS = [
   },
   { name: "htmx", framework: "htmx", made: ({ text }) => /\shx-(?:get|post|boost)=/.test(text) },
   { name: "Gitea or Forgejo", made: ({ text }) => /window\.config\s*=\s*\{\s*appUrl:/.test(text) },
+  { name: "Wagtail", made: isFromWagtail },
   {
     name: "Django",
     made: (seen) =>
+      isFromWagtail(seen) ||
       cookiesSetBy(seen).includes("csrftoken") ||
       /name=["']csrfmiddlewaretoken/.test(seen.text) ||
       /\/login\/\?next=\//.test(seen.fields.location ?? ""),

@@ -5,7 +5,7 @@ import { connectionFault } from "../../connection-faults.ts";
 import { looksLikeAction } from "../doctor/site/page-links.ts";
 import { CLI_LIMITS } from "../limits.ts";
 import { type FirstPage, findHost } from "./find-host.ts";
-import { namingOf, type SiteNaming } from "./naming.ts";
+import { fixedLoginHost, namingOf, type SiteNaming } from "./naming.ts";
 import { servesOnlyFiles } from "./only-files.ts";
 import { type AskSite, cookiesSetBy, feedOf, isFile, linksIn, redirectOf, type Seen, variesBy } from "./seen.ts";
 
@@ -29,6 +29,8 @@ export interface SiteSurvey extends SiteNaming {
   readonly byLanguage: readonly Seen[];
   /** Whether everything shows that the site is a file server or a bucket. */
   readonly hasOnlyFiles: boolean;
+  /** The only host from which the site accepts logins, if that could be found out. */
+  readonly loginHost: string | undefined;
 }
 
 /** Why a site has no page to look at, and what to do. */
@@ -79,7 +81,8 @@ export async function survey(ask: AskSite, start: URL, door: string, host?: stri
   const bodies = [...seen.slice(1), ...(feed ? [feed] : [])].filter(({ status }) => status === 200);
   const naming = await namingOf(ask, names, [page, ...bodies]);
   const hasOnlyFiles = await servesOnlyFiles(tryTo, feed ? [...seen, feed] : seen);
-  return { kind: "survey", ...names, ...naming, start: start.href, seen, byLanguage, hasOnlyFiles };
+  const loginHost = hasOnlyFiles ? undefined : await fixedLoginHost(ask, visit.host, door);
+  return { kind: "survey", ...names, ...naming, start: start.href, seen, byLanguage, hasOnlyFiles, loginHost };
 }
 
 /** Like `AskSite`, for a request without which the look continues. */

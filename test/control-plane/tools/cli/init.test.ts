@@ -77,26 +77,17 @@ const wordPress = (home: string, fields = {}): Seen => ({
 
 describe("the origin's host", () => {
   test.each<[string, Site, object, RegExp?]>([
-    [
-      "relative links",
-      () => seen('<link rel="canonical" href="https://site.test/"><a href="/a">'),
-      { originHeader: "host" },
-    ],
+    ["relative links", () => seen('<link rel="canonical" href="https://site.test/"><a href="/a">'), {}],
     ["links by Host", ({ host }) => linking(host), { host: "client" }],
     ["links by X-Forwarded-Host", (sent) => linking(sent["x-forwarded-host"] ?? sent.host), { originHeader: "site" }],
-    [
-      "a hoster that refuses others",
-      ({ host }) => (host === "site.test" ? linking(host) : refusal),
-      { originHeader: "host" },
-      /base URL/,
-    ],
+    ["a hoster that refuses others", ({ host }) => (host === "site.test" ? linking(host) : refusal), {}, /base URL/],
     [
       "a list of forwarded hosts",
       (sent) => (sent["x-forwarded-host"] ? refusal : seen("<p>")),
-      { originHeader: "host" },
+      {},
       /hosts that it allows/,
     ],
-    ["WordPress at the origin's address", () => wordPress("site.test"), { originHeader: "host" }, /WP_HOME/],
+    ["WordPress at the origin's address", () => wordPress("site.test"), {}, /WP_HOME/],
     ["WordPress at a public name", () => wordPress("www.test"), { host: "www.test" }, /deployed under that name/],
     [
       "WordPress at the front door",
@@ -129,11 +120,15 @@ describe("the addresses of a site on this machine", () => {
     (login: string): Site =>
     (_, path) =>
       path === "/" ? seen('<a href="/me">') : redirect(login);
-  const [OWN, CLIENT] = [{ originHeader: "host" }, { host: "client" }];
+  const [OWN, CLIENT] = [{}, { host: "client" }];
 
   test.each<[string, Site, object, RegExp?]>([
     ["a canonical URL from Host", ({ host }) => canonical(host), CLIENT],
-    ["one from X-Forwarded-Host", (sent) => canonical(sent["x-forwarded-host"] ?? sent.host), { originHeader: "site" }],
+    [
+      "one from X-Forwarded-Host",
+      (sent) => canonical(sent["x-forwarded-host"] ?? sent.host),
+      { ...CLIENT, originHeader: "site" },
+    ],
     ["one on a linked page", ({ host }, path) => (path === "/" ? seen('<a href="/a">') : canonical(host)), CLIENT],
     [
       "a feed from Host",
@@ -143,13 +138,23 @@ describe("the addresses of a site on this machine", () => {
     ],
     ["a canonical URL that is fixed", () => canonical("127.0.0.1:3000"), OWN, /canonical URLs.*mails.*base URL/],
     ["a script with its other name", () => seen('{"url":"http:\\/\\/localhost:3000\\/"}'), OWN, /canonical URLs/],
-    ["a mention of another port", () => seen("http://127.0.0.1:30001/"), OWN],
+    ["a mention of another port", () => seen("http://127.0.0.1:30001/"), CLIENT],
     ["Django's redirect to its login", members("/accounts/login/?next=/me"), CLIENT],
-    ["a redirect to another login", members("/login"), OWN, /mails/],
+    ["a redirect to another login", members("/login"), CLIENT, /base URL.*mails/],
     ["Django's forms", () => seen(DJANGO), CLIENT],
-    ["Django's list of hosts", ({ host }) => (host === DOOR ? refusal : seen(DJANGO)), OWN, /mails.*8787\)\.$/],
-    ["a login", () => seen('<a href="/users/sign_in">'), OWN, /mails.*127\.0\.0\.1:3000.*host: "client"/],
-    ["a login and a public name", () => seen(`${canonical("www.test").text}<a href="/login">`), OWN],
+    [
+      "Django's list of hosts",
+      ({ host }) => (host === DOOR ? refusal : seen(DJANGO)),
+      OWN,
+      /mails.*8787\) and originHeader: "site"/,
+    ],
+    ["a login", () => seen('<a href="/users/sign_in">'), CLIENT, /base URL.*8787.*refuse logins/],
+    [
+      "a login and a public name",
+      () => seen(`${canonical("www.test").text}<a href="/login">`),
+      CLIENT,
+      /refuse logins/,
+    ],
     ["links to the port that it has itself", () => wordPress("localhost:3000"), { host: "localhost:3000" }, /WP_HOME/],
   ])("are right, or get a warning, with %s", async (_, site, settings, warning) => {
     const { origin, warnings } = await advised(site, undefined, LOCAL);
@@ -415,6 +420,16 @@ describe("a look at a site", () => {
     expect((await lastRoute(page)).framework).toBe(framework);
   });
 
+  test.each([
+    '<p data-block-key="8meb7">Tea</p>',
+    '<img src="/media/images/tea.2e16d0ba.fill-800x600.jpg">',
+    '<img src="/media/images/tea.width-800.format-webp.webp">',
+  ])("recognizes Wagtail by %s, and names the relay", async (text) => {
+    const { names, warnings } = await advised(() => seen(text));
+    expect([names, warnings]).toEqual([["Wagtail", "Django"], [expect.stringMatching(/meridian relay.*documents/)]]);
+    expect((await advised(() => seen('<img src="/images/tea-800x600.jpg">'))).names).toEqual([]);
+  });
+
   test("is written as the formatter would, so that the project's own checks accept it", async () => {
     const text = configurationText(await advised(() => wordPress("site.test")));
     expect(text).toContain('match: { paths: ["/wp-json/*", "/wp-cron.php"] },');
@@ -569,5 +584,5 @@ test("a look at a site follows no link that may change something", async () => {
     asked.add(path);
     return seen('<a href="/about"><a href="/logout"><a href="/?add-to-cart=7">');
   });
-  expect([...asked]).toEqual(["/", "/about"]);
+  expect([...asked]).toEqual(["/", "/about", "/api/auth/ok"]);
 });

@@ -12,11 +12,13 @@ import type { ApiClient } from "../../client.node.ts";
 import { isLoopback } from "../../common-options.node.ts";
 import { originKind } from "../../platform-settings.ts";
 import type { Terminal } from "../../terminal.node.ts";
+import type { CheckResult } from "../check-result.ts";
 import type { ConfigurationFacts } from "../configuration-checks.ts";
 import { firstPathOf } from "../first-path.ts";
 import { fetchResponse } from "./fetch-response.node.ts";
 import type { LoginFacts } from "./login-checks.ts";
 import { withoutSecrets } from "./login-cookie.ts";
+import { checkForms } from "./login-origin.ts";
 import { isServedElsewhere, type ObservedUrl, pathAndQuery, type UrlPlan } from "./observation.ts";
 import type { SiteFacts } from "./site-checks.ts";
 import { type WalkPorts, walkAsGuests, walkAsUser } from "./walk.ts";
@@ -35,8 +37,10 @@ export interface SiteSources {
 
 type RunningSettings = Pick<Config, "origins" | "routes">;
 
-/** What two visitors see of the site, or why it cannot be visited. */
-export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
+/** What two visitors see of the site, or why it cannot be visited. `forms` has the findings on its logins and forms. */
+export async function siteFacts(
+  sources: SiteSources,
+): Promise<SiteFacts & { readonly forms?: readonly CheckResult[] }> {
   const notCompared = (reason: string, advice = "Name a page of the site: --url URL"): SiteFacts => ({
     kind: "not-compared",
     reason,
@@ -68,9 +72,10 @@ export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
   const isKnown = (origin: Origin): boolean =>
     door !== undefined || inFile(sources).some(({ url }) => url === origin.url);
   const login = cookies && (await loginFacts(cookies, urls, isKnown, ports));
+  const forms = await checkForms(urls, ports.get);
   const purges = await sources.client.ask(ROUTES.purges, { query: { limit: "1" } });
   const lastPurgeAt = purges.kind === "answer" ? purges.value.purges[0]?.acceptedAt : undefined;
-  return { kind: "observed", urls, login, lastPurgeAt };
+  return { kind: "observed", urls, login, lastPurgeAt, forms };
 }
 
 /** `isKnown`: whether something on this machine names an origin, not only a remote control API. */

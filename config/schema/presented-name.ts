@@ -1,0 +1,36 @@
+// The names under which an origin gets requests: its `Host`, and the name in `Origin` when a page of the site sends a
+// form. The edge applies them, and `doctor` checks them. Invariant: a deployed site's public name is replaced only if
+// `originHeader` says so, because its origin may be configured with that name.
+
+import { READS_FORWARDED_HOST } from "./frameworks.ts";
+import type { Origin, Route } from "./schema.ts";
+
+/** A scheme without its colon, and a host with its port. */
+export interface SiteName {
+  readonly scheme: string;
+  readonly host: string;
+}
+
+/** A server that is reached by one of these may call itself by another. */
+export const THIS_MACHINE: readonly string[] = ["localhost", "127.0.0.1", "[::1]", "0.0.0.0", "[::]"];
+
+/** A host's name or address alone. */
+export const withoutPort = (host: string): string => host.replace(/:\d+$/, "");
+
+/** The `Host` of requests to an origin. */
+export function hostSeenBy({ url, host }: Origin, siteHost: string): string {
+  if (host === "client") return siteHost;
+  const own = new URL(url);
+  return host === undefined ? own.host : new URL(`${own.protocol}//${host}`).host;
+}
+
+/** The name in `Origin`, `Referer` and `X-Forwarded-Host` of a form or WebSocket from a page of `site`. */
+export function presentedName(origin: Origin, route: Pick<Route, "framework">, site: SiteName): SiteName {
+  const isTrial = THIS_MACHINE.includes(withoutPort(site.host));
+  const isGuessed = isTrial && !READS_FORWARDED_HOST.has(route.framework);
+  if ((origin.originHeader ?? (isGuessed ? "host" : "site")) === "site") return site;
+  return {
+    scheme: new URL(origin.url).protocol === "https:" ? "https" : site.scheme,
+    host: hostSeenBy(origin, site.host),
+  };
+}
