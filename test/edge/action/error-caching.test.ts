@@ -16,7 +16,7 @@ function delivered(response: object, status: number, sent: Sent): Sent {
   const fields = fieldsOf({ ...sent, date: dateIn(0) });
   actAfterwards(actions, { status, fields, from: "origin", request: fieldsOf({}), said: [], requestId: "1" });
   fields.delete("date");
-  return Object.fromEntries(fields);
+  return Object.fromEntries([...fields].map(([name]) => [name, fields.get(name) ?? ""]));
 }
 
 test.each([200, 206, 301, 304, 399])("a rule gives a lifetime to the status %i", (status) => {
