@@ -61,7 +61,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/changes/": [...scenarios("one-cdn own-writes"), "sites/react-router"],
   "edge/coalescing/": [...scenarios("abandoned sharing one-cdn deploys"), "sim/exhaustive"],
   "edge/copies/": [...scenarios("complete long-lease"), "platform/store", "sim/exhaustive"],
-  "edge/http/": [...scenarios("conformance differential"), ...platform("fields tags")],
+  "edge/http/": [...scenarios("conformance differential"), ...platform("fields tags"), "sites/live-stream"],
   "edge/local/": scenarios("local/up local/data-centres test-api"),
   "edge/observe/": [...scenarios("traces top-cookies"), "cost/current"],
   "edge/regions/": scenarios("places drain residency"),
