@@ -165,7 +165,7 @@ export const routeSchema = z.strictObject({
    * `region`: in the visitor's regions and at their shields. `everywhere`: as a purge, so visitors can cause purges,
    * which are merged beyond a rate. A cache group then becomes a tag, which applies to all hosts: if hosts have
    * different owners, prefix each owner's groups. `never`: responses stay cached until they expire or are purged, for
-   * an API that purges what it changes.
+   * an API that purges what it changes. Only `never` also ignores a purge in `X-Cache-Invalidate`.
    */
   invalidation: z.enum(["region", "everywhere", "never"]).default("region"),
   /** Whether `Cache-Status` includes the cache key, for debugging which requests share a cached response. */
@@ -304,6 +304,8 @@ export type Route = z.output<typeof routeSchema> & {
    * again.
    */
   readonly wasCached?: true;
+  /** The route as it applies to a URL with a GraphQL query (edge/request/cache-key.ts). No configured route has this. */
+  readonly isForGraphql?: true;
   /** Where its responses come from: its origin's `url` and `host`. It is in the cache key. */
   readonly address?: string;
   /** The same for the origins in `balance` and `backups`, if there are any. They are not in the cache key. */

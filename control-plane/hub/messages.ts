@@ -198,6 +198,7 @@ export const messages = {
     by: z.string(),
     extent: z.enum(["region", "everywhere"]),
     missed: z.array(region),
+    isAnnounced: z.literal(true).optional(),
   }),
   drain: z.object({ v: v1, region, drained: z.boolean(), ...requested }),
   shards: z.object({ v: v1, region, weights, configured: weights, ...requested }),

@@ -1,7 +1,7 @@
-// Turns changes by unsafe methods into purges: those that a region has missed, and those of routes with
-// `invalidation: "everywhere"`. Clients cause them, so they enter the log at a limited pace. The others wait on the
-// hub's disk, merged and if necessary widened (purge/widen.ts). Invariant: a change leaves a queue only as part of a
-// purge that covers it.
+// Turns changes by unsafe methods into purges: those that a region has missed, those of routes with
+// `invalidation: "everywhere"`, and those that an origin announces. Clients cause them, so they enter the log at a
+// limited pace. The others wait on the hub's disk, merged and if necessary widened (purge/widen.ts). Invariant: a change
+// leaves a queue only as part of a purge that covers it.
 // **Decided**: changes for regions whose hubs are silent are held, and move far more slowly. Such a region cannot get
 // the purge yet, and a widened one would only empty the healthy regions. They still move, because a queue is on one
 // disk.
@@ -40,6 +40,8 @@ interface Queue {
   readonly bucket?: Bucket;
   /** When widened scopes last left the queue. For the held queue, at first when the outage began. */
   readonly wideAt?: EpochMillis;
+  /** An origin has asked for some of the scopes, so the next purge has the wide ones too. */
+  readonly isAnnounced?: true | undefined;
 }
 
 /** What the hub stores. */
@@ -74,7 +76,7 @@ export class OwedChanges {
   }
 
   /** Takes a change, which is on this hub's disk afterwards. Rejects if the disk fails. */
-  async take({ scopes, by, extent, missed }: OwedChange): Promise<OwedResponse> {
+  async take({ scopes, by, extent, missed, isAnnounced }: OwedChange): Promise<OwedResponse> {
     const { ports, peers, condition } = this.#parts;
     const before = this.#owed;
     const others = missed.filter((region) => peers.others.includes(region));
@@ -82,7 +84,7 @@ export class OwedChanges {
     const changedAt = ports.now();
     const held = before.away.length === 0 ? { ...before.held, wideAt: changedAt } : before.held;
     const owed = { ...before, held, away: [...new Set([...before.away, ...others])], changedAt };
-    this.#save({ ...owed, [name]: merged(owed[name], { scopes, by }) });
+    this.#save({ ...owed, [name]: merged(owed[name], { scopes, by, isAnnounced }) });
     const event = this.#release(name);
     const isLogged = this.#owed[name].scopes.length === 0;
     for (const region of others) if (!before.away.includes(region)) void this.#probe(region);
@@ -132,7 +134,8 @@ export class OwedChanges {
     const { ports, ledger, peers } = this.#parts;
     const queue = this.#owed[name];
     const now = ports.now();
-    const isWideDue = Math.abs(now - (queue.wideAt ?? 0)) >= WIDENED_PURGE_MILLIS * SLOWDOWN[name];
+    const isPauseOver = Math.abs(now - (queue.wideAt ?? 0)) >= WIDENED_PURGE_MILLIS * SLOWDOWN[name];
+    const isWideDue = isPauseOver || queue.isAnnounced === true;
     const scopes = queue.scopes.filter((scope) => isWideDue || !isWide(scope));
     const rate = { burst: OWED_BURST, perSecond: OWED_PER_SECOND / SLOWDOWN[name] };
     // If the clock was set back, the bucket refills from now on.
@@ -149,7 +152,7 @@ export class OwedChanges {
     const left = bucket.left - Math.max(0, bytesOf(scopes) / OWED_PURGE_BYTES - 1);
     const rest = isWideDue ? [] : queue.scopes.filter(isWide);
     const wideAt = scopes.some(isWide) ? now : queue.wideAt;
-    this.#save({ ...this.#owed, [name]: { ...queue, scopes: rest, bucket: { left, at: now }, wideAt } });
+    this.#save({ ...this.#owed, [name]: { by: queue.by, scopes: rest, bucket: { left, at: now }, wideAt } });
     return event;
   }
 
@@ -180,8 +183,8 @@ export class OwedChanges {
   }
 }
 
-function merged(queue: Queue, { scopes, by }: Queue): Queue {
+function merged(queue: Queue, { scopes, by, isAnnounced = queue.isAnnounced }: Queue): Queue {
   if (scopes.length === 0) return queue;
   const isOneRoute = queue.scopes.length === 0 || queue.by === by;
-  return { ...queue, scopes: widened([...queue.scopes, ...scopes]), by: isOneRoute ? by : SEVERAL_ROUTES };
+  return { ...queue, scopes: widened([...queue.scopes, ...scopes]), by: isOneRoute ? by : SEVERAL_ROUTES, isAnnounced };
 }

@@ -158,6 +158,8 @@ export interface OwedChange {
   readonly extent: "region" | "everywhere";
   /** Empty if only shards of the sender's region have missed them. */
   readonly missed: readonly RegionId[];
+  /** The origin has named these scopes, so their prefixes do not wait like widened ones. */
+  readonly isAnnounced?: true | undefined;
 }
 export interface OwedResponse {
   readonly v: 1;

@@ -1,7 +1,9 @@
 // What an edge does about a change by an unsafe request: it reports the change to the regions (report-change.ts), and
 // then forgets its own copies and its data centre's lease. In the other order, it could copy the old response again in between.
+// A purge that the response announces goes to a hub, and reaches the copies like any other.
 
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
+import { announcedPurge } from "../http/announced-purge.ts";
 import { cacheStatusMember } from "../http/cache-status.ts";
 import type { KnownRegions } from "../regions/known-regions.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
@@ -10,7 +12,14 @@ import type { ShardId } from "../ring/known-rings.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
 import type { Change } from "../tier/wire.ts";
 import { type ChangeReport, changeOf, extentOf } from "./invalidation.ts";
-import { type ChangeFailure, type MadeChange, type ReportOutcome, reportChange } from "./report-change.ts";
+import {
+  type ChangeFailure,
+  type MadeChange,
+  type ReportingEdge,
+  type ReportOutcome,
+  reportAnnounced,
+  reportChange,
+} from "./report-change.ts";
 
 /** The messages of the request that has made a change. */
 export interface ReportPorts {
@@ -34,31 +43,54 @@ export async function invalidate<Ports extends ReportPorts>(
   edge: ChangingEdge<Ports>,
   ports: Ports,
 ): Promise<ChangeFailure | undefined> {
-  const { config, place } = admitted;
-  const { regions, now } = edge;
-  const { key } = keyOfAdmitted(admitted, fields);
-  const { failure, rest } = await reportChange(
-    { ...made, config, route: admitted.route },
-    {
-      health: regions.health,
-      now,
-      homeOf: (route) => regions.homeOf({ config, place, route }),
-      choicesFor: (route) => regions.choicesFor({ config, place, route }).map(({ region }) => region),
-      send: async (region, report, patience) => {
-        const reply = await ports.sendReport(regions.rings.ownerOf(config, region, key), report, patience);
-        if (typeof reply !== "string") regions.learnDrained(reply.drained);
-        return reply;
-      },
-    },
-  );
+  const { config, route } = admitted;
+  const reporting = reportingEdge({ admitted, fields }, edge, ports);
+  const { failure, rest } = await reportChange({ ...made, config, route }, reporting);
   ports.waitUntil(rest);
   await edge.forgetCopies(admitted, made.change, ports);
   return failure;
 }
 
 /**
- * The same for a request that has passed a shard, which has notified only its region and one shield. Returns the
- * response, whose `Cache-Status` names a delay.
+ * Submits the purge that a response announces, if any. Returns why it is not accepted yet, if so. Only the edge does
+ * this, whichever tier has asked the origin. Never rejects.
+ */
+export async function purgeAnnounced<Ports extends ReportPorts>(
+  serving: AdmittedRequest,
+  answer: Pick<UpstreamAnswer, "status" | "fields">,
+  edge: ChangingEdge<Ports>,
+  ports: Ports,
+): Promise<ChangeFailure | undefined> {
+  const { url, config, route } = serving.admitted;
+  const purge = extentOf(serving.method, route) && announcedPurge(serving.method, url, answer);
+  if (purge === undefined) return undefined;
+  const site = `${new URL(url).origin}/`;
+  return reportAnnounced(purge, { site, config, route }, reportingEdge(serving, edge, ports));
+}
+
+function reportingEdge<Ports extends ReportPorts>(
+  { admitted, fields }: Pick<AdmittedRequest, "admitted" | "fields">,
+  { regions, now }: ChangingEdge<Ports>,
+  ports: Ports,
+): ReportingEdge {
+  const { config, place } = admitted;
+  const { key } = keyOfAdmitted(admitted, fields);
+  return {
+    health: regions.health,
+    now,
+    homeOf: (route) => regions.homeOf({ config, place, route }),
+    choicesFor: (route) => regions.choicesFor({ config, place, route }).map(({ region }) => region),
+    send: async (region, report, patience) => {
+      const reply = await ports.sendReport(regions.rings.ownerOf(config, region, key), report, patience);
+      if (typeof reply !== "string") regions.learnDrained(reply.drained);
+      return reply;
+    },
+  };
+}
+
+/**
+ * Both for a request that has passed a shard, which has notified only its region and one shield. Returns the response,
+ * whose `Cache-Status` names a delay.
  */
 export async function afterInvalidation<Ports extends ReportPorts>(
   serving: AdmittedRequest,
@@ -71,10 +103,10 @@ export async function afterInvalidation<Ports extends ReportPorts>(
   // mutant: passed-changes-unreported, with undefined
   const change =
     extentOf(method, admitted.route) && changeOf(method, admitted.url, answer, admitted.config.routes, fields);
-  if (change === undefined) return answer;
   const kept = { url: keyOfAdmitted(admitted, fields).url, regions: facts?.keptIn ?? [] };
   // If the route says `everywhere`, the tier that asked the origin has seen to that.
-  const detail = await invalidate(serving, { change, extent: "region", kept }, edge, ports);
+  const failure = change && (await invalidate(serving, { change, extent: "region", kept }, edge, ports));
+  const detail = (await purgeAnnounced(serving, answer, edge, ports)) ?? failure;
   if (detail === undefined || facts === undefined) return answer;
   const own = cacheStatusMember("meridian-edge", {
     kind: "forwarded",

@@ -14,6 +14,7 @@ import type { OwedChange, OwedResponse } from "../../control-plane/purge/wire.ts
 import { Fields } from "../http/fields.ts";
 import { invalidatedGroups, invalidatedUrls } from "../http/invalidate.ts";
 import { canonicalUrls, earlierUrls, mayBeStored, readingRoutes } from "../request/cache-key.ts";
+import { endpointOfPost } from "../request/graphql-url.ts";
 import { twinsOfForm } from "../request/twins.ts";
 import type { Entry } from "../store/entry.ts";
 import type { UpstreamAnswer } from "../tier/tier.ts";
@@ -34,6 +35,8 @@ export function changeOf(
     const referrer = normaliseUrl(request.get("referer") ?? "");
     const from = referrer.kind === "url" ? purgeSpelling(referrer.url) : undefined;
     changed.push(...twinsOfForm(purgeSpelling(url), from, request));
+    const endpoint = endpointOfPost(purgeSpelling(url));
+    if (endpoint !== purgeSpelling(url)) changed.push(endpoint);
   }
   const isStored = mayBeStored(routes);
   // Also as they are written: another version of the configuration may keep other parameters of the query.
@@ -87,7 +90,13 @@ export interface ChangeReport extends Change {
   readonly route: string;
   readonly extent: ChangeExtent;
   /** The shard only hands the change to its hub. The edge has notified the regions that it could reach. */
-  readonly owed?: Pick<OwedChange, "extent" | "missed"> | undefined;
+  readonly owed?: OwedReport | undefined;
+}
+
+/** What a shard tells its hub about a change. */
+export interface OwedReport extends Pick<OwedChange, "extent" | "missed" | "isAnnounced"> {
+  /** An announced purge may have these besides its URLs. Shards of releases up to 0.7.0 ignore them. */
+  readonly prefixes?: readonly string[] | undefined;
 }
 
 /** The shard's answer: a failure is a word for `Cache-Status`. */
@@ -129,19 +138,23 @@ export class Changes {
   async apply({ urls, site, groups, route, extent, owed }: Omit<ChangeReport, "v">): Promise<string | undefined> {
     const change = { urls, site, groups };
     const by = `route:${route}`;
-    if (owed !== undefined) return FAILURE_WORDS[await this.#handOver(change, { ...owed, by })];
+    if (owed !== undefined) {
+      const { prefixes, ...kind } = owed;
+      return FAILURE_WORDS[await this.#handOver(scopesOf(change, prefixes), { ...kind, by })];
+    }
     const notified = await this.#ports.invalidate(change);
     if (notified === "done" && extent === "region") return undefined;
-    const outcome = await this.#handOver(change, { extent, missed: [], by });
+    const outcome = await this.#handOver(scopesOf(change), { extent, missed: [], by });
     return FAILURE_WORDS[outcome === "accepted" && notified === "failed" ? "deferred" : outcome];
   }
 
   /** One message of a kind is under way at a time, and later changes share the next, so clients cannot overload the hub. */
-  #handOver(change: Change, kind: Omit<OwedChange, "v" | "scopes">): Promise<HandedOver> {
-    const key = JSON.stringify([kind.by, kind.extent, kind.missed]);
+  #handOver(changed: readonly Scope[], kind: Omit<OwedChange, "v" | "scopes">): Promise<HandedOver> {
+    const key = JSON.stringify([kind.by, kind.extent, kind.missed, kind.isAnnounced]);
     const batch = this.#unsent.get(key) ?? this.#begin(key, kind);
     // A route that says `everywhere` has chosen to publish its URLs.
-    const scopes = scopesOf(change).map((scope) => (kind.extent === "region" ? concealed(scope, this.#routes) : scope));
+    const isPublic = kind.extent === "everywhere" && kind.isAnnounced === undefined;
+    const scopes = isPublic ? changed : changed.map((scope) => concealed(scope, this.#routes));
     batch.scopes = widened([...batch.scopes, ...scopes]);
     return batch.outcome;
   }
@@ -165,7 +178,8 @@ export class Changes {
  * purge costs a refetch. A scope for groups of one site would be unknown to nodes of the previous version, which run
  * side by side with this one during a deploy, so they would purge too little.
  */
-const scopesOf = ({ urls, groups }: Change): Scope[] => [
+const scopesOf = ({ urls, groups }: Change, prefixes: readonly string[] = []): Scope[] => [
+  ...prefixes.map((prefix) => ({ kind: "prefix", prefix }) as const),
   ...urls.map((url) => ({ kind: "url", url }) as const),
   ...groups.map((tag) => ({ kind: "tag", tag }) as const),
 ];
@@ -174,11 +188,12 @@ const scopesOf = ({ urls, groups }: Change): Scope[] => [
  * A purge reaches every region. So a URL with residency is replaced by its longest prefix that the configuration names.
  */
 function concealed(scope: Scope, routes: readonly Route[]): Scope {
-  if (scope.kind !== "url") return scope;
-  const bound = [...readingRoutes(routes, scope.url)].filter((route) => route?.residency !== undefined);
+  if (scope.kind !== "url" && scope.kind !== "prefix") return scope;
+  const url = scope.kind === "url" ? scope.url : scope.prefix;
+  const bound = [...readingRoutes(routes, url)].filter((route) => route?.residency !== undefined);
   if (bound.length === 0) return scope;
   const patterns = bound.flatMap((route) => route?.match.paths ?? []);
-  const [root = scope.url, ...deeper] = purgeTarget(scope.url, []).prefixes;
+  const [root = url, ...deeper] = purgeTarget(url, []).prefixes;
   const isNamed = (prefix: string): boolean =>
     patterns.some((paths) => paths.startsWith(prefix.slice(root.length - 1)));
   return { kind: "prefix", prefix: deeper.findLast(isNamed) ?? root };

@@ -9,12 +9,13 @@
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config, Route } from "../../config/schema/schema.ts";
+import type { AnnouncedPurge } from "../http/announced-purge.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { readingRoutes } from "../request/cache-key.ts";
 import type { RegionHealth } from "../route/region-health.ts";
 import { shieldsBefore } from "../route/shields.ts";
 import type { Change } from "../tier/wire.ts";
-import type { ChangeExtent, ChangeReply, ChangeReport } from "./invalidation.ts";
+import type { ChangeExtent, ChangeReply, ChangeReport, OwedReport } from "./invalidation.ts";
 
 /** A change, and the request that made it. */
 export interface MadeChange {
@@ -56,6 +57,18 @@ export async function reportChange(made: MadeChange, edge: ReportingEdge): Promi
   const failures = await Promise.all(reports.map((report) => report.toServingRegions()));
   const failure = failures.includes("invalidation-failed") ? "invalidation-failed" : failures.find(Boolean);
   return { failure, rest: Promise.all(reports.map((report) => report.toNextRegion())) };
+}
+
+/** Has a hub log the purge that the response to a request on `route` has announced. Never rejects. */
+export function reportAnnounced(
+  { urls, prefixes }: AnnouncedPurge,
+  { site, config, route }: Pick<MadeChange, "config" | "route"> & Pick<Change, "site">,
+  edge: ReportingEdge,
+): Promise<ChangeFailure | undefined> {
+  // A shard of an earlier release purges only the URLs, and its hub refuses an empty list.
+  const change = { urls: [...urls, ...prefixes], site, groups: [] };
+  const report = new RouteReport({ change, config, route, reader: route, extent: "everywhere" }, edge);
+  return report.toHub({ extent: "everywhere", missed: [], isAnnounced: true, prefixes });
 }
 
 /** The part of a change that concerns a route, and all others with the same regions. */
@@ -109,7 +122,7 @@ class RouteReport {
       await this.#afterShields(best);
     }
     this.#serving = this.#best;
-    const failure = await this.#handOver(this.#missed, extent);
+    const failure = await this.toHub({ extent, missed: this.#missed });
     const isConfirmed = [...this.#outcomes.values()].every((outcome) => outcome === "confirmed");
     return failure ?? (isConfirmed ? undefined : "invalidation-delayed");
   }
@@ -121,7 +134,7 @@ class RouteReport {
     // mutant: changes-skip-next-region
     if (next !== undefined) await this.#afterShields(next);
     const missed = this.#missed.filter((region) => !handedOver.includes(region));
-    if (this.#made.extent === "region") await this.#handOver(missed, "region");
+    if (this.#made.extent === "region") await this.toHub({ extent: "region", missed });
   }
 
   /** The region that the client's next request would reach. */
@@ -160,7 +173,8 @@ class RouteReport {
   }
 
   /** Has a hub purge the change, if that is needed. The client's region is best: its fills then demand the purge. */
-  async #handOver(missed: readonly RegionId[], extent: ChangeExtent): Promise<ChangeFailure | undefined> {
+  async toHub(owed: OwedReport): Promise<ChangeFailure | undefined> {
+    const { extent, missed } = owed;
     if (missed.length === 0 && extent === "region") return undefined;
     const { change, config, route, reader } = this.#made;
     const all = [...this.#edge.choicesFor(reader), ...(Object.keys(config.regions) as RegionId[])];
@@ -171,7 +185,7 @@ class RouteReport {
       .filter((region) => allowed?.includes(region) ?? true)
       .sort((one, other) => isLast(one) - isLast(other));
     // Shards of release 0.4.0 know only the extent.
-    const report = { v: 1, ...change, route: route.name, extent: "everywhere", owed: { extent, missed } } as const;
+    const report = { v: 1, ...change, route: route.name, extent: "everywhere", owed } as const;
     for (const region of regions.slice(0, EDGE_LIMITS.regionAttempts)) {
       const outcome = await this.#send(region, report);
       if (outcome !== "missed") return outcome === "delayed" ? "invalidation-delayed" : undefined;

@@ -1,16 +1,20 @@
 // A response that an edge keeps, and the request for which it looks for one.
 
+import { withTarget } from "../../config/runtime/spelling/normal-url.ts";
+import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { ChangeCount } from "../../control-plane/purge/changes.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
-import { scopeHashesOf } from "../../control-plane/purge/recent-purges.ts";
+import { scopeHash, scopeHashesOf } from "../../control-plane/purge/recent-purges.ts";
 import type { Fields } from "../http/fields.ts";
 import { tagsOf } from "../http/tags.ts";
 import type { StoredResponse } from "../http/terms.ts";
 import { variantKey } from "../http/vary.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
+import { hasGraphqlQuery } from "../request/graphql-url.ts";
 import { withoutCredentials } from "../request/keyed-fields.ts";
+import { wholeDataUrl } from "../request/twins.ts";
 import type { VisitorFacts } from "../sharing/visitor.ts";
 import type { DataCentreStore } from "../store/data-centre-store.ts";
 import type { Entry } from "../store/entry.ts";
@@ -47,13 +51,17 @@ export function mayUseCopies({ handling, route }: Admitted): boolean {
 }
 
 export function copyOf(
-  url: string,
+  { url, forwardPath }: Pick<CacheKey, "url" | "forwardPath">,
   { status, fields, body, segments }: Pick<StoredResponse, "status" | "fields"> & Pick<Copy, "body" | "segments">,
   { id, vary, terms, stamp, cleared }: CopyGrant,
   storedAt: EpochMillis,
 ): Copy {
   const target = purgeTarget(url, tagsOf(fields));
-  const judged = { target, scopes: scopeHashesOf(target), seen: stamp.vector, changes: stamp.changes };
+  const scopes = scopeHashesOf(target);
+  // Shards of releases up to 0.7.0 list the purge of a GraphQL query under its own URL, and not its endpoint's.
+  const own = withTarget(url, forwardPath);
+  if (hasGraphqlQuery(own)) scopes.push(scopeHash("url", wholeDataUrl(purgeSpelling(own))));
+  const judged = { target, scopes, seen: stamp.vector, changes: stamp.changes };
   const response = { status, fields, terms };
   return {
     kind: "entry",

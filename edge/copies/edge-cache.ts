@@ -136,7 +136,7 @@ export class EdgeCache {
     else if (held !== undefined && isShared) this.#drop(held, request, grant === undefined ? ports : undefined);
     if (grant === undefined) return reply;
     const keep = (body: Uint8Array, segments?: SegmentSet): Copy => {
-      const copy = copyOf(request.url, { status, fields, body, segments }, grant, this.#now());
+      const copy = copyOf(request, { status, fields, body, segments }, grant, this.#now());
       if (this.#remember(copy, request, requestAt)) this.#share(copy, request, ports);
       return copy;
     };

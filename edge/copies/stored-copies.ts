@@ -39,7 +39,7 @@ export async function readStoredCopy(
   const head = JSON.parse(record.head) as RecordHead;
   if (head.kind === "variants") return readStoredCopy(store, request, now, head.vary);
   const { status, fields, grant, segments } = head;
-  return copyOf(request.url, { status, fields: Fields.from(fields), body: record.body, segments }, grant, now());
+  return copyOf(request, { status, fields: Fields.from(fields), body: record.body, segments }, grant, now());
 }
 
 /** Lets the data centre's other isolates have a copy, unless it is personal. */

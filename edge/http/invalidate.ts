@@ -27,7 +27,7 @@ export const isIdempotent = (method: string): boolean => IDEMPOTENT.has(method);
  * request failed.
  */
 export function invalidatedUrls(method: string, status: number, url: string, response: Fields): string[] {
-  if (!changes(method, status)) return [];
+  if (!isChange(method, status)) return [];
   const urls = new Set<string>([url]);
   for (const name of ["location", "content-location"]) {
     const reference = response.get(name);
@@ -45,10 +45,10 @@ export function invalidatedUrls(method: string, status: number, url: string, res
  * likely broken than intended.
  */
 export function invalidatedGroups(method: string, status: number, response: Fields): string[] {
-  if (!changes(method, status)) return [];
+  if (!isChange(method, status)) return [];
   const groups = [...new Set(groupsIn(response.get("cache-group-invalidation")))];
   return groups.length > INVALIDATED_GROUPS ? [] : groups;
 }
 
 /** Whether the request was unsafe and succeeded (RFC 9111 section 4.4: a non-error response). */
-const changes = (method: string, status: number): boolean => !isSafe(method) && status >= 200 && status < 400;
+export const isChange = (method: string, status: number): boolean => !isSafe(method) && status >= 200 && status < 400;

@@ -71,7 +71,8 @@ export const candidateNames = memoizedFor((route: Route): readonly string[] => {
  */
 export const ownNames = memoizedFor((route: Route): readonly string[] => {
   const listed = route.variantHeaders.map((name) => name.toLowerCase());
-  return route.safePost === "graphql" ? [...new Set([...listed, ...GRAPHQL_FIELDS])] : listed;
+  const isGraphql = route.safePost === "graphql" || route.isForGraphql === true;
+  return isGraphql ? [...new Set([...listed, ...GRAPHQL_FIELDS])] : listed;
 });
 
 /**

@@ -19,6 +19,7 @@ import type { Place } from "../route/geo/place.ts";
 import type { RouteSubject } from "../route/match-route.ts";
 import { allowsSpelling, chooseRoute } from "../route/protected-route.ts";
 import type { KeyedContent, RequestContext } from "../tier/wire.ts";
+import { routeForUrl } from "./cache-key.ts";
 import { type CfFacts, clientOf, type TrustedClient } from "./client.ts";
 import { meets } from "./conditions.ts";
 import { isCachedByContent } from "./content.ts";
@@ -179,9 +180,9 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
       "This path has other readings (%2F, %5C, //, ;, capitals), for which other rules hold. Ask for the plain path.";
     return refused(400, "ambiguous-path", detail);
   }
-  const { route } = choice;
+  const route = routeForUrl(choice.route, url);
   const [spelt = path] = target.split("?", 1);
-  const isAllowed = spelt === path || allowsSpelling(config.routes, route, { ...subject, path: spelt }, paths);
+  const isAllowed = spelt === path || allowsSpelling(config.routes, choice.route, { ...subject, path: spelt }, paths);
   const sent = isAllowed ? target : path + target.slice(spelt.length);
   const written = sent === targetOfUrl(url) ? undefined : sent;
 

@@ -9,6 +9,7 @@
 // Likewise, each spelling of a URL has its own key: an origin may redirect `%C3` to `%c3`, or sign `%2f`.
 
 import { shortHash } from "../../config/runtime/hash.ts";
+import { memoizedFor } from "../../config/runtime/memoized.ts";
 import {
   normaliseUrl,
   partsOfUrl,
@@ -18,14 +19,15 @@ import {
 } from "../../config/runtime/spelling/normal-url.ts";
 import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
 import { SIGNATURE_PARAMETERS } from "../../config/runtime/spelling/signed-url.ts";
-import type { Route } from "../../config/schema/schema.ts";
+import type { Config, Route } from "../../config/schema/schema.ts";
 import type { Fields } from "../http/fields.ts";
+import { routeNamed } from "../route/match-route.ts";
 import { possibleRoutes } from "../route/protected-route.ts";
 import type { CacheKey, UpstreamRequest } from "../tier/tier.ts";
 import type { KeyedContent, RequestContext } from "../tier/wire.ts";
-import type { Admitted } from "./admit.ts";
 import { isCachedByContent } from "./content.ts";
 import { deviceOf } from "./device.ts";
+import { endpointOfQuery, hasGraphqlQuery } from "./graphql-url.ts";
 import { keyCookies, keyHeaders, localeCookies } from "./keyed-fields.ts";
 import { wholeDataUrl } from "./twins.ts";
 
@@ -45,7 +47,7 @@ export function cacheKey(
 ): CacheKey {
   const url = keyedUrl(withTarget(input.url, input.written), route);
   const purged = purgeSpelling(input.written === undefined ? url : keyedUrl(input.url, route));
-  const whole = wholeDataUrl(purged);
+  const whole = endpointOfQuery(wholeDataUrl(purged));
   const parts = [
     ...keyHeaders(input.fields, route),
     ...keyCookies(input.fields, route),
@@ -53,7 +55,8 @@ export function cacheKey(
     ...(route.key.device ? [deviceOf(input.fields)] : []),
     ...(input.content ? [input.content.method, input.content.digest] : []),
     ...localeCookies(input.fields, route, input.url),
-    // Releases up to 0.5.0 purge a part of a page's data under another URL, so they must not find these entries.
+    // Earlier releases purge a part of a page's data, or a GraphQL query, under another URL. They must not find these
+    // entries.
     ...(whole === purged ? [] : [true]),
   ];
   const key = `${namespaceOf(route)} ${url}`;
@@ -66,11 +69,30 @@ export function cacheKey(
   };
 }
 
+/**
+ * A route as it applies to a normalised URL: more fields select the variants of a GraphQL query. Only the parameters in
+ * the key count, so all requests with one key agree.
+ */
+export const routeForUrl = (route: Route, url: string): Route =>
+  route.mode === "cache" && hasGraphqlQuery(url) && hasGraphqlQuery(keyedUrl(url, route)) ? forGraphql(route) : route;
+
+const forGraphql = memoizedFor((route: Route): Route => ({ ...route, isForGraphql: true }));
+
+/** The route of a request between tiers; undefined if the configuration has none of its name. */
+export function routeOfRequest(config: Config, context: Pick<RequestContext, "route" | "url">): Route | undefined {
+  const route = routeNamed(config, context.route);
+  return route && routeForUrl(route, context.url);
+}
+
+/** What the key needs of an admitted request (admit.ts). */
+interface KeyedAdmission extends Pick<RequestContext, "url" | "written" | "content"> {
+  readonly place: { readonly country?: string | undefined };
+  readonly route: Route;
+}
+
 /** The key of a request that an edge has admitted. */
-export const keyOfAdmitted = (
-  { url, written, place, content, route }: Pick<Admitted, "url" | "written" | "place" | "content" | "route">,
-  fields: Fields,
-): CacheKey => cacheKey({ url, written, fields, country: place.country, content }, route);
+export const keyOfAdmitted = ({ url, written, place, content, route }: KeyedAdmission, fields: Fields): CacheKey =>
+  cacheKey({ url, written, fields, country: place.country, content }, route);
 
 /** The key of a request between tiers. */
 export const keyOf = (
@@ -129,10 +151,11 @@ export const earlierUrls =
     return [normal.url, ...caching.map((route) => keyedUrl(normal.url, route))].flatMap(purgedAs);
   };
 
-/** The URLs that the entries of a keyed URL have, in releases up to 0.5.0 and in later ones. */
+/** The URLs that the entries of a keyed URL have, in this release and in earlier ones. */
 function purgedAs(url: string): string[] {
   const purged = purgeSpelling(url);
-  return [purged, wholeDataUrl(purged)];
+  const whole = wholeDataUrl(purged);
+  return [purged, whole, endpointOfQuery(whole)];
 }
 
 const routesFor = (routes: readonly Route[], url: string): (Route | undefined)[] => {

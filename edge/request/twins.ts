@@ -19,7 +19,7 @@ const SELECTS_FORM = /^(?:index=?$|_action=|\/[^=/]+=?$)/;
  * The URL under which purges and changes find a response: without the parameters that select parts of the same data.
  * So one URL invalidates all parts.
  */
-export const wholeDataUrl = (url: string): string => without(SELECTS_DATA, url);
+export const wholeDataUrl = (url: string): string => withoutParameters(SELECTS_DATA, url);
 
 /**
  * The pages to which an unsafe request for `url` has sent a form, with their data URLs; usually three, and at most 21. None if nothing
@@ -27,7 +27,7 @@ export const wholeDataUrl = (url: string): string => without(SELECTS_DATA, url);
  */
 export function twinsOfForm(url: string, referrer: string | undefined, request: Fields): string[] {
   const { origin } = new URL(url);
-  const own = without(SELECTS_FORM, wholeDataUrl(url));
+  const own = withoutParameters(SELECTS_FORM, wholeDataUrl(url));
   const { path } = partsOfUrl(own);
   const page = path.replace(DATA_ENDING, "");
   // The sender may be on an alias, so only its path counts.
@@ -43,7 +43,7 @@ export function twinsOfForm(url: string, referrer: string | undefined, request: 
   // A form's action replaces the query of its page.
   const queries = [queryOf(own)];
   if (isNavigation) queries.push("");
-  if (sender !== undefined) queries.push(without(SELECTS_FORM, sender.query));
+  if (sender !== undefined) queries.push(withoutParameters(SELECTS_FORM, sender.query));
   const all = new Set([path, ...paths.flatMap((each) => [each, ...dataPathsOf(each)])]);
   return [...new Set(queries)].flatMap((query) => [...all].map((each) => origin + each + query));
 }
@@ -59,7 +59,8 @@ const stemOf = (path: string): string => path.replace(/\/$/, "");
 /** With its "?"; empty if there is none. */
 const queryOf = (url: string): string => (url.includes("?") ? url.slice(url.indexOf("?")) : "");
 
-function without(parameter: RegExp, url: string): string {
+/** A URL without the parameters whose text, such as `a=1`, matches. */
+export function withoutParameters(parameter: RegExp, url: string): string {
   const start = url.indexOf("?");
   if (start < 0) return url;
   const kept = url

@@ -6,7 +6,7 @@ import { LIMITS } from "../../config/limits.ts";
 import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
-import { invalidate } from "../changes/edge-change.ts";
+import { invalidate, purgeAnnounced } from "../changes/edge-change.ts";
 import { Fields } from "../http/fields.ts";
 import { withoutOwnFields } from "../http/validate.ts";
 import type { AdmittedRequest } from "../request/admit.ts";
@@ -37,6 +37,7 @@ export async function askDirectly(
     upstream: normaliseAnswers((asked) => ports.askOrigin(forOrigin(asked, route), admitted, countedIn)),
     invalidate: (change, extent) => invalidate(serving, { change, extent }, edge, ports),
   });
+  const delay = passed.kind === "passed" ? await purgeAnnounced(serving, passed.answer, edge, ports) : undefined;
   const releasing = { vector: {}, drained: [] };
   const took = millis(edge.now() - sentAt);
   const common = { kind: "response", region: ports.ownRegion, countedIn, took } as const;
@@ -45,11 +46,12 @@ export async function askDirectly(
     return { ...releaseFailure(request, passed, { ...releasing, outcome, timings: { origin: took } }), ...common };
   }
   const { status, fields, body, timings } = passed.answer;
+  const outcome = delay === undefined ? passed.outcome : { ...passed.outcome, detail: delay };
   return {
     status,
     fields,
     body,
-    facts: factsOf("edge", { ...releasing, outcome: passed.outcome, timings }),
+    facts: factsOf("edge", { ...releasing, outcome, timings }),
     ...common,
   };
 }

@@ -20,8 +20,7 @@ import {
 } from "../changes/invalidation.ts";
 import type { Outcome } from "../http/cache-status.ts";
 import { isSafe } from "../http/invalidate.ts";
-import { canonicalUrls, keyOf } from "../request/cache-key.ts";
-import { routeNamed } from "../route/match-route.ts";
+import { canonicalUrls, keyOf, routeOfRequest } from "../request/cache-key.ts";
 import { withBodies } from "../segments/head.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import { factsOf } from "../store/release.ts";
@@ -133,7 +132,7 @@ export class ShardCore {
     const { context } = request;
     const { config, knowledge, now, others } = this.#ports;
     const arrival = { request, arrivedAt: now() };
-    const route = routeNamed(config, context.route);
+    const route = routeOfRequest(config, context);
     if (route === undefined) return this.#releaser.failed(arrival, FAILURES.unknownRoute);
     // A route that refuses must know its lease before it contacts the origin, and a segment is usually stored.
     const needsLease = route.whenCutOff === "refuse" || context.segment !== undefined;
@@ -189,7 +188,7 @@ export class ShardCore {
   /** Which of these segments of an object are stored here; `request` is a request for any of them. */
   storedAmong(request: TierRequest, indexes: readonly number[]): readonly number[] {
     const { segment } = request.context;
-    const route = routeNamed(this.#ports.config, request.context.route);
+    const route = routeOfRequest(this.#ports.config, request.context);
     if (route === undefined || segment === undefined) return [];
     const visitor = visitorOf(request.fields, request.context, route);
     const object = { ...keyOf(request, route), request, route, visitor, personal: false };
@@ -217,7 +216,7 @@ export class ShardCore {
    */
   async inspect(request: TierRequest): Promise<Inspection | undefined> {
     const { config, knowledge, now } = this.#ports;
-    const route = routeNamed(config, request.context.route);
+    const route = routeOfRequest(config, request.context);
     if (route === undefined) return undefined;
     const leaseState = await knowledge.ensure(request.context.vector);
     const shardRequest = shardRequestOf(config, { request, route, leaseState, arrivedAt: now() });

@@ -130,7 +130,7 @@ const purgeNews = { v: 1, vector: numbers, "since?": numbers, records: ["purge r
 const ring = { weights: ["number"], "before?": ["number"], shards: "number", "isChanging?": true } as const;
 const change = { urls: [text], site: text, groups: [text] } as const;
 const extent = { region: "", everywhere: "" } as const;
-const owed = { extent, missed: ["region"] } as const;
+const owed = { extent, missed: ["region"], "isAnnounced?": true } as const;
 const changeCount = { hub: text, count: "number" } as const;
 const regionChanges = { ...changeCount, scopes: ["number"] } as const;
 const outline = {
@@ -365,7 +365,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "keptIn?": ["region"],
   },
   "/request answer 409": { v: 1, vector: numbers },
-  "/forget": { v: 1, ...change, route: text, extent, "owed?": owed },
+  "/forget": { v: 1, ...change, route: text, extent, "owed?": { ...owed, "prefixes?": [text] } },
   "/forget answer": {
     v: 1,
     "failure?": text,

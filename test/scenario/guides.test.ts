@@ -36,7 +36,7 @@ const guides: readonly Guide[] = sections.flatMap((section) => {
 test("every guide has a configuration that can be deployed", () => {
   expect(guides.map(({ name }) => name)).toEqual([
     ...["closing-the-origin", "cloudflare-s-rules", "fastly", "varnish", "nginx"],
-    ...["wordpress", "a-static-site", "images", "an-api", "graphql", "a-search-api"],
+    ...["wordpress", "ghost", "a-static-site", "images", "an-api", "graphql", "a-search-api"],
   ]);
   for (const { config } of guides) {
     const checked = validate(config);

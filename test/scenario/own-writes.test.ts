@@ -10,7 +10,7 @@ import { OWED_BURST, OWED_PER_SECOND } from "../../control-plane/hub/owed-change
 import { type Answer, cacheStatusOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
 
 const changed = new Set<string>();
-/** An unsafe request changes the page in `X-Page`, and names it in `Location` or as a group. */
+/** An unsafe request changes the page in `X-Page`, and names it in `Location`, as a group or in a purge. */
 const origin = createServer(({ method, url = "", headers }, response) => {
   const fresh = { "cache-control": "max-age=3600" };
   if (method === "GET") {
@@ -19,6 +19,7 @@ const origin = createServer(({ method, url = "", headers }, response) => {
   const page = String(headers["x-page"]);
   changed.add(page);
   if (url === "/by-group") response.writeHead(204, { "cache-group-invalidation": `"${page}"` }).end();
+  else if (url.endsWith("/by-purge")) response.writeHead(204, { "x-cache-invalidate": "/announced/*" }).end();
   else if (url === "/kept/own") response.writeHead(200, { ...fresh, "content-location": url }).end("posted");
   else response.writeHead(303, { location: page }).end();
 });
@@ -138,3 +139,18 @@ test("a write while the client's region and the shield are both stopped is not u
   await servedBy("apac");
   await expect.poll(async () => (await read("/both")).text, PATIENTLY).toBe("new");
 }, 240_000);
+
+test("each purge that a response announces reaches all regions at once, and leaves other pages", async () => {
+  await recovered();
+  await store("/unannounced");
+  for (const target of ["/by-purge", "/bound/by-purge"]) {
+    const page = `/announced${target}`;
+    await store(page);
+    expect(await write(page, target, "PUT")).not.toContain("detail");
+    for (const edge of Object.values(cdn.cluster.edges)) {
+      // A widened purge would wait for a minute.
+      await expect.poll(async () => (await cdn.ask(edge + page)).text, { timeout: 20_000 }).toBe("new");
+    }
+  }
+  expect(cacheStatusOf(await read("/unannounced"))).toContain(";hit");
+});

@@ -1,11 +1,12 @@
 // The GraphQL recipe in front of real Apollo Server and Yoga. Each request is sent directly and three times through
-// Meridian, so that the last one can be a hit, and all answers must be equal.
+// Meridian, so that the last one can be a hit, and all answers must be equal. Apollo's persisted queries also run behind
+// the configuration that `init` writes.
 
 import { createHash } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { cacheStatusOf, HIT, type Running } from "../fixtures/cluster.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
-import { freePorts } from "./meridian.node.ts";
+import { freePorts, type Meridian, meridianOnPlatform } from "./meridian.node.ts";
 import { type Program, serve } from "./program.node.ts";
 import { startRecipe } from "./recipes.node.ts";
 
@@ -122,5 +123,58 @@ describe.each(["Apollo", "Yoga"])("%s", (server) => {
     expect((await send(get({ extensions }, JSON_TYPE))).text).toContain("PersistedQueryNotFound");
     await send(get({ extensions, query: price(7) }, JSON_TYPE));
     expect(await compared(get({ extensions }, JSON_TYPE))).toEqual({ text: '{"data":{"price":70}}', isHit: true });
+  });
+});
+
+describe("Apollo's persisted queries behind init", () => {
+  /** The requests of Apollo Client with `useGETForHashedQueries`. It registers an unknown query with a POST. */
+  const headers = { ...JSON_TYPE, accept: "application/graphql-response+json,application/json;q=0.9" };
+  const query = "query Price($id: Int!) { price(id: $id) }";
+  const extensions = { persistedQuery: { version: 1, sha256Hash: createHash("sha256").update(query).digest("hex") } };
+  let program: Program;
+  let cdn: Meridian;
+
+  beforeAll(async () => {
+    const { site } = await freePorts();
+    const env = { PORT: String(site) };
+    program = await serve(site, process.execPath, [`${ROOT}test/sites/apps/graphql/server.js`, "Apollo"], { env });
+    cdn = await meridianOnPlatform(`http://127.0.0.1:${site}/graphql`);
+  });
+  afterAll(() => Promise.all([cdn?.stop(), program?.stop()]));
+
+  async function ask(search: string, init: RequestInit) {
+    const response = await fetch(`${cdn.url}/graphql${search}`, init);
+    const isHit = HIT.test(response.headers.get("cache-status") ?? "");
+    return { status: response.status, text: (await response.text()).trim(), isHit };
+  }
+
+  function read(id: number, fields: Fields = headers): ReturnType<typeof ask> {
+    const parameters = { operationName: "Price", variables: `{"id":${id}}`, extensions: JSON.stringify(extensions) };
+    return ask(`?${new URLSearchParams(parameters)}`, { headers: fields });
+  }
+
+  const write = (body: object): ReturnType<typeof ask> =>
+    ask("", { method: "POST", headers, body: JSON.stringify(body) });
+  const expectHit = (id: number): Promise<void> =>
+    expect
+      .poll(() => read(id), { timeout: 30_000 })
+      .toEqual({ status: 200, text: `{"data":{"price":${id * 10}}}`, isHit: true });
+
+  test("a query is unknown, is registered, and becomes a hit for each of its variables", async () => {
+    expect((await read(1)).text).toContain("PersistedQueryNotFound");
+    await write({ operationName: "Price", variables: { id: 1 }, extensions, query });
+    await expectHit(1);
+    await expectHit(2);
+  });
+
+  test("a stored answer does not let a request pass the CSRF check", async () => {
+    await expectHit(1);
+    expect((await read(1, { accept: headers.accept })).status).toBe(400);
+  });
+
+  test("a mutation invalidates them", async () => {
+    await expectHit(1);
+    await write({ query: "mutation { order }" });
+    expect((await read(1)).isHit).toBe(false);
   });
 });

@@ -8,9 +8,9 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
+import { routeOfRequest } from "../../request/cache-key.ts";
 import { KnownRings, type ShardId } from "../../ring/known-rings.ts";
 import { askInOrder, mustArriveOnce } from "../../route/ask-in-order.ts";
-import { routeNamed } from "../../route/match-route.ts";
 import { RegionHealth } from "../../route/region-health.ts";
 import { shieldsByHealth, shieldsToTry } from "../../route/shields.ts";
 import { ownedKey } from "../../segments/segments.ts";
@@ -61,7 +61,7 @@ export class ShieldAsker {
   /** See `Upstream`. Throws for a route or origin that is not configured, which no admitted request has. */
   async ask(request: UpstreamRequest): Promise<UpstreamResult> {
     const { config, region, now, origin } = this.#ports;
-    const route = routeNamed(config, request.context.route);
+    const route = routeOfRequest(config, request.context);
     const ours = route && config.origins[route.origin];
     if (route === undefined || ours === undefined) throw new Error(`no origin for route ${request.context.route}`);
     if (request.context.tier === "shield") return origin(request, route);

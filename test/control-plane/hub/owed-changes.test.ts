@@ -140,3 +140,22 @@ test("the only hub purges what its own shards have missed", async () => {
   await network.run(1_000);
   expect(alive(network, "weur", ["/a"])).toEqual([]);
 });
+
+test("a prefix that an origin announces does not wait like a widened one, and keeps the same pace", async () => {
+  const network = await met(THREE);
+  network.delay = () => 1;
+  const scopes = [{ kind: "prefix", prefix: `${SITE}/` }] as const;
+  const states: string[] = [];
+  for (let count = 0; count < 40; count += 1) {
+    states.push(await take(network, [], { ...EVERYWHERE, scopes, isAnnounced: true }));
+  }
+  expect(states).toEqual(states.map((_, index) => (index < OWED_BURST ? "accepted" : "deferred")));
+  // A later change does not take the announcement back.
+  await take(network, ["/a"], EVERYWHERE);
+  await network.run(2_000);
+  expect(purges(network)).toHaveLength(OWED_BURST + 1);
+  // Widened scopes wait again afterwards.
+  await take(network, [], { ...EVERYWHERE, scopes });
+  await network.run(10_000);
+  expect(purges(network)).toHaveLength(OWED_BURST + 1);
+});

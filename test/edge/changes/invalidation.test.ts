@@ -200,6 +200,17 @@ describe("everywhere", () => {
     expect(told(world)).toEqual([[{ kind: "prefix", prefix: `http://site.test${prefix}` }]]);
   });
 
+  test("an announced purge has its prefixes, and names no more of a path with residency either", async () => {
+    const bound = { name: "bound", origin: "shop", match: { paths: ["/account/*"] }, residency: ["weur" as const] };
+    const world = new ShardWorld({ ...CONFIG, routes: [bound, { name: "pages", origin: "shop" }] });
+    const prefixes = [`${SITE}/tag/`, `${SITE}/account/alice/`];
+    const change = { ...changeTo(`${SITE}/a`), urls: [`${SITE}/a`, `${SITE}/account/bob`, ...prefixes] };
+    const owed = { extent: "everywhere", missed: [], isAnnounced: true, prefixes } as const;
+    expect(await world.shard.change(change, "pages", "everywhere", owed)).toBeUndefined();
+    const scopes = [{ prefix: `${SITE}/tag/` }, { prefix: `${SITE}/account/` }, { url: `${SITE}/a` }];
+    expect(world.told).toMatchObject([{ scopes, isAnnounced: true }]);
+  });
+
   test("an unreachable hub does not fail the request, and the response reports it", async () => {
     const world = new ShardWorld(EVERYWHERE);
     world.takesPurges = false;

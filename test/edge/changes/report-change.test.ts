@@ -263,3 +263,31 @@ describe("a request that passes a shard", () => {
     expect(edge.notifiedOf("/b")).toEqual(["enam", "wnam", "apac", "oc"]);
   });
 });
+
+describe("a purge that the response announces", () => {
+  const ALL = { "x-cache-invalidate": "/*" };
+
+  test("goes to one hub before the client gets its response", async () => {
+    const edge = new Edge();
+    await edge.pass("/account/admin", ALL);
+    expect(edge.sent).toMatch(/^[^(|]*eeur\(purge for all\)[^(]*$/);
+    const owed = edge.reports.flatMap(({ report }) => report.owed ?? []);
+    expect(owed).toEqual([{ extent: "everywhere", missed: [], isAnnounced: true, prefixes: [`${SITE}/`] }]);
+  });
+
+  test("is reported as failed if no hub takes it", async () => {
+    const edge = new Edge("apac", {
+      ...INPUT,
+      routes: [{ name: "admin", origin: "shop", mode: "bypass", residency: ["apac"] }],
+    });
+    edge.lost = ["apac", "oc", "wnam", "enam", "weur", "eeur"];
+    expect((await edge.pass("/admin", ALL))?.join()).toContain("invalidation-failed");
+  });
+
+  test("is ignored on a route that invalidates nothing", async () => {
+    const route = { name: "admin", origin: "shop", invalidation: "never" as const, residency: ["apac" as const] };
+    const edge = new Edge("apac", { ...INPUT, routes: [route] });
+    await edge.pass("/admin", ALL);
+    expect(edge.reports).toEqual([]);
+  });
+});

@@ -1,0 +1,52 @@
+// The purge that an origin announces in `X-Cache-Invalidate`, as Ghost does in its response to an editor's change. The
+// value is a list of paths, in which `*` stands for any text: `/*`, or `/p/1/, /p/1/?member_status=free`. It may be empty.
+// Invariant: only a successful unsafe request announces a purge, and only for its own site. A cached response can
+// therefore never cause one, and one site cannot remove another's entries.
+
+import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
+import { purgeSpelling } from "../../config/runtime/spelling/purge-spelling.ts";
+import type { Fields } from "./fields.ts";
+import { isChange } from "./invalidate.ts";
+
+/** Paths of one response; Ghost names up to four. A longer list purges the site. */
+export const ANNOUNCED_PATHS = 32;
+
+/** Absolute, and in the purge spelling. A prefix covers what is below its path, with any query. */
+export interface AnnouncedPurge {
+  readonly urls: readonly string[];
+  readonly prefixes: readonly string[];
+}
+
+/** What the response to a request for `url` (normalised, absolute) asks to purge; undefined if nothing. */
+export function announcedPurge(
+  method: string,
+  url: string,
+  { status, fields }: { readonly status: number; readonly fields: Pick<Fields, "get"> },
+): AnnouncedPurge | undefined {
+  const value = fields.get("x-cache-invalidate");
+  if (value === undefined || !isChange(method, status)) return undefined;
+  const site = `${new URL(url).origin}/`;
+  // A path may contain commas.
+  const members = value.split(/,\s+|,(?=\/|https?:|$)/);
+  const named = [...new Set(members.flatMap((member) => urlOnSite(member.trim(), site) ?? []))];
+  if (named.length === 0) return undefined;
+  if (named.length > ANNOUNCED_PATHS) return { urls: [], prefixes: [site] };
+  return {
+    urls: named.filter((each) => !each.includes("*")),
+    prefixes: named.filter((each) => each.includes("*")).map(prefixOf),
+  };
+}
+
+function urlOnSite(member: string, site: string): string | undefined {
+  if (!/^(?:\/|https?:\/\/)/i.test(member) || !URL.canParse(member, site)) return undefined;
+  const named = new URL(member, site);
+  named.hash = "";
+  const normal = normaliseUrl(named.href);
+  return normal.kind === "url" && normal.url.startsWith(site) ? purgeSpelling(normal.url) : undefined;
+}
+
+/** The longest prefix that covers a pattern. Prefixes consist of whole segments. */
+function prefixOf(pattern: string): string {
+  const [path = pattern] = pattern.split("?", 1);
+  return path.includes("*") ? path.slice(0, path.lastIndexOf("/", path.indexOf("*")) + 1) : path;
+}

@@ -1,0 +1,30 @@
+// GraphQL queries that are sent as GETs (GraphQL over HTTP, "GET"; Apollo's automatic persisted queries). They need no
+// setting: the URL shows them, by a document in `query` or a persisted query in `extensions`. A search for words is none.
+// Two rules follow. The fields by which GraphQL servers answer select their variants (http/vary.ts). And purges and
+// changes find them under their endpoint's URL, like queries in POSTs, so that a mutation invalidates them all.
+
+import { withoutParameters } from "./twins.ts";
+
+const MAY_BE_QUERY = /[?&](?:query|extensions)=/;
+/** A selection that begins with a field or a fragment, unlike JSON and the `{job="api"}` of Prometheus. */
+const SELECTION = /^\{\s*(?:\w+\b\s*[\w{(}:,@#.]|\.\.\.|#)/;
+const DEFINITION = /^(?:query|fragment)\b[^{]*\{/;
+const LEADING_COMMENTS = /^\s*(?:#.*\s*)*/;
+const OF_OPERATION = /^(?:query|variables|operationName|extensions)(?:=|$)/;
+
+/** Whether a URL has a GraphQL query. */
+export function hasGraphqlQuery(url: string): boolean {
+  if (!MAY_BE_QUERY.test(url)) return false;
+  const parameters = new URL(url).searchParams;
+  const document = (parameters.get("query") ?? "").replace(LEADING_COMMENTS, "");
+  const isPersisted = parameters.get("extensions")?.includes('"persistedQuery"') === true;
+  return isPersisted || SELECTION.test(document) || DEFINITION.test(document);
+}
+
+/** A URL in the purge spelling without its GraphQL query, if it has one. Other parameters stay. */
+export const endpointOfQuery = (url: string): string =>
+  hasGraphqlQuery(url) ? withoutParameters(OF_OPERATION, url) : url;
+
+/** The same for a POST, in whose URL clients repeat the operation's name for their logs. */
+export const endpointOfPost = (url: string): string =>
+  /[?&]operationName=/.test(url) ? withoutParameters(OF_OPERATION, url) : url;
