@@ -3,13 +3,16 @@
 
 import {
   cpSync,
+  linkSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
+  readlinkSync,
   realpathSync,
   type Stats,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { cp } from "node:fs/promises";
@@ -54,6 +57,17 @@ export async function gitUrlIn(scratch: string): Promise<string> {
   return `git+${pathToFileURL(cwd)}`;
 }
 
+/** Makes the folder `to` like `from`, with a hard link for each file. */
+function linkFiles(from: string, to: string): void {
+  mkdirSync(to);
+  for (const entry of readdirSync(from, { withFileTypes: true })) {
+    const [source, target] = [join(from, entry.name), join(to, entry.name)];
+    if (entry.isDirectory()) linkFiles(source, target);
+    else if (entry.isSymbolicLink()) symlinkSync(readlinkSync(source), target);
+    else linkSync(source, target);
+  }
+}
+
 /** A user's folder. */
 export class Project {
   readonly folder: string;
@@ -65,8 +79,15 @@ export class Project {
     mkdirSync(folder, { recursive: true });
   }
 
-  /** Copies all that is in another folder. Links stay as they are, so those of node_modules/.bin lead into the copy. */
-  copyFrom = (folder: string): Promise<void> => cp(folder, this.folder, { recursive: true, verbatimSymlinks: true });
+  /**
+   * Copies all that is in another folder. Its packages have hundreds of megabytes and must not be changed, so their
+   * files are shared. Symbolic links stay as they are, so those of node_modules/.bin lead into the copy.
+   */
+  async copyFrom(folder: string): Promise<void> {
+    const packages = join(folder, "node_modules");
+    await cp(folder, this.folder, { recursive: true, filter: (path) => path !== packages });
+    linkFiles(packages, join(this.folder, "node_modules"));
+  }
 
   /** Starts a command line. It is split at spaces, and `more` is not. */
   start(line: string, ...more: readonly string[]): Program {
