@@ -8,8 +8,9 @@ import { convertV4MiniflareOptions, Miniflare, NoOpLog } from "miniflare";
 import { Pool } from "undici";
 import { KiB, MiB } from "../../../config/runtime/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
-import { bundleWorker, COMPATIBILITY } from "../../../control-plane/tools/local/prepare/bundle.node.ts";
+import { COMPATIBILITY } from "../../../control-plane/tools/local/prepare/bundle.node.ts";
 import { limitHeap } from "../../../control-plane/tools/local/region.node.ts";
+import { bundleOnce } from "../../fixtures/bundle-once.node.ts";
 import { answerFilm } from "../../fixtures/film-origin.node.ts";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
 
@@ -88,7 +89,7 @@ export async function startIsolate(shards: number): Promise<Isolate> {
       workers: [
         {
           name: "full",
-          modules: [{ type: "ESModule", path: "worker.js", contents: await bundleWorker(script) }],
+          modules: [{ type: "ESModule", path: "worker.js", contents: await bundleOnce(script) }],
           compatibilityDate: COMPATIBILITY.date,
           compatibilityFlags: [...COMPATIBILITY.flags],
           bindings: {
