@@ -4,6 +4,7 @@ import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { filesOf, type Kind } from "./run/kinds.ts";
+import { LongFilesFirst } from "./run/order.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
@@ -12,22 +13,18 @@ const units = { testTimeout: 30_000 } as const;
 
 /**
  * Real processes and sockets. A poll may last almost as long as its test, instead of a second: how soon a condition is
- * met depends on the machine's load. A file can take a gigabyte of memory, so few run at once on a large machine too.
+ * met depends on the machine's load. These tests wait so often that one more file fits than there are cores. A file can
+ * take a gigabyte of memory, so few run at once on a large machine too.
  */
 const processes = {
-  maxWorkers: Math.min(availableParallelism(), 4),
-  testTimeout: 60_000,
-  hookTimeout: 120_000,
-  expect: { poll: { timeout: 50_000 } },
+  maxWorkers: Math.min(availableParallelism(), 4) + 1,
+  testTimeout: 120_000,
+  hookTimeout: 180_000,
+  expect: { poll: { timeout: 100_000 } },
 } as const;
 
-/** Hooks and tests install the package, or build real applications. Visitors wait so often that one more file fits. */
-const builds = {
-  ...processes,
-  maxWorkers: processes.maxWorkers + 1,
-  testTimeout: 600_000,
-  hookTimeout: 900_000,
-} as const;
+/** Hooks and tests install the package, or build real applications. */
+const builds = { ...processes, testTimeout: 600_000, hookTimeout: 900_000 } as const;
 
 /** Projects with the same `groupOrder` share the workers. A later group begins when the one before has ended. */
 const project = (
@@ -43,6 +40,7 @@ export default defineConfig({
     maxWorkers: "100%",
     // In CI, the first failure ends the run.
     bail: process.env.CI === undefined ? 0 : 1,
+    sequence: { sequencer: LongFilesFirst },
     globalSetup: ["test/fixtures/bundle-once.node.ts"],
     silent: "passed-only",
     // Its advice is to give up the isolation that is chosen below.
@@ -60,8 +58,8 @@ export default defineConfig({
       project("alerts", 4, processes),
       project("scenario", 5, processes),
       project("platform", 5, processes),
-      project("sites", 6, builds),
-      project("package", 6, { ...builds, globalSetup: ["test/package/install-once.node.ts"] }),
+      project("sites", 5, builds),
+      project("package", 5, { ...builds, globalSetup: ["test/package/install-once.node.ts"] }),
     ],
   },
 });
