@@ -92,6 +92,8 @@ export class ShardVersions<Parts> {
    * The configurations of the versions before, which edges may use until then; undefined in place of an unknown one.
    */
   #late: { readonly until: number; readonly configs: readonly (Config | undefined)[] } = { until: 0, configs: [] };
+  /** The ids of those versions. */
+  #before: readonly VersionId[] = [];
   readonly #fetching = new Map<VersionId, Promise<WholeVersion | undefined>>();
 
   /** The parts for the compiled configuration, for what depends on no route. */
@@ -160,6 +162,7 @@ export class ShardVersions<Parts> {
     const { since, before } = isNew ? { since: now(), before: this.#stillUsed(stored, inUse.size) } : stored;
     const exclusions = [...new Set(configs.map((config) => config && exclusionsToStore(config, region)))].sort();
     this.#inUse = inUse;
+    this.#before = before;
     this.#late = {
       until: since + VERSION_LATE_MILLIS,
       configs: await Promise.all(before.map((id) => this.#config(id))),
@@ -223,7 +226,9 @@ export class ShardVersions<Parts> {
   #partsOf(id: VersionId, config: Config): VersionParts<Parts> {
     const known = this.#made.get(id);
     if (known !== undefined) return known;
-    for (const old of this.#made.keys()) if (old !== COMPILED && !this.#inUse.has(old)) this.#made.delete(old);
+    // Edges that are late still send requests under the versions before, which must find their fills.
+    const needed = [COMPILED, ...this.#inUse, ...this.#before];
+    for (const old of this.#made.keys()) if (!needed.includes(old)) this.#made.delete(old);
     const isReported = (url: string): boolean => this.#isReported(id, url);
     const mayStore = (url: string): boolean => this.#inUse.has(id) && isReported(url);
     const made = { config, parts: this.#context.make(config, { mayStore, isReported }) };

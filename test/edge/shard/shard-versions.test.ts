@@ -27,6 +27,8 @@ const COMPILED_INPUT: ConfigInput = { origins, regions: { weur: {}, enam: {} }, 
 class ShardOfVersions {
   active: ActiveVersions = {};
   cleared = 0;
+  /** The routes of each version for which parts were made. */
+  readonly made: string[] = [];
   /** Requests to the hub, by path. */
   readonly asked: string[] = [];
   readonly known: KnownVersions;
@@ -67,7 +69,11 @@ class ShardOfVersions {
       },
       known: this.known,
       knowledge,
-      make: ({ routes }, rules) => ({ routes: routes.map(({ name }) => name).join(), ...rules }),
+      make: (config, rules) => {
+        const routes = config.routes.map(({ name }) => name).join();
+        this.made.push(routes);
+        return { routes, ...rules };
+      },
       clear: () => {
         this.cleared += 1;
       },
@@ -142,6 +148,17 @@ test("a shard stores what a new version is the first to cache only once no edge 
   expect(await shard.mayStore("v2", url)).toBe(false);
   shard.pass(VERSION_LATE_MILLIS);
   expect(await shard.mayStore("v2", url)).toBe(true);
+});
+
+test("a shard keeps the fills of a version that edges may still use, and forgets older versions", async () => {
+  const named = (name: string): Routes => [{ ...PAGES, name }];
+  const shard = new ShardOfVersions({ v1: named("one"), v2: named("two"), v3: named("three") });
+  for (const version of ["v1", "v2", "v3"]) {
+    shard.change({ weur: version, enam: version });
+    await shard.handle(version);
+    await shard.handle("v1");
+  }
+  expect(shard.made).toEqual(["pages", "one", "two", "three", "one"]);
 });
 
 test("a second change does not shorten the wait for edges that use the version before the first", async () => {
