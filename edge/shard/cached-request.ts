@@ -28,8 +28,9 @@ import { isErrorForAll, isOriginError } from "../http/store.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import { ttlOf } from "../http/terms.ts";
 import { SHARD_LIMITS } from "../limits.ts";
+import { needsWholeBody } from "../sharing/agreement.ts";
 import { clearanceOf } from "../sharing/comparisons.ts";
-import type { SharingDecision, Wait } from "../sharing/decide.ts";
+import { mayWaitFor, type SharingDecision, type Wait } from "../sharing/decide.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import { mayAnswer } from "../sharing/recipient.ts";
 import { standsForWhole } from "../sharing/suitability.ts";
@@ -47,7 +48,7 @@ import { type FlightKind, type Flights, hasLooped, type JoinedFlight, joinFailur
 import { applyHead } from "./fetch/freshen-by-head.ts";
 import { lessonOfAnswer } from "./fetch/observations.ts";
 import type { Ending } from "./fetch/observer.ts";
-import { answersFromPart, howToFetch } from "./fetch/part-wanted.ts";
+import { answersFromPart, type HowToFetch, howToFetch } from "./fetch/part-wanted.ts";
 import { senderOf } from "./fetch/selection.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import { type ForwardReason, type Found, forwardReason, usesOf } from "./request/lookup-result.ts";
@@ -310,7 +311,7 @@ export class CachedRequest {
       flightKind,
       sharing,
       learned: this.#learned,
-      how: howToFetch(shardRequest, found, flightKind === "shared-fill" ? "shared-fill" : "own-fill", this.#replaced),
+      how: this.#howToFetch(state),
     });
     if (joined === undefined) return this.#staleOrFail(stored, joinFailure(shardRequest));
     const isForOthers = joined.flight.shared || sharing.kind === "compare";
@@ -334,6 +335,19 @@ export class CachedRequest {
     const result = waitedFor && withWholeBody(waitedFor);
     // Must run in this task of the event loop: a body that has ended may no longer be readable in the next.
     return this.#conclude({ ...state, joined, result });
+  }
+
+  #howToFetch({ found, flightKind }: FetchState): HowToFetch {
+    const shardRequest = this.#request;
+    const how = howToFetch(
+      shardRequest,
+      found,
+      flightKind === "shared-fill" ? "shared-fill" : "own-fill",
+      this.#replaced,
+    );
+    // A part could not be compared, so its fill would be in vain, and would cast doubt on later ones.
+    const isInVain = how.part?.kind === "aligned" && needsWholeBody(this.#parts.judge.recall(shardRequest).known);
+    return isInVain ? { ...how, part: undefined } : how;
   }
 
   /** Notes until when others could have joined a flight. If a change or a purge has closed it, that is not known. */
@@ -507,6 +521,8 @@ export class CachedRequest {
     if (vary !== undefined) return { do: "retry", learned: vary };
     // The page may just have changed, so the fills that have waited share one more.
     if (isUnlike && visitor.isFill && shardRequest.waits.length === 0) return { do: "look" };
+    // These requests equal a fill, so they can share the error of one that they lead. A failing origin gets no crowd.
+    if (isUnlike && isError && isEnough && mayWaitFor(shardRequest.waits, "fill")) return { do: "look" };
     const staysFill = isForAll || isOfRange || visitor.isFill || (isError && isEnough);
     if (staysFill) return { do: "retry-as", flightKind: "own-fill" };
     const isLearned = (isUnlike || lesson === "private") && shardRequest.request.method === "GET";

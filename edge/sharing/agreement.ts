@@ -18,9 +18,15 @@ export function expectationOf(known: Known): readonly ResponseOutline[] {
   return [...known.samples.map(({ outline }) => outline).reverse(), ...(expected === undefined ? [] : [expected])];
 }
 
+const setsGuestCookies = ({ cookies = [] }: ResponseOutline): boolean => cookies.some((name) => !isDeletion(name));
+
+/** Whether the next fill is expected to set guest cookies, and can then be shared only by the digest of its body. */
+export const needsWholeBody = ({ page }: Known): boolean =>
+  page?.digest !== undefined && page.isFile !== true && setsGuestCookies(page);
+
 /** Whether a fill's response may be shared. `unknown`: that depends on content which is not known. */
 export function judgeFill(fill: ResponseOutline, expected: readonly ResponseOutline[]): ContentVerdict {
-  const setsCookies = fill.cookies?.some((name) => !isDeletion(name)) ?? false;
+  const setsCookies = setsGuestCookies(fill);
   if (expected.length === 0 && !setsCookies) return "same";
   const verdicts = expected
     .filter((other) => agrees(fill, other))

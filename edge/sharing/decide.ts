@@ -116,7 +116,8 @@ export function uncleared(known: Known, visitor: VisitorFacts, response: Head, n
   return traits.filter((trait) => !isCleared(trait, clearance, now));
 }
 
-const mayWait = (waits: readonly Wait[], wait: Wait): boolean =>
+/** Whether a request that has had these waits may have one more of this kind. */
+export const mayWaitFor = (waits: readonly Wait[], wait: Wait): boolean =>
   waits.filter((earlier) => earlier === wait).length < MOST_WAITS[wait];
 
 /** After a private response, only a scout can show that such visitors share again. */
@@ -129,7 +130,7 @@ function isFillExpected({ fills, marks }: Known, { visitor, waits }: Visit): boo
 function fillFor(known: Known, visit: Visit): SharingDecision {
   const { fills, page } = known;
   const { visitor, waits } = visit;
-  if (!mayWait(waits, "fill")) return { kind: "scout", cohort: undefined };
+  if (!mayWaitFor(waits, "fill")) return { kind: "scout", cohort: undefined };
   const had = fills.kind === "scouted" && page === undefined && !standsForWhole(visitor) ? (fills.cookies ?? []) : [];
   if (had.every((cookie) => visitor.traits.some(({ name }) => name === cookie))) return FILL;
   return { ...scoutFor(known, visit), awaitsFill: true };
@@ -139,7 +140,7 @@ function fillFor(known: Known, visit: Visit): SharingDecision {
 function scoutFor({ fills, marks }: Known, { visitor, waits }: Visit): SharingDecision & { readonly kind: "scout" } {
   // A scout that has left the doubt was one with traits, and so will the next of its cohort be.
   const isInVain = fills.kind === "doubted" && waits.at(-1) === "scout" && visitor.traits.length > 0;
-  if (isInVain || !mayWait(waits, "scout")) return { kind: "scout", cohort: undefined };
+  if (isInVain || !mayWaitFor(waits, "scout")) return { kind: "scout", cohort: undefined };
   return { kind: "scout", cohort: fills.kind === "unknown" && marks.length === 0 ? GUESTS : cohortOf(visitor) };
 }
 

@@ -161,11 +161,14 @@ export class Observer {
     const { outline } = observation;
     const reason = answer.facts?.refused;
     if (reason !== undefined) this.observe(request, { kind: "refused", reason }, evidence);
+    const traits = doubtedTraits(headOf(this.#known(request).page ?? outline), request.visitor).map(triedOf);
+    // The origin may set this visitor's cookie for the fill, whose body must then equal a visitor's (agreement.ts). So
+    // the fill stays due until a response has a whole body.
+    const isTooEarly = answer.status === 206 && !isTaggedFile(answer) && traits.some(isCookie);
     const fillIfDue = (): void => {
       // A fill with credentials would only be repeated.
-      if (isWhole && this.#known(request).isFillDue) this.#fillForOthers(request, lengthOf(outline));
+      if (isWhole && !isTooEarly && this.#known(request).isFillDue) this.#fillForOthers(request, lengthOf(outline));
     };
-    const traits = doubtedTraits(headOf(this.#known(request).page ?? outline), request.visitor).map(triedOf);
     const sampled = (digest: string | undefined): Sample => {
       const sample = { traits, outline: withContent(outline, answer, digest), sentAt };
       this.observe(request, { kind: "content", sample }, evidence);

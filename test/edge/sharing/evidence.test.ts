@@ -384,3 +384,20 @@ test("the next round of a shared long poll needs no scout, but another kind of U
   expect(await costOf(world, () => crowd(world, fetchFields, "/changes?cursor=2"))).toBe(1);
   expect(await costOf(world, () => crowd(world, fetchFields, "/changes?ticket=2"))).toBe(2);
 });
+
+test("programs that have waited for a fill that fails after a scout share one more fill", async () => {
+  const world = new TwoTiers({}, (seen) => (isFill(seen) ? { status: 503 } : { fields: PUBLIC }));
+  const origin = Promise.withResolvers<void>();
+  // The shard asks the origin itself, as it does in the shield's region.
+  world.shard.upstream = async (request) => {
+    if (request.isOwn !== true) await origin.promise;
+    return world.shield.upstream(request);
+  };
+  const coding = { "accept-encoding": "br, gzip" };
+  await world.get("/a", visitor(), "GET", HOME);
+  const programs = Promise.all(numbers(20).map(() => world.get("/a", coding)));
+  await world.shard.settle();
+  origin.resolve();
+  expect((await programs).map(({ status }) => status)).toEqual(Array(20).fill(503));
+  expect(world.seen.map(isFill)).toEqual([false, true, true]);
+});

@@ -175,6 +175,36 @@ describe("a page that sets a guest cookie", () => {
     }
   });
 
+  const RANGE = { range: "bytes=0-1", "accept-encoding": "identity" };
+  const withRanges = () =>
+    new TwoTiers({}, (seen): Said => {
+      const fields = cookieOf(seen).includes("guest=") ? PUBLIC : { ...PUBLIC, "set-cookie": "guest=0" };
+      if (!seen.fields.has("range")) return { fields, body: "page" };
+      const body = seen.fields.get("range") === RANGE.range ? "pa" : "page";
+      return { status: 206, fields: { ...fields, "content-range": `bytes 0-${body.length - 1}/4` }, body };
+    });
+
+  test("costs one fill if its first visitor requests a range, which no fill can be compared with", async () => {
+    const world = withRanges();
+    await world.get("/a", { ...mixed(1), ...RANGE });
+    await world.get("/a", mixed(3));
+    expect((await world.get("/a", mixed(3))).cache).toMatch(/shard;hit/);
+    expect(world.seen.map(isFill)).toEqual([false, false, true]);
+  });
+
+  test("answers a range from one fill, and stays shared", async () => {
+    const world = withRanges();
+    await world.get("/a", mixed(1));
+    await world.pass(61_000);
+    world.shard.store.clear();
+    world.shield.store.clear();
+    world.seen.length = 0;
+    const { isOwn, answer } = await world.get("/a", { ...mixed(1), ...RANGE });
+    expect([isOwn, answer.fields.has("set-cookie")]).toEqual([false, false]);
+    expect((await world.get("/a", mixed(1))).cache).toMatch(/shard;hit/);
+    expect(world.seen.map(isFill)).toEqual([true]);
+  });
+
   test("is not shared if only the route gives it a lifetime, because its form may match the cookie", async () => {
     const world = shop({}, { ttl: { defaultSeconds: 60 } });
     await crowd(world, mixed);

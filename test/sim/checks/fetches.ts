@@ -15,7 +15,8 @@ import type { PurgeChecks } from "./purges.ts";
 
 /** A client's request for an object at one instance of a shard. It remains after its answer, which may cause a refresh. */
 interface Asking {
-  isWaiting: boolean;
+  /** How often it waits now. An edge that asks a second region can make it arrive twice. */
+  waiting: number;
   /** An unsafe request has changed the object since it arrived, or it has waited for a response that cannot be shared. */
   isApart: boolean;
 }
@@ -46,8 +47,6 @@ export class FetchChecks {
   readonly #underWay = new Map<string, Set<Fill>>();
   /** By the shard's name and the object, and then by the id of the request. */
   readonly #asking = new Map<string, Map<string, Asking>>();
-  /** The shards' names and objects whose last fill has failed. */
-  readonly #failing = new Set<string>();
 
   constructor(findings: Findings, scheduler: Scheduler, origin: Origin, purges: PurgeChecks) {
     this.#origin = origin;
@@ -78,14 +77,14 @@ export class FetchChecks {
     }
     this.#underWay.set(subject, others.add(own));
     return {
-      landed: ({ status, fields }) => {
+      landed: ({ fields }) => {
         // A private response, or one with another status than visitors got, is not shared (docs/caching-rules.md#sharing).
         const isUnshared =
           fetch.audience === "one" ||
           this.#origin.hasWavered(fetch.object) ||
           fields.has("set-cookie") ||
           /private|no-store/.test(fields.get("cache-control") ?? "");
-        if (isUnshared || this.#failsAgain(instance, fetch.object, status)) this.unshared(instance, fetch.object);
+        if (isUnshared) this.unshared(instance, fetch.object);
         // An error or another cache's hit is only for those that wait already (docs/caching-rules.md#origin-requests).
         if (isUnshared || fetch.audience === "those-waiting") others.delete(own);
       },
@@ -95,7 +94,7 @@ export class FetchChecks {
 
   /** A fill got a response that cannot be shared. Those that waited for it ask again (docs/caching-rules.md#shared-errors). */
   unshared(instance: ObservedShard, object: number): void {
-    for (const asking of this.#askingFor(instance, object).values()) asking.isApart ||= asking.isWaiting;
+    for (const asking of this.#askingFor(instance, object).values()) asking.isApart ||= asking.waiting > 0;
   }
 
   /** `instance` has heard of a change by an unsafe method, or may miss one. */
@@ -106,21 +105,12 @@ export class FetchChecks {
   /** A request waits at `instance` until the returned function is called. */
   waits(instance: ObservedShard, object: number, requestId: string): () => void {
     const all = this.#askingFor(instance, object);
-    const asking = all.get(requestId) ?? { isWaiting: true, isApart: false };
+    const asking = all.get(requestId) ?? { waiting: 0, isApart: false };
     all.set(requestId, asking);
-    asking.isWaiting = true;
+    asking.waiting += 1;
     return () => {
-      asking.isWaiting = false;
+      asking.waiting -= 1;
     };
-  }
-
-  /** After two failed fills in a row, each visitor may ask the origin alone (docs/caching-rules.md#sharing). */
-  #failsAgain({ life }: ObservedShard, object: number, status: number): boolean {
-    const name = `${life.name} ${object}`;
-    const hasFailed = this.#failing.delete(name);
-    if (status !== 429 && status < 500) return false;
-    this.#failing.add(name);
-    return hasFailed;
   }
 
   #askingFor({ life }: ObservedShard, object: number): Map<string, Asking> {
