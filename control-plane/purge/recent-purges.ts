@@ -84,7 +84,7 @@ export class RecentPurgesWriter {
   }
 
   #unlist(dots: Vector): void {
-    // mutant: digest-without-a-floor
+    // mutant: recent-purges-without-a-floor
     this.#floor = join(this.#floor, dots);
   }
 }

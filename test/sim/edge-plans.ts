@@ -15,7 +15,7 @@ const EDGES = 6_000_003;
 const PAGES = 7_000_003;
 
 export const shortLists = (chance: Chance): ListsPlan => ({
-  digestScopes: chance.between(1, 3),
+  recentScopes: chance.between(1, 3),
   listedChanges: chance.between(1, 3),
   copiedUrls: chance.pick([1, 2, 100]),
   changedUrls: chance.pick([1, 100]),

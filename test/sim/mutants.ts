@@ -626,8 +626,8 @@ export const MUTANTS: readonly Mutant[] = [
     family: "acknowledged",
   },
   {
-    name: "digest-without-a-floor",
-    breaks: "a copy is used again once its purge is too old to be listed in the digest",
+    name: "recent-purges-without-a-floor",
+    breaks: "a copy is used again once its purge is too old to be listed among the recent purges",
     check: "older-than-purge",
     change: { part: "statement", to: "" },
     caughtWithin: 400,

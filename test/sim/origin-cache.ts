@@ -34,7 +34,7 @@ export class OriginCache {
     const stored = this.#stored.get(fetch.object);
     if (stored !== undefined && now - stored.at < lifetimeOf(stored.answer) && isSameVariant(stored, request)) {
       // If a purge matches it, only the requests that already wait may have it.
-      fetch.audience = "those-waiting";
+      fetch.recipients = "those-waiting";
       stored.fetch.repeatedAt = fetch.startedAt;
       return answered(stored.answer, request, {
         "cf-cache-status": "HIT",

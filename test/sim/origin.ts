@@ -71,7 +71,7 @@ export interface Fetch {
   /**
    * Who may get the response: all clients, the client that it was made for, or those that were waiting for this error.
    */
-  audience: "all" | "one" | "those-waiting";
+  recipients: "all" | "one" | "those-waiting";
   /** When the latest fetch began that another cache answered with this one's response. */
   repeatedAt?: number;
   /** Its response is an immutable file. */
@@ -229,7 +229,7 @@ export class Origin {
       sentAs,
       startedAt: this.#scheduler.now,
       version: 0,
-      audience: sentAs === "fill" ? "all" : "one",
+      recipients: sentAs === "fill" ? "all" : "one",
     };
     this.fetches.push(fetch);
     return fetch;
@@ -254,7 +254,7 @@ export class Origin {
     const selector = this.selectorOf(object);
     if (selector !== undefined && (kind === "varied" || this.#plan.selector?.isDeclared)) fields.set("vary", selector);
     // No other request is known to have the same value of a field that Meridian sets.
-    if (OF_MERIDIAN.some((name) => name === fields.get("vary"))) fetch.audience = "one";
+    if (OF_MERIDIAN.some((name) => name === fields.get("vary"))) fetch.recipients = "one";
     const customer = kind === "metered" || kind === "throttled" ? this.variantFor(object, request) : undefined;
     const isAnonymous = kind === "metered" && customer === "none";
     if (customer !== undefined && (isAnonymous || isOverQuota(customer))) return this.#error(fetch, fields, customer);
@@ -265,7 +265,7 @@ export class Origin {
     this.#statuses.add(`${object} ${status}`);
     const isPrivate =
       kind === "private" || (kind === "fickle" && isOdd) || ((kind === "members" || kind === "club") && isPersonal);
-    if (isPrivate) fetch.audience = "one";
+    if (isPrivate) fetch.recipients = "one";
     fields.set("cache-control", cacheControlOf(kind, isPrivate));
     fields.set("cache-tag", tagsOf(object).join(","));
     // Text is negotiated, so its response may come from a variant in another coding.
@@ -288,7 +288,7 @@ export class Origin {
     const directive = this.#chance.pick(isUndeclared || given ? ERROR_DIRECTIVES.slice(0, -1) : ERROR_DIRECTIVES);
     if (directive !== undefined) fields.set("cache-control", directive);
     if (this.#chance.is(0.25)) fields.set("set-cookie", `incident=fetch-${fetch.id}`);
-    if (fetch.audience === "all") fetch.audience = "those-waiting";
+    if (fetch.recipients === "all") fetch.recipients = "those-waiting";
     // An outage is never one customer's alone. A 500 for an anonymous request, without `Vary`, looks like one.
     const ofCustomer = isUndeclared && variant === "none" ? [429] : [500, 429];
     const status = given ?? this.#chance.pick(variant === undefined ? [500, 503, 429] : ofCustomer);

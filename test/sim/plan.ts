@@ -230,7 +230,7 @@ export interface EdgesPlan {
 
 /** Lengths of what is remembered for edges; each as in production if absent. */
 export interface ListsPlan {
-  readonly digestScopes?: number;
+  readonly recentScopes?: number;
   readonly listedChanges?: number;
   readonly copiedUrls?: number;
   readonly changedUrls?: number;

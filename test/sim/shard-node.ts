@@ -105,7 +105,7 @@ export interface ShardSurroundings {
   readonly purgeRecords: number;
   /** The disk loses and evicts no rows. */
   readonly hasFaithfulDisk?: boolean;
-  readonly digestScopes?: number | undefined;
+  readonly recentScopes?: number | undefined;
   readonly encodes?: boolean | undefined;
   readonly thinks: number;
   readonly slowObject?: Plan["slowObject"];
@@ -266,7 +266,7 @@ export class Instance {
     isolate.versions ??= new KnownVersions(config, () => isolate.knowledge?.purges.respell());
     isolate.knowledge ??= new IsolateKnowledge(
       new PurgeSet(isolate.versions.canonicalUrls, limits),
-      around.digestScopes,
+      around.recentScopes,
     );
     this.knowledge = new Knowledge(
       async (vector, want, when) => {

@@ -25,7 +25,7 @@ const dataCentres = (chance: Chance): Partial<Plan> => ({
   objects: OBJECTS.map(() => chance.pick(["tagged", "tagged", "varied"])),
 });
 
-/** The family `stored-copies`: an object is purged again and again, among more purges than a digest may list. */
+/** The family `stored-copies`: an object is purged again and again, among more purges than the list of recent purges holds. */
 export function storedCopies(chance: Chance): Partial<Plan> {
   const steps = copied(chance, [0]);
   for (const at of [BEGINS, BEGINS + 5_000]) {

@@ -203,7 +203,7 @@ class World {
       purgeRecords: this.#plan.purgeRecords,
       releases: this.#releases,
       fetches: this.#fetches,
-      digestScopes: this.#plan.lists?.digestScopes,
+      recentScopes: this.#plan.lists?.recentScopes,
       encodes: this.#plan.encodes,
       hasFaithfulDisk: this.#plan.keepsFile !== undefined,
       thinks: this.#plan.thinks,

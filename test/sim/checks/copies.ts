@@ -37,7 +37,7 @@ export class CopyChecks {
     const what = `fetch ${fetch?.id} as ${JSON.stringify(name)}`;
     this.#findings.trace(() => `an edge stores ${what}`);
     if (this.#hasResidency) this.#findings.report("residency-in-store", what);
-    const isPersonal = fetch !== undefined && (fetch.audience === "one" || fetch.input !== "");
+    const isPersonal = fetch !== undefined && (fetch.recipients === "one" || fetch.input !== "");
     if (isPersonal || CREDENTIALS.test(name + head)) this.#findings.report("personal-in-store", what);
   }
 

@@ -80,13 +80,13 @@ export class FetchChecks {
       landed: ({ fields }) => {
         // A private response, or one with another status than visitors got, is not shared (docs/caching-rules.md#sharing).
         const isUnshared =
-          fetch.audience === "one" ||
+          fetch.recipients === "one" ||
           this.#origin.hasWavered(fetch.object) ||
           fields.has("set-cookie") ||
           /private|no-store/.test(fields.get("cache-control") ?? "");
         if (isUnshared) this.unshared(instance, fetch.object);
         // An error or another cache's hit is only for those that wait already (docs/caching-rules.md#origin-requests).
-        if (isUnshared || fetch.audience === "those-waiting") others.delete(own);
+        if (isUnshared || fetch.recipients === "those-waiting") others.delete(own);
       },
       ended: () => void others.delete(own),
     };

@@ -122,8 +122,8 @@ export class ReleaseChecks {
       this.#checkKnown({ by: `the edge of ${client}`, answer: { ...answer, facts }, known, demanded }, bytes);
     }
     const content = this.#origin.contentOf(bytes);
-    if (content?.fetch.audience === "all" && !isOwn(answer)) this.#checkComplete(client, answer, at, content);
-    if (content?.fetch.audience !== "one") return;
+    if (content?.fetch.recipients === "all" && !isOwn(answer)) this.#checkComplete(client, answer, at, content);
+    if (content?.fetch.recipients !== "one") return;
     const owner = this.#ownedBy.get(content.fetch.id);
     this.#ownedBy.set(content.fetch.id, client);
     if (owner !== undefined && owner !== client) {
@@ -158,7 +158,7 @@ export class ReleaseChecks {
   #checkKnown(release: Knowing, bytes: Uint8Array): void {
     const content = this.#origin.contentOf(bytes);
     // Meridian's own problems are not content, and purges do not cover one client's response (docs/consistency.md#the-promises).
-    if (content?.fetch.audience !== "all" || isOwn(release.answer)) return;
+    if (content?.fetch.recipients !== "all" || isOwn(release.answer)) return;
     const { fetch, object, version } = content;
     for (const { event, issuedAt, versions } of this.#purges.within(release.known)) {
       if (event.severity !== "hard" || !applies(event, fetch)) continue;

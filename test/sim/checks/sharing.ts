@@ -122,7 +122,7 @@ export class SharingChecks {
     const hasOwnPage =
       status < 429 && (this.#origin.isPersonal(object, fields) || this.#origin.setsGuestCookie(object, fields));
     if (fetch.input !== "" && fetch.client !== visit.id) this.#report("unkeyed-input-shared", visit, detail);
-    else if (fetch.audience === "one" || hasOwnPage) this.#report("not-from-whole-request", visit, detail);
+    else if (fetch.recipients === "one" || hasOwnPage) this.#report("not-from-whole-request", visit, detail);
   }
 
   #checkOnce(visit: Visit): void {
@@ -139,7 +139,7 @@ export class SharingChecks {
     const place = `${visit.region} ${visit.object} ${variant}`;
     const sharedAt = this.#sharedAt.get(place);
     if (sharedAt === undefined) {
-      if (fetch?.audience === "all") this.#sharedAt.set(place, this.#scheduler.now);
+      if (fetch?.recipients === "all") this.#sharedAt.set(place, this.#scheduler.now);
     } else if (status >= 429 && sharedAt < visit.askedAt) {
       this.#report("error-replaces-stored", visit, `gets ${status}, although a response was stored at ${sharedAt}`);
     }
