@@ -13,6 +13,9 @@ interface CauseText {
 /** Causes by their names. */
 export type CauseTexts = Readonly<Record<string, CauseText>>;
 
+/** For causes whose remedy depends on the site's headers and settings. The advisor (edge/advice/) finds it by trying. */
+export const ASK_THE_ADVISOR = "npx meridian top says which setting or header would give hits, if any does.";
+
 /** The response may be cached, but the cache has none for this request. */
 export const UNUSABLE_CAUSES: CauseTexts = {
   new: {
@@ -23,12 +26,11 @@ export const UNUSABLE_CAUSES: CauseTexts = {
   scout: { text: "a first request, sent with the visitor's headers to find out whether its response may be shared" },
   compared: {
     text: "sent to the origin to find out whether the visitor's cookies or credentials change the response",
-    advice:
-      'A few for each URL are normal. npx meridian top names the cookies, and prints the line for ignoreCookies. Pages with a nonce need that line, or unknownCookies: "ignore".',
+    advice: ASK_THE_ADVISOR,
   },
   query: {
     text: "each query is cached by itself",
-    advice: "List the parameters that change the response in key.query.only, or those that do not in key.query.except.",
+    advice: ASK_THE_ADVISOR,
   },
   "vary-miss": {
     text: "cached, but for other values of the headers in Vary",
@@ -37,8 +39,7 @@ export const UNUSABLE_CAUSES: CauseTexts = {
   "at-shield": { text: "new in its region, but cached at the shield" },
   stale: {
     text: "expired",
-    advice:
-      "Send a longer max-age or s-maxage, or set ttl.edgeSeconds. ttl.staleWhileRevalidateSeconds hides the wait.",
+    advice: ASK_THE_ADVISOR,
   },
   request: {
     text: "the client demanded a new response",
@@ -51,38 +52,36 @@ export const UNUSABLE_CAUSES: CauseTexts = {
 /** The response is not cached. */
 export const UNCACHED_CAUSES: CauseTexts = {
   "no-freshness": {
-    text: "the origin states no lifetime",
-    advice:
-      "If the response is the same for all, send Cache-Control with max-age or s-maxage, or set ttl.defaultSeconds. ttl.edgeSeconds overrides max-age=0.",
+    text: "the origin gives it no lifetime, or sends max-age=0 or no-cache",
+    advice: ASK_THE_ADVISOR,
   },
   "never-usable": {
     text: "the response expires at once and has no ETag or Last-Modified",
-    advice: "If the response is the same for all, send a longer max-age or s-maxage, or set ttl.edgeSeconds.",
+    advice: ASK_THE_ADVISOR,
   },
   "no-store": {
     text: "the origin forbids caching it (no-store)",
-    advice: "Remove no-store if the response is the same for all.",
+    advice: ASK_THE_ADVISOR,
   },
   private: {
     text: "the origin marks it as private",
-    advice: "Send public or s-maxage if the response is the same for all.",
+    advice: ASK_THE_ADVISOR,
   },
   cookie: {
     text: 'requests have cookies that are not in the key, and the response varies by them, has differed with them, or the route has unknownCookies: "origin"',
-    advice: "List the cookies that change the response in key.cookies, and the others in ignoreCookies.",
+    advice: ASK_THE_ADVISOR,
   },
   authorization: {
     text: "requests have credentials, and the response is not public or differs for them",
-    advice: "If the response is the same for all, send public or s-maxage, or set ttl.edgeSeconds.",
+    advice: ASK_THE_ADVISOR,
   },
   "set-cookie": {
     text: "the response sets a cookie",
-    advice:
-      "Let the origin set it only for visitors who lack it, and send max-age or s-maxage. Then returning visitors get hits.",
+    advice: ASK_THE_ADVISOR,
   },
   "cross-origin": {
     text: "the origin answers requests from other sites differently, without Vary: Origin",
-    advice: "List Origin in variantHeaders, or set actions.cors.",
+    advice: ASK_THE_ADVISOR,
   },
   parameters: {
     text: "the URL redirects to another site, and requests have parameters that are not in the key",
@@ -90,11 +89,11 @@ export const UNCACHED_CAUSES: CauseTexts = {
   },
   "fill-differs": {
     text: "a request without the visitors' headers and cookies gets another status, type, redirect or content than they do",
-    advice: "Let the origin name the header that it reads in Vary, or list it in variantHeaders.",
+    advice: ASK_THE_ADVISOR,
   },
   "fill-fails": {
     text: "the origin answers visitors, but sends an error to a request without their headers",
-    advice: "List the header that it needs in variantHeaders, or give it a constant value with actions.request.set.",
+    advice: ASK_THE_ADVISOR,
   },
   personal: { text: "the response was made for one client" },
   "other-cache": {
@@ -103,11 +102,11 @@ export const UNCACHED_CAUSES: CauseTexts = {
   },
   vary: {
     text: "the origin varies by * or by the client",
-    advice: "Name the request headers that matter, or set key.country.",
+    advice: ASK_THE_ADVISOR,
   },
   "vary-withheld": {
     text: "the origin varies by a header that it is not sent",
-    advice: "List the header in variantHeaders, or set detectVary, a framework or key.country.",
+    advice: ASK_THE_ADVISOR,
   },
   "too-large": {
     text: "larger than 8 MiB and without a strong ETag",
@@ -158,9 +157,8 @@ export const BYPASS_CAUSES: CauseTexts = {
   preflight: { text: "the route answers preflights" },
   bypass: { text: "the route or the method bypasses the cache" },
   "bypass-cookie": {
-    text: "requests have a login or preview cookie, or one of bypassCookies",
-    advice:
-      "Expected for logged-in users. If the cookie changes no page, even after a login, list it in ignoreCookies and not in bypassCookies.",
+    text: "requests have a login or preview cookie, or one of bypassCookies, as logged-in users do",
+    advice: ASK_THE_ADVISOR,
   },
   "content-too-large": {
     text: "the request's body is too large for the cache key",
@@ -186,3 +184,10 @@ export function explainCause(cause: string): CauseText {
   const error = errorText(cause);
   return error === undefined ? { text: cause.replaceAll("-", " ") } : { text: error[1], advice: error[2] };
 }
+
+/** Whether the remedy for a cause comes from the advisor. */
+export const isAdvised = (cause: string): boolean => CAUSES[cause]?.advice === ASK_THE_ADVISOR;
+
+/** The remedy for a cause that is the same on every site, to show beside the advisor's. */
+export const generalRemedyOf = (cause: string): string | undefined =>
+  isAdvised(cause) ? undefined : explainCause(cause).advice;

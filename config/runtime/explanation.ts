@@ -193,6 +193,7 @@ export interface Explanation {
     readonly key: Readonly<Record<string, unknown>>;
     readonly residency?: readonly RegionId[];
     readonly whenCutOff: "serve" | "revalidate" | "refuse";
+    readonly unknownCookies?: "compare" | "ignore" | "origin" | undefined;
   };
 }
 

@@ -12,7 +12,7 @@ import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { METER_LIMITS } from "./limits.ts";
 import { Popularity, type StoredPopularity } from "./popularity.ts";
 import { addSample, summarise } from "./summary.ts";
-import { addTo, emptyTotals, type Totals } from "./totals.ts";
+import { addTo, emptyTotals, METER_SERIES, seriesIn, type Totals } from "./totals.ts";
 
 /** How often the counts of what is requested most are halved: the lists show the last ten to twenty minutes. */
 export const TOPS_HALVED_MILLIS = 600_000;
@@ -118,7 +118,8 @@ export class MeterLedger {
 
   /** The state to store. The next `add` changes it, so store or copy it first. */
   stored(): StoredLedger {
-    const { popular: _loaded, ...state } = this.#state;
+    const { popular: _loaded, ...whole } = this.#state;
+    const state = seriesIn(whole.totals) > SERIES_BESIDE_ADVICE ? withoutAdviceLists(whole) : whole;
     const popular = this.#popularity.stored();
     return popular === undefined ? state : { ...state, popular };
   }
@@ -156,6 +157,15 @@ export class MeterLedger {
       delete this.#state.totals.gauges[key];
     }
   }
+}
+
+/** One row has no room for more series and for the advisor's lists. These then end with the meter's instance. */
+export const SERIES_BESIDE_ADVICE = METER_SERIES / 2;
+
+function withoutAdviceLists(state: StoredLedger): StoredLedger {
+  if (state.tops === undefined) return state;
+  const { misses: _misses, cookies: _cookies, setCookies: _set, ...names } = state.tops.names;
+  return { ...state, tops: { ...state.tops, names } };
 }
 
 const emptyLedger = (since: EpochMillis): StoredLedger => ({

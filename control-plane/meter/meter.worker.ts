@@ -27,8 +27,8 @@ import { MetricExport } from "./metric-export.worker.ts";
 import { decodePush } from "./push.ts";
 import { TailBuffer } from "./tail-buffer.ts";
 
-/** A push to a meter: 1,024 series of usual length, and a tally's popular URLs. */
-const METER_PUSH_BYTES = 384 * KiB;
+/** A push to a meter: 1,024 series, all lists of `meridian top` with the longest names and misses, and popular URLs. */
+const METER_PUSH_BYTES = 1_024 * KiB;
 /** Responses of edges that a meter remembers, of each kind (5xx, 4xx, others): about 700 bytes each. */
 const EDGE_RESPONSES = 128;
 /** Timeout for telling a shard. One that misses it hears of the listeners the next time. */

@@ -10,7 +10,31 @@ import { REGION_IDS } from "../../config/runtime/world/regions.ts";
 
 const values = z.record(z.string(), z.number());
 
-const topCounts = z.object({ requests: z.number().min(0), causes: values, before: z.number().min(0) });
+const texts = z.array(z.string());
+const instant = z.number().transform(epochMillis);
+
+const miss = z.object({
+  url: z.string(),
+  route: z.string(),
+  cause: z.string(),
+  wants: z.enum(["asset", "download", "embedded", "events", "page"]),
+  cookies: texts,
+  withheld: texts,
+  variant: z.string(),
+  status: z.int(),
+  fields: z.record(z.string(), z.string()),
+  setCookies: texts,
+  isUnsteady: z.literal(true).exactOptional(),
+  firstAt: instant,
+  lastAt: instant,
+});
+
+const topCounts = z.object({
+  requests: z.number().min(0),
+  causes: values,
+  before: z.number().min(0),
+  miss: miss.exactOptional(),
+});
 const topNames = z.record(z.string(), topCounts).exactOptional();
 
 const popularUrl = z.object({
@@ -29,7 +53,7 @@ const timing = z.number().transform(millis).exactOptional();
 
 const edgeResponse = z.object({
   requestId: z.string(),
-  at: z.number().transform(epochMillis),
+  at: instant,
   tier: z.enum(["edge", "shard", "shield"]),
   method: z.string(),
   url: z.string(),
@@ -63,6 +87,7 @@ const pushSchema = z.object({
       refused: topNames,
       cookies: topNames,
       setCookies: topNames,
+      misses: topNames,
     })
     .exactOptional(),
   responses: z.array(edgeResponse).exactOptional(),

@@ -68,7 +68,8 @@ export function mergeTotals(parts: readonly Measurements[]): Totals {
   return merged;
 }
 
-const seriesIn = (totals: Measurements): number =>
+/** The number of series. */
+export const seriesIn = (totals: Measurements): number =>
   Object.keys(totals.counters).length + Object.keys(totals.distributions).length + Object.keys(totals.gauges).length;
 
 function sum(before: Distribution | undefined, added: Distribution): Distribution {

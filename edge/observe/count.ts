@@ -1,9 +1,11 @@
 // What requests add to a tally: the metrics, and the lists of `meridian top`. tally.worker.ts sends it.
 
+import { isAdvised } from "../../config/runtime/causes.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
 import { addTop, type TopList, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { PURGE_NOT_HERE, reportedMethod, SENT_METHOD_FIELD } from "../../config/runtime/purge-methods.ts";
 import { toSeconds } from "../../config/runtime/units.ts";
+import { missOf, nameOfMiss } from "../advice/miss.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
 import { tagsOf } from "../http/tags.ts";
 import { EDGE_LIMITS } from "../limits.ts";
@@ -126,12 +128,26 @@ export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): v
   add("routes", admitted.route.name);
   if (cause !== undefined) add("missed", query < 0 ? keyed : keyed.slice(0, query));
   for (const tag of tagsOf(given.fields).slice(0, TOP_TAGS)) add("tags", tag);
+  if (cause !== undefined) countMiss(tops, record, cause, requests);
   if (cause === "cookie" || cause === "bypass-cookie") {
     const role = cause === "cookie" ? "unknown" : "session";
     const cookies = cookiesOf(record.request.received.fields, admitted.route).filter((cookie) => cookie.role === role);
     const names = cookies.map(({ name }) => name);
     addCookies(tops, "cookies", admitted.route.name, names, () => counts);
   }
+}
+
+/** A first request counts too, because it shows that the origin has changed its headers. */
+function countMiss(tops: Tops, { request, response }: RequestRecord, cause: string, requests: number): void {
+  const { admitted, received } = request;
+  const { status, given, answeredAt: at } = response;
+  const isRead = received.method === "GET" || received.method === "HEAD";
+  const isTelling = isAdvised(cause) || cause === "new" || cause === "scout";
+  if (admitted.kind === "refused" || given === undefined || !isRead || !isTelling) return;
+  const { url, route } = admitted;
+  const miss = missOf({ url, route, request: received.fields, status, response: given.fields, cause, at });
+  if (miss === undefined) return;
+  addTop(tops, "misses", nameOfMiss(miss), { requests, causes: {}, before: 0, miss }, EDGE_LIMITS.topNames);
 }
 
 function countRefusedPurge(tops: Tops, { request: { received }, line }: RequestRecord): void {

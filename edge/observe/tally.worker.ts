@@ -24,7 +24,7 @@ import { learnWatch } from "./tail.worker.ts";
 
 /**
  * Series of counts that an edge sends along with one request, and a third as many responses and names of each list of
- * `tops`, and some popular URLs: 2 to 14 KiB.
+ * `tops`, and some popular URLs: 2 to 20 KiB.
  */
 export const SERIES_SENT_ALONG = 12;
 

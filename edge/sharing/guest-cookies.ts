@@ -15,7 +15,7 @@ import { isOriginError } from "../http/store.ts";
 import type { Policy } from "../http/terms.ts";
 import { cookieSetBy, cookiesIn } from "../request/cookies.ts";
 import { holdsFile, namesFile } from "../request/static-files.ts";
-import type { TierRequest, UpstreamAnswer } from "../tier/tier.ts";
+import type { UpstreamAnswer } from "../tier/tier.ts";
 import type { RequestContext } from "../tier/wire.ts";
 import type { VisitorFacts } from "./visitor.ts";
 
@@ -48,11 +48,11 @@ export function fillFor({ cookies }: VisitorFacts): RequestContext["fill"] {
 }
 
 /** The answer to a shared fill without its guest cookies; unchanged unless the fill's visitor has all that it sets. */
-export function withoutGuestCookies(
-  answer: UpstreamAnswer,
-  { context, fields: sent }: TierRequest,
+export function withoutGuestCookies<Answer extends Pick<UpstreamAnswer, "status" | "fields" | "responseAt">>(
+  answer: Answer,
+  { context, fields: sent }: { readonly context: Pick<RequestContext, "url" | "fill">; readonly fields: Fields },
   policy: Policy,
-): UpstreamAnswer {
+): Answer {
   const names = cookiesSetBy(answer.fields, answer.responseAt);
   if (names.length === 0 || policy.storeSetCookie !== "never" || isOriginError(answer.status)) return answer;
   const isForAll =

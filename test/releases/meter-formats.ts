@@ -32,7 +32,22 @@ export const measurements = {
   distributions: { "[text]": distribution },
   gauges: numbers,
 } as const;
-const names = { "[text]": { requests: "number", causes: numbers, before: "number" } } as const;
+const miss = {
+  url: text,
+  route: text,
+  cause: text,
+  wants: { asset: "", download: "", embedded: "", events: "", page: "" },
+  cookies: [text],
+  withheld: [text],
+  variant: text,
+  status: "number",
+  fields: { "[text]": text },
+  setCookies: [text],
+  "isUnsteady?": true,
+  firstAt: "instant",
+  lastAt: "instant",
+} as const;
+const names = { "[text]": { requests: "number", causes: numbers, before: "number", "miss?": miss } } as const;
 export const tops = {
   "urls?": names,
   "missed?": names,
@@ -40,6 +55,7 @@ export const tops = {
   "refused?": names,
   "cookies?": names,
   "setCookies?": names,
+  "misses?": names,
   "tags?": names,
   "routes?": names,
 } as const;

@@ -163,14 +163,14 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await open();
     await show("caching");
     expect(await page.getByText("each query is cached by itself").count()).toBe(3);
-    expect(await page.getByText("See key.query.").count()).toBe(1);
+    expect(await page.getByText('See "What would give more hits".').count()).toBe(1);
   });
 
   it("name the cookies that cost hits, with the line to add", async () => {
     await open();
     await show("caching");
     expect(await page.locator(".cookies tbody tr").innerText()).toMatch(/^banner_closed\s+pages\s+310\s+290\s+0\s+20/);
-    expect(await page.locator(".cookie-advice code").innerText()).toBe('ignoreCookies: ["banner_closed"]');
+    expect(await page.locator(".more-hits code").innerText()).toBe('key: { query: { except: ["gclid"] } },');
   });
 
   it("tell hits at the edge, confirmed copies and hits in the region apart", async () => {

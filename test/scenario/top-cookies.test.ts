@@ -3,7 +3,8 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { ENOUGH_COMPARISONS } from "../../control-plane/api/observe/cookie-advice.ts";
+import { adviceLines } from "../../config/runtime/advice.ts";
+import { ENOUGH_COMPARISONS } from "../../control-plane/api/observe/costly-cookies.ts";
 import type { TopsAnswer } from "../../control-plane/api/observe/top.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 
@@ -37,34 +38,32 @@ afterAll(async () => {
 
 const visit = (path: string, cookie: string) => cdn.visit(path, undefined, { headers: { cookie } });
 const tops = async (): Promise<TopsAnswer> => (await cdn.api("/v1/top")).json as TopsAnswer;
-const advice = async () => (await tops()).cookieAdvice?.map(({ kind, cookies, line }) => [kind, line ?? cookies]);
+const verdicts = async () => (await tops()).cookies?.map(({ name, verdict }) => [verdict, name]);
+const advice = async () => adviceLines((await tops()).advice ?? []).join("\n");
 const PATIENTLY = { timeout: 20_000 };
 
 test("cookies that miss without a comparison are named, and no line is advised for them", async () => {
   await cdn.prime("/varying");
   await visit("/varying", "basket=secret");
   await visit("/varying", "permutive-session=secret");
-  await expect.poll(advice, PATIENTLY).toEqual([
-    ["not-compared", ["basket"]],
-    ["login", ["permutive-session"]],
+  await expect.poll(verdicts, PATIENTLY).toEqual([
+    ["not-compared", "basket"],
+    ["login", "permutive-session"],
   ]);
+  await expect.poll(advice, PATIENTLY).toContain("the origin sends Vary: Cookie");
+  expect(await advice()).not.toContain("ignoreCookies");
   expect(JSON.stringify(await tops())).not.toContain("secret");
 }, 60_000);
 
-test("a harmless cookie and a login get their lines, and no value is shown", async () => {
+test("a harmless cookie gets its line and a login does not, and no value is shown", async () => {
   await cdn.visit("/welcome");
   for (let page = 0; page < ENOUGH_COMPARISONS; page++) {
     await cdn.prime(`/${page}`);
     await visit(`/${page}`, `banner=secret${page}`);
     await visit(`/${page}`, `who=secret${page}`);
   }
-  await expect.poll(advice, PATIENTLY).toEqual(
-    expect.arrayContaining([
-      ["ignore", 'ignoreCookies: ["old", "banner"]'],
-      ["differs", 'bypassCookies: ["who"]'],
-    ]),
-  );
-  await expect.poll(async () => (await tops()).cookieAdvice?.[0]?.text, PATIENTLY).toContain("The origin sets banner");
+  await expect.poll(verdicts, PATIENTLY).toContainEqual(["differs", "who"]);
+  await expect.poll(advice, PATIENTLY).toMatch(/ignoreCookies: \["old", "banner"\],\n.*\n.*The origin sets banner/);
   expect(JSON.stringify(await tops())).not.toContain("secret");
 }, 120_000);
 

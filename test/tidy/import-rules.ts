@@ -17,7 +17,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
   config: ["config/"],
   origin: ["origin/", "config/"],
   edge: ["edge/", "origin/", "control-plane/purge/", "config/"],
-  "control-plane": ["control-plane/", "config/"],
+  "control-plane": ["control-plane/", "edge/advice/", "config/"],
   test: ["test/", "edge/", "origin/", "control-plane/", "config/", ".ci/"],
 };
 /** Exceptions from the arrows: the deployed script's entries mount the control plane. */
@@ -49,7 +49,20 @@ export const importArrows: Rule = (files) =>
 /** The entries of `edge/`, from the top down. */
 const EDGE_LAYERS = [
   ...["local", "worker.ts", "serve", "shard", "action", "coalescing", "copies", "version", "segments", "upstream"],
-  ...["changes", "regions", "store", "observe", "sharing", "request", "route", "ring", "tier", "body", "http"],
+  ...[
+    "changes",
+    "regions",
+    "store",
+    "observe",
+    "advice",
+    "sharing",
+    "request",
+    "route",
+    "ring",
+    "tier",
+    "body",
+    "http",
+  ],
   "limits.ts",
 ];
 

@@ -4,6 +4,8 @@
 // `requests + before`. Lists are plain data, because they travel with counts from edges through shards to meters
 // (tally.ts), and each of them adds them up in the same way.
 
+import { joinMisses, type Miss } from "./miss.ts";
+
 /** Characters of a name; longer ones count as one if they begin alike. */
 export const TOP_NAME_CHARACTERS = 192;
 /** Causes that are counted for one name; a new one replaces the rarest. */
@@ -16,6 +18,8 @@ export interface TopCounts {
   readonly causes: Readonly<Record<string, number>>;
   /** The count of the name that this one has replaced. */
   readonly before: number;
+  /** In the list `misses`: what its requests were like. */
+  readonly miss?: Miss;
 }
 
 /**
@@ -23,9 +27,19 @@ export interface TopCounts {
  * `tags` and `routes`: by name. `outdated`: URLs of responses that self-checks found to be older than the origin's, or
  * than a purge. `refused`: the method and the URL of purges that were sent to the site's address. `cookies`:
  * cookies that sent requests to the origin, with a `CookieCount` for each cause. `setCookies`: cookies that responses
- * have set. Both are named by `cookieEntry`.
+ * have set. Both are named by `cookieEntry`. `misses`: what the advisor needs of misses, named by a hash.
  */
-const TOP_LISTS = ["urls", "missed", "tags", "routes", "outdated", "refused", "cookies", "setCookies"] as const;
+const TOP_LISTS = [
+  "urls",
+  "missed",
+  "tags",
+  "routes",
+  "outdated",
+  "refused",
+  "cookies",
+  "setCookies",
+  "misses",
+] as const;
 export type TopList = (typeof TOP_LISTS)[number];
 export type Tops = Readonly<Partial<Record<TopList, Readonly<Record<string, TopCounts>>>>>;
 /** Lists that can be added to. */
@@ -77,7 +91,9 @@ export function addTop(tops: GrowingTops, list: TopList, name: string, counts: T
     delete names[rarest.name];
   }
   const causes = sumOf(known?.causes ?? {}, counts.causes);
-  names[key] = { requests: (known?.requests ?? 0) + counts.requests, causes, before: before + counts.before };
+  const miss = known?.miss && counts.miss ? joinMisses(known.miss, counts.miss) : counts.miss;
+  const requests = (known?.requests ?? 0) + counts.requests;
+  names[key] = { requests, causes, before: before + counts.before, ...(miss && { miss }) };
 }
 
 function rarestOf(names: Readonly<Record<string, TopCounts>>): { readonly name: string; readonly weight: number } {
@@ -137,10 +153,10 @@ export function halveTops(tops: Tops): Tops {
   const halved: GrowingTops = {};
   for (const list of TOP_LISTS) {
     const names: Record<string, TopCounts> = {};
-    for (const [name, { requests, causes, before }] of Object.entries(tops[list] ?? {})) {
+    for (const [name, { requests, causes, before, ...rest }] of Object.entries(tops[list] ?? {})) {
       if (requests / 2 < (LEAST_REQUESTS[list] ?? 1)) continue;
       const half = Object.entries(causes).map(([cause, count]) => [cause, count / 2] as const);
-      names[name] = { requests: requests / 2, causes: Object.fromEntries(half), before: before / 2 };
+      names[name] = { ...rest, requests: requests / 2, causes: Object.fromEntries(half), before: before / 2 };
     }
     halved[list] = names;
   }

@@ -4,6 +4,7 @@ import * as z from "zod";
 import { NOT_COPIED_BECAUSE } from "../../../config/runtime/explanation.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { EXAMPLES } from "../examples.ts";
+import { adviceListSchema } from "./advice-schema.ts";
 import { explainedShardSchema } from "./ring-schemas.ts";
 
 const region = z.enum(REGION_IDS);
@@ -144,11 +145,16 @@ export const explanationSchema = z
     live: z.array(liveRegionSchema).optional().meta({
       description: "With `live=true`: what each region has stored now, and what the next request there would get",
     }),
+    advice: adviceListSchema,
     rules: z.strictObject({
       ttl: z.record(z.string(), z.unknown()),
       key: z.record(z.string(), z.unknown()),
       residency: z.array(region).optional(),
       whenCutOff: z.enum(["serve", "revalidate", "refuse"]),
+      unknownCookies: z
+        .enum(["compare", "ignore", "origin"])
+        .optional()
+        .meta({ description: "Absent unless it is set" }),
     }),
   })
   .meta({ id: "Explanation", example: EXAMPLES.explanation });

@@ -4,7 +4,6 @@
 import type { z } from "zod";
 import { LIMITS } from "../../../config/limits.ts";
 import type { Measurements, MeterTotals } from "../../../config/runtime/metrics/tally.ts";
-import type { Tops } from "../../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
@@ -15,10 +14,10 @@ import { limitsOf, mayRead } from "../access/token-limits.ts";
 import { answersIn, ask, askAll, askHubs } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";
-import { presentConfig } from "../rollout/present-version.worker.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
 import { healthSchema, statsSchema } from "../schemas.ts";
+import { advisedTops } from "./advice.worker.ts";
 import { drainedBy, hubStates } from "./regions.worker.ts";
 import { statsAnswer, withheldOn } from "./stats.ts";
 import { topsAnswer, topsSchema } from "./top.ts";
@@ -46,12 +45,9 @@ export function mountObservation(on: Mount): void {
     );
     return jsonResponse(statsSchema, statsAnswer(regions, ports.now()));
   });
-  mount(on, ROUTES.top, async ({ token }) => {
-    const { bodies, missing } = answersIn(await askAll<Tops>(ports, ports.meter, { path: "/tops" }));
-    const hasCookies = bodies.some(({ cookies = {} }) => Object.keys(cookies).length > 0);
-    const config = hasCookies ? await presentConfig(ports) : undefined;
-    return jsonResponse(topsSchema, topsAnswer(bodies, missing, token, config?.routes ?? []));
-  });
+  mount(on, ROUTES.top, async ({ token }) =>
+    jsonResponse(topsSchema, topsAnswer(await advisedTops(ports, token), token)),
+  );
   mount(on, ROUTES.explain, async ({ query, token }) => {
     const isLive = query.live === "true";
     if (isLive && URL.canParse(query.url) && !mayRead(token, query.url)) {
@@ -69,10 +65,13 @@ export function mountObservation(on: Mount): void {
       return problemResponse(problem("malformed-query", `${explained.parameter}: ${explained.detail}`));
     }
     const { explanation } = explained;
-    const { bodies } = answersIn(await askAll<MeterTotals>(ports, ports.meter, { path: "/totals" }));
-    const counted = bodies.map(({ totals }) => totals);
+    const [meters, { advice }] = await Promise.all([
+      askAll<MeterTotals>(ports, ports.meter, { path: "/totals" }),
+      advisedTops(ports, token, explanation.url),
+    ]);
+    const counted = answersIn(meters).bodies.map(({ totals }) => totals);
     const varyWithheld = withheldOn(explanation.route, counted);
-    const whole = varyWithheld.length === 0 ? explanation : { ...explanation, varyWithheld };
+    const whole = { ...explanation, ...(varyWithheld.length > 0 && { varyWithheld }), advice };
     return new Response(JSON.stringify(whole), { headers: { "content-type": "application/json" } });
   });
   mount(

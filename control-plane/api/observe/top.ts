@@ -1,22 +1,18 @@
 // The answer of `GET /v1/top`: the most requested URLs, those with the most misses, and the routes and tags with the
-// lowest hit ratio, with causes, and the cookies that cost hits. It adds up the lists of all regions. Counts are
+// lowest hit ratio, with causes, the cookies that cost hits, and the advice on all that. Counts are
 // estimates: of a sample under load, and halved every ten minutes.
 
 import * as z from "zod";
+import type { Advice } from "../../../config/runtime/advice.ts";
 import { explainCause } from "../../../config/runtime/causes.ts";
-import {
-  mergeTops,
-  mostFrequent,
-  type TopCounts,
-  type TopList,
-  type Tops,
-} from "../../../config/runtime/metrics/tops.ts";
+import { mostFrequent, type TopCounts, type TopList, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import type { TokenRecord } from "../access/access.ts";
 import { isLimited, mayRead } from "../access/token-limits.ts";
 import { EXAMPLES } from "../examples.ts";
-import { adviseOnCookies, cookieAdviceSchema, costlyCookieSchema } from "./cookie-advice.ts";
+import { adviceListSchema } from "./advice-schema.ts";
+import { costlyCookieSchema, costlyCookies } from "./costly-cookies.ts";
 
 /**
  * Names in each list of what is requested most, and among how many the lowest hit ratio is searched: rare ones do not
@@ -60,9 +56,7 @@ export const topsSchema = z
     cookies: z.array(costlyCookieSchema).optional().meta({
       description: "Cookies that sent requests to the origin, the most misses first. Absent if there were none",
     }),
-    cookieAdvice: z.array(cookieAdviceSchema).optional().meta({
-      description: "What to do about them, by route. It also covers cookies beyond that list. Absent with it",
-    }),
+    advice: adviceListSchema,
     missing: z.array(z.enum(REGION_IDS)).meta({ description: "Regions that did not answer" }),
   })
   .meta({
@@ -74,15 +68,19 @@ export const topsSchema = z
 export type TopsAnswer = z.output<typeof topsSchema>;
 export type Top = z.output<typeof topSchema>;
 
-/** `routes`: those in use, or none if they are unknown. */
-export function topsAnswer(
-  regions: readonly Tops[],
-  missing: readonly RegionId[],
-  token: TokenRecord,
-  routes: readonly Route[],
-): TopsAnswer {
-  const all: Tops = {};
-  for (const tops of regions) mergeTops(all, tops, Number.POSITIVE_INFINITY);
+/** What the meters have counted, and the advice on it. */
+export interface AdvisedTops {
+  /** The lists of all regions together. */
+  readonly tops: Tops;
+  readonly missing: readonly RegionId[];
+  /** The routes in use; none if they are unknown, or if nothing depends on them. */
+  readonly routes: readonly Route[];
+  /** Undefined if there is none. */
+  readonly advice?: Advice[] | undefined;
+}
+
+/** What a token may see of them. */
+export function topsAnswer({ tops: all, missing, routes, advice }: AdvisedTops, token: TokenRecord): TopsAnswer {
   const namesIn = (list: TopList): [string, TopCounts][] => mostFrequent(all[list] ?? {});
   const urlsIn = (list: "urls" | "missed" | "outdated") => namesIn(list).filter(([url]) => mayRead(token, url));
   // Routes, their cookies and tags belong to several hosts.
@@ -93,7 +91,7 @@ export function topsAnswer(
       .sort((a, b) => a.hitRatio - b.hitRatio || b.requests - a.requests);
   const first = <Item>(items: readonly Item[]): Item[] => items.slice(0, SHOWN_TOPS);
   const refused = namesIn("refused").filter(([name]) => mayRead(token, name.slice(name.indexOf(" ") + 1)));
-  const { cookies, advice } = adviseOnCookies(isLimited(token) ? {} : all, routes);
+  const cookies = costlyCookies(isLimited(token) ? {} : all, routes);
   return {
     urls: first(urlsIn("urls")).map(topOf),
     missed: first(urlsIn("missed")).map(topOf),
@@ -101,7 +99,8 @@ export function topsAnswer(
     ...(refused.length > 0 && { refusedPurges: first(refused).map(topOf) }),
     routes: first(lowest("routes")),
     tags: first(lowest("tags")),
-    ...(cookies.length > 0 && { cookies: first(cookies), cookieAdvice: first(advice) }),
+    ...(cookies.length > 0 && { cookies: first(cookies) }),
+    ...(advice && { advice }),
     missing: [...missing],
   };
 }

@@ -6,6 +6,7 @@ import type { TracedResponse } from "../../../config/runtime/traced-response.ts"
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { EXAMPLES } from "../examples.ts";
 import { instant } from "../purges/receipts.ts";
+import { adviceListSchema } from "./advice-schema.ts";
 
 /** From the client to the origin. */
 const TIERS = ["edge", "shard", "shield"] as const;
@@ -30,6 +31,7 @@ export const tracedRequestSchema = z
     url: z.string(),
     route: z.string(),
     responses: z.array(tracedSchema).min(1).meta({ description: "The tier that answered the client comes first" }),
+    advice: adviceListSchema,
   })
   .meta({ id: "TracedRequest", example: EXAMPLES.tracedRequest });
 

@@ -10,6 +10,7 @@ import type { ControlPorts } from "../ports.worker.ts";
 import { problem } from "../problems.ts";
 import { jsonResponse, type Mount, mount, problemResponse } from "../route.worker.ts";
 import { ROUTES } from "../routes.ts";
+import { advisedTops } from "./advice.worker.ts";
 import { shardsInForce } from "./regions.worker.ts";
 import { type FoundResponse, tracedRequest, tracedRequestSchema } from "./traced.ts";
 
@@ -23,7 +24,8 @@ export function mountRequests(on: Mount): void {
         "only the last responses are kept, except hits from an edge's copies and requests without a route. An edge reports its other responses within half a minute. Try again then, or run npx meridian explain URL --from COUNTRY";
       return problemResponse(problem("no-such-request", detail));
     }
-    return jsonResponse(tracedRequestSchema, traced);
+    const { advice } = await advisedTops(ports, token, traced.url);
+    return jsonResponse(tracedRequestSchema, { ...traced, advice });
   });
 }
 

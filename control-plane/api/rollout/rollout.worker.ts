@@ -3,7 +3,6 @@
 
 import { sha256 } from "../../../config/runtime/digest.worker.ts";
 import type { MeterTotals } from "../../../config/runtime/metrics/tally.ts";
-import type { Tops } from "../../../config/runtime/metrics/tops.ts";
 import { migrateSettings } from "../../../config/runtime/stored/applied-settings.ts";
 import { KiB, MiB, seconds } from "../../../config/runtime/units.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
@@ -29,6 +28,7 @@ import { isLimited, limitsOf } from "../access/token-limits.ts";
 import { readAs } from "../body.worker.ts";
 import { invalidBody } from "../json-body.ts";
 import { answersIn, askAll, askHubs, problemOf, reasonOf } from "../nodes.worker.ts";
+import { countedTops } from "../observe/advice.worker.ts";
 import { topsAnswer } from "../observe/top.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import { type ApiProblem, problem, type Result } from "../problems.ts";
@@ -185,8 +185,7 @@ const NEXT: VersionId = "next";
 
 /** The most requested URLs that a token may see. */
 async function topUrls(ports: ControlPorts, token: TokenRecord): Promise<readonly string[]> {
-  const { bodies, missing } = answersIn(await askAll<Tops>(ports, ports.meter, { path: "/tops" }));
-  return topsAnswer(bodies, missing, token, []).urls.map(({ name }) => name);
+  return topsAnswer({ ...(await countedTops(ports)), routes: [] }, token).urls.map(({ name }) => name);
 }
 
 /** Like `commandFor`, for settings that no version has yet. A rollback may return to what an earlier release took. */

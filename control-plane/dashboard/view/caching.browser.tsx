@@ -2,11 +2,13 @@
 // routes and tags with the most misses. Names come from clients and origins: they are shown as text and never as markup.
 
 import type { JSX } from "preact";
+import { isAdvised } from "../../../config/runtime/causes.ts";
 import { HIT_SOURCES, HIT_TEXTS, type HitSource } from "../../../config/runtime/metrics/hit-source.ts";
 import { formatCount, formatRatio } from "../format.ts";
 import { DASHBOARD_LIMITS } from "../limits.ts";
 import type { TopLists } from "../model.ts";
 import type { PageState } from "../state.ts";
+import { adviceList } from "./advice.browser.tsx";
 import { cookiePanels } from "./cookies.browser.tsx";
 import { prose } from "./prose.browser.tsx";
 import { answered, type PageColumn, panel, table } from "./table.browser.tsx";
@@ -29,7 +31,7 @@ const CAUSES: PageColumn<TopRow> = { name: "Why it misses", kind: "wide", cell: 
 /** The view. */
 export function cachingView({ answers: { tops }, sample }: PageState): readonly JSX.Element[] {
   const list = (
-    id: keyof Omit<TopLists, "missing" | "cookies" | "cookieAdvice">,
+    id: keyof Omit<TopLists, "missing" | "cookies" | "advice">,
     title: string,
     name: string,
     note: string,
@@ -49,7 +51,8 @@ export function cachingView({ answers: { tops }, sample }: PageState): readonly 
       ),
       note,
     );
-  const advice = panel(
+  const tried = tops?.kind === "value" ? tops.value.advice : undefined;
+  const why = panel(
     "advice",
     "Why requests miss",
     answered(tops, (lists) =>
@@ -61,7 +64,7 @@ export function cachingView({ answers: { tops }, sample }: PageState): readonly 
         columns: [
           { name: "Cause", kind: "wide", cell: ({ text }) => text },
           { name: "Misses", kind: "number", cell: ({ misses }) => formatCount(misses) },
-          { name: "What to do", kind: "wide", cell: ({ advice }) => <span>{prose(advice ?? "Nothing.")}</span> },
+          { name: "What to do", kind: "wide", cell: (cause) => <span>{prose(remedyOf(cause, lists))}</span> },
         ],
       }),
     ),
@@ -71,7 +74,10 @@ export function cachingView({ answers: { tops }, sample }: PageState): readonly 
   const remedy = refused?.causes[0]?.advice ?? "";
   return [
     ...(refused ? [list("refusedPurges", "Refused purges", "Request", remedy, REQUESTS)] : []),
-    advice,
+    ...(tried
+      ? [panel("more-hits", MORE_HITS, adviceList(tried), "Each change was tried on the last minutes' misses.")]
+      : []),
+    why,
     ...(tops?.kind === "value" ? cookiePanels(tops.value) : []),
     hitsPanel(sample?.total.hitsFrom),
     list(
@@ -94,6 +100,15 @@ export function cachingView({ answers: { tops }, sample }: PageState): readonly 
       { ...CAUSES, name: "Why" },
     ),
   ];
+}
+
+const MORE_HITS = "What would give more hits";
+
+function remedyOf({ cause, advice = "Nothing." }: MissCause, lists: TopLists): string {
+  if (!isAdvised(cause)) return advice;
+  return lists.advice?.some(({ causes }) => causes.includes(cause))
+    ? `See "${MORE_HITS}".`
+    : "No change would give hits.";
 }
 
 const WAITS_FOR: Readonly<Record<HitSource, string>> = {

@@ -1,7 +1,8 @@
 // `meridian/test`: the local run inside a team's own tests (docs/cache-tests.md). This file and what it imports run in the
 // test's process, on Node 20 or newer. The CDN itself runs in others (launcher-process.node.ts).
 
-import { explainCause } from "../../../config/runtime/causes.ts";
+import { type Advice, adviceLines } from "../../../config/runtime/advice.ts";
+import { explainCause, generalRemedyOf } from "../../../config/runtime/causes.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { MeridianClient } from "../../client/client.web.ts";
 import type { Receipt } from "../../client/messages.ts";
@@ -9,7 +10,7 @@ import { CookieJar } from "../cookie-jar.ts";
 import { type CacheReport, cacheReportOf } from "./cache-report.ts";
 import { LauncherProcess } from "./launcher-process.node.ts";
 import type { CdnOptions, OriginRequest, RunAddresses } from "./messages.ts";
-import { send } from "./send.node.ts";
+import { BROWSER_HEADERS, send } from "./send.node.ts";
 import { requestOf, type TestPurge } from "./test-purge.ts";
 
 export type { CacheReport, CdnOptions, OriginRequest, TestPurge };
@@ -42,7 +43,7 @@ export interface CdnResponse extends Response {
 export interface Visitor {
   /** Like `fetch`, but it follows no redirect. */
   fetch(url: string | URL, init?: VisitInit): Promise<CdnResponse>;
-  /** Requests a page until it is a hit, and returns that response. Throws with the reason if it is not cached. */
+  /** Requests a page until it is a hit, and returns that response. Throws with the reason and advice if it is not cached. */
   cached(url: string | URL, init?: CachedInit): Promise<CdnResponse>;
 }
 
@@ -128,24 +129,33 @@ class RunningCdn implements Cdn {
     return all.filter((sent) => path === undefined || sent.path === wanted || sent.path.startsWith(`${wanted}?`));
   }
 
-  async #fetch(url: string | URL, { from, ...init }: VisitInit, jar?: CookieJar): Promise<CdnResponse> {
+  async #fetch(url: string | URL, init: VisitInit, jar?: CookieJar): Promise<CdnResponse> {
+    return this.#send(this.#requestOf(url, init, jar), jar);
+  }
+
+  #requestOf(url: string | URL, { from, ...init }: VisitInit, jar: CookieJar | undefined): Request {
     const request = new Request(new URL(url, this.url), init);
     const { pathname } = new URL(request.url);
     const cookies = [...(jar?.pairsFor(pathname) ?? []), request.headers.get("cookie") ?? []].flat();
     if (cookies.length > 0) request.headers.set("cookie", cookies.join("; "));
     if (from !== undefined) request.headers.set("meridian-from", from);
+    return request;
+  }
+
+  async #send(request: Request, jar: CookieJar | undefined): Promise<CdnResponse> {
     const sent = this.#awaitEarlier().then(() => send(this.url, request));
     this.#open += 1;
     const response = await sent.finally(() => {
       this.#open -= 1;
     });
-    jar?.receive(response.headers.getSetCookie(), pathname, epochMillis(Date.now()));
+    jar?.receive(response.headers.getSetCookie(), new URL(request.url).pathname, epochMillis(Date.now()));
     return Object.assign(response, { cache: cacheReportOf(response.headers) });
   }
 
   async #cached(url: string | URL, { status, ...init }: CachedInit, jar?: CookieJar): Promise<CdnResponse> {
     for (let sent = 1; ; sent += 1) {
-      const response = await this.#fetch(url, init, jar);
+      const request = this.#requestOf(url, init, jar);
+      const response = await this.#send(request, jar);
       const { outcome, reason = outcome } = response.cache;
       if (outcome === "hit") return withStatus(url, response, status);
       if (outcome === "none")
@@ -154,12 +164,21 @@ class RunningCdn implements Cdn {
         );
       if (outcome === "bypass" || sent === REQUESTS_UNTIL_HIT) {
         await response.body?.cancel();
-        const { text, advice = "" } = explainCause(reason);
-        throw new Error(`${url} is not cached (status ${response.status}, ${reason}): ${text}. ${advice}`.trim());
+        const why = `${url} is not cached (status ${response.status}, ${reason}): ${explainCause(reason).text}.`;
+        const remedy = generalRemedyOf(reason);
+        const advice = adviceLines(await this.#adviceOn(request, response, reason));
+        throw new Error([remedy === undefined ? why : `${why} ${remedy}`, ...advice].join("\n"));
       }
       await response.arrayBuffer();
       await this.#settle();
     }
+  }
+
+  async #adviceOn({ url, method, headers }: Request, response: Response, cause: string): Promise<readonly Advice[]> {
+    if (method !== "GET") return [];
+    const request = Object.entries({ ...BROWSER_HEADERS, ...Object.fromEntries(headers) });
+    const probe = { url, request, status: response.status, response: [...response.headers], cause };
+    return this.#launcher.ask({ kind: "advice", probe: { ...probe, at: epochMillis(Date.now()) } });
   }
 
   /** Lets a request find what the one before has caused to be cached. Requests that a test sends together do not wait. */

@@ -6,27 +6,31 @@ import { enableCompileCache } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { waitForSilentNodes } from "../../../config/runtime/test-run.ts";
-import type { Cluster } from "../local/cluster.node.ts";
 import { COMPILE_CACHE } from "../package/locations.node.ts";
 import { settle } from "./fills.node.ts";
 import type { Answered, Asked, OriginRequest, Question, Results } from "./messages.ts";
 import { recordOriginRequests } from "./origin-log.node.ts";
+import type { TestRun } from "./start.node.ts";
 
 if (COMPILE_CACHE !== undefined) enableCompileCache(COMPILE_CACHE);
 // The doors read these limits when they are loaded.
 waitForSilentNodes();
 
 const stateFolder = mkdtempSync(join(tmpdir(), "meridian-test-"));
-let run: { readonly cluster: Cluster; readonly originRequests: () => readonly OriginRequest[] } | undefined;
+let run: (TestRun & { readonly originRequests: () => readonly OriginRequest[] }) | undefined;
 
 async function answer(question: Question): Promise<Results[Question["kind"]]> {
   if (question.kind === "start") {
     const { startForTests } = await import("./start.node.ts");
-    const cluster = await startForTests(question.options, stateFolder);
-    run = { cluster, originRequests: recordOriginRequests(cluster) };
+    const { cluster, routes } = await startForTests(question.options, stateFolder);
+    run = { cluster, routes, originRequests: recordOriginRequests(cluster) };
     return { url: cluster.frontDoor, api: cluster.control, token: cluster.token };
   }
   if (run === undefined) throw new Error("The CDN has not started.");
+  if (question.kind === "advice") {
+    const { adviseOnProbes } = await import("../../../edge/advice/probes.ts");
+    return adviseOnProbes([question.probe], { routes: run.routes, isPurged: false });
+  }
   return question.kind === "settle" ? settle(run.cluster, question.patienceMillis) : run.originRequests();
 }
 

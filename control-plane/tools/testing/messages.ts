@@ -1,7 +1,9 @@
 // The messages between a test's process and the launcher that it has started (launcher-process.node.ts, main.node.ts).
 
+import type { Advice } from "../../../config/runtime/advice.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
+import type { Probe } from "../../../edge/advice/probes.ts";
 
 export interface CdnOptions {
   /** The path of a configuration, or one as `defineConfig` takes it. By default the project's. */
@@ -34,13 +36,15 @@ export type Question =
   | { readonly kind: "start"; readonly options: CdnOptions }
   /** Waits for the fills under way, for at most `patienceMillis`. */
   | { readonly kind: "settle"; readonly patienceMillis: number }
-  | { readonly kind: "origin-requests" };
+  | { readonly kind: "origin-requests" }
+  | { readonly kind: "advice"; readonly probe: Probe };
 
 /** The result of each question. */
 export interface Results {
   readonly start: RunAddresses;
   readonly settle: "settled" | "busy";
   readonly "origin-requests": readonly OriginRequest[];
+  readonly advice: readonly Advice[];
 }
 
 export interface Asked {

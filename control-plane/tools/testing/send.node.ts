@@ -9,7 +9,7 @@ import { BROWSER_ACCEPT, BROWSER_LANGUAGE } from "../../../config/runtime/browse
 import { MiB } from "../../../config/runtime/units.ts";
 
 /** Unless the test gives its own. Node 20 cannot decode zstd. */
-const BROWSER_HEADERS: Readonly<Record<string, string>> = {
+export const BROWSER_HEADERS: Readonly<Record<string, string>> = {
   accept: BROWSER_ACCEPT.document[0],
   "accept-encoding": "gzip, deflate, br",
   "accept-language": BROWSER_LANGUAGE,

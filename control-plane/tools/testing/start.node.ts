@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { printable } from "../../../config/runtime/printable.ts";
 import { isRegionId, REGION_IDS } from "../../../config/runtime/world/regions.ts";
-import type { ConfigInput } from "../../../config/schema/schema.ts";
+import type { ConfigInput, Route } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import type { Cluster } from "../local/cluster.node.ts";
 import type { LaunchEvent } from "../local/events.ts";
@@ -20,8 +20,13 @@ import type { CdnOptions } from "./messages.ts";
 
 const OPTIONS = ["config", "origin", "regions"] as const satisfies readonly (keyof CdnOptions)[];
 
+export interface TestRun {
+  readonly cluster: Cluster;
+  readonly routes: readonly Route[];
+}
+
 /** Rejects with a message for the test's author. */
-export async function startForTests(options: CdnOptions, stateFolder: string): Promise<Cluster> {
+export async function startForTests(options: CdnOptions, stateFolder: string): Promise<TestRun> {
   const fault = faultOf(options);
   if (fault !== undefined) throw new Error(fault);
   const { origin, regions } = options;
@@ -39,7 +44,8 @@ export async function startForTests(options: CdnOptions, stateFolder: string): P
   for (let tried = 1; ; tried += 1) {
     try {
       const block = (first + tried) % TEST_BLOCKS.count;
-      return await launch({ ...run, frontDoor: TEST_BLOCKS.first + block * TEST_BLOCKS.ports });
+      const cluster = await launch({ ...run, frontDoor: TEST_BLOCKS.first + block * TEST_BLOCKS.ports });
+      return { cluster, routes: run.config.routes };
     } catch (error) {
       if (!((error as Error).cause instanceof PortInUse)) throw error;
       if (tried === TEST_BLOCKS.count)

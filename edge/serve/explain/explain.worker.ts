@@ -132,7 +132,13 @@ export async function explain(
       originPath: rewritten === path ? undefined : rewritten,
       otherOrigins: otherOrigins.length > 0 ? otherOrigins : undefined,
       live: stored?.live,
-      rules: { ttl: route.ttl, key: route.key, whenCutOff: route.whenCutOff, residency: route.residency },
+      rules: {
+        ttl: route.ttl,
+        key: route.key,
+        whenCutOff: route.whenCutOff,
+        residency: route.residency,
+        unknownCookies: route.unknownCookies,
+      },
     },
   };
 }

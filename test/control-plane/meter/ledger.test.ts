@@ -11,6 +11,7 @@ import {
   metricOf,
   TIME_BUCKETS,
 } from "../../../config/runtime/metrics/metric-catalogue.ts";
+import { MISS_CHARACTERS } from "../../../config/runtime/metrics/miss.ts";
 import {
   METRIC_LABEL_CHARACTERS,
   type Measurements,
@@ -20,7 +21,12 @@ import {
 import { TOP_CAUSES, TOP_NAME_CHARACTERS } from "../../../config/runtime/metrics/tops.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { ROW_BYTES } from "../../../control-plane/hub/log/parts.worker.ts";
-import { GAUGE_MILLIS, MeterLedger, type StoredLedger } from "../../../control-plane/meter/ledger.ts";
+import {
+  GAUGE_MILLIS,
+  MeterLedger,
+  SERIES_BESIDE_ADVICE,
+  type StoredLedger,
+} from "../../../control-plane/meter/ledger.ts";
 import { METER_LIMITS } from "../../../control-plane/meter/limits.ts";
 import { decodePush } from "../../../control-plane/meter/push.ts";
 import { addTo, emptyTotals, METER_SERIES, mergeTotals } from "../../../control-plane/meter/totals.ts";
@@ -156,7 +162,11 @@ function busyLedger(): StoredLedger {
 }
 const BUSY = busyLedger();
 
-test.each(Object.keys(METRICS) as MetricName[])("a meter that is full of %s fits into one row", (name) => {
+test.each(
+  (Object.keys(METRICS) as MetricName[]).flatMap((name) =>
+    [METER_SERIES + 5, SERIES_BESIDE_ADVICE].map((count) => [count, name] as const),
+  ),
+)("a meter with %i series of %s fits into one row", (count, name) => {
   const { kind, labels } = metricOf(name);
   const number = 123_456_789.123_456_78;
   const longest = (label: Label, index: number): string =>
@@ -165,7 +175,7 @@ test.each(Object.keys(METRICS) as MetricName[])("a meter that is full of %s fits
   const many = <Value>(count: number, key: (index: number) => string, value: Value): Record<string, Value> =>
     Object.fromEntries(Array.from({ length: count }, (_, index) => [key(index), value]));
   const series = <Value>(value: Value) =>
-    many(METER_SERIES + 5, (index) => [name, ...labels.map((of) => longest(of, index))].join("|"), value);
+    many(count, (index) => [name, ...labels.map((of) => longest(of, index))].join("|"), value);
   const buckets = [...TIME_BUCKETS, 0].map(() => number);
   const deltas = {
     counter: () => ({ counters: series(number) }),
@@ -175,7 +185,19 @@ test.each(Object.keys(METRICS) as MetricName[])("a meter that is full of %s fits
   const causes = many(TOP_CAUSES, (index) => `${index}`.padEnd(32, "c"), number);
   const quotes = (index: number): string => `${index}`.padEnd(TOP_NAME_CHARACTERS, '"');
   const names = many(LIMITS.topNames, quotes, { requests: number, before: number, causes });
-  const tops = { urls: names, missed: names, tags: names, routes: names, outdated: names, refused: names };
+  const miss = { url: "a".repeat(MISS_CHARACTERS) };
+  const misses = many(LIMITS.topNames, (index) => `${index}`, { requests: number, before: number, causes: {}, miss });
+  const ofCookies = { cookies: names, setCookies: names };
+  const tops = {
+    urls: names,
+    missed: names,
+    tags: names,
+    routes: names,
+    outdated: names,
+    refused: names,
+    ...ofCookies,
+    misses,
+  };
 
   const ledger = new MeterLedger(structuredClone(BUSY), T0, "isolate");
   ledger.add({ ...push("a".repeat(64), 1, deltas), tops }, T0);

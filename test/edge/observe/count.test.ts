@@ -65,7 +65,9 @@ test("a request is counted under its URL in the key, its route and its tags, and
   const missed = given({ cacheStatus: ["meridian-shard;fwd=uri-miss;stored"] }, { "cache-tag": "a,b" });
   countTop(tops, recorded(request, missed), sampler);
   const counts = { requests: 5, causes: { query: 5 }, before: 0 };
-  expect(tops).toEqual({
+  const { misses = {}, ...lists } = tops;
+  expect(Object.values(misses)).toMatchObject([{ requests: 5, miss: { url: "http://shop.example/search?q=a" } }]);
+  expect(lists).toEqual({
     urls: { "http://shop.example/search?q=a": counts },
     missed: { "http://shop.example/search": counts },
     routes: { all: counts },

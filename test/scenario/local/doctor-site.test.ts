@@ -6,6 +6,7 @@ import { createServer, type IncomingHttpHeaders, type OutgoingHttpHeaders } from
 import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import type { TopsAnswer } from "../../../control-plane/api/observe/top.ts";
 import { ApiClient } from "../../../control-plane/tools/cli/client.node.ts";
 import { COMPARED_BYTES } from "../../../control-plane/tools/cli/doctor/site/fetch-response.node.ts";
 import { checkSite } from "../../../control-plane/tools/cli/doctor/site/site-checks.ts";
@@ -48,6 +49,7 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
     fields: { "content-type": "application/json", "access-control-allow-origin": origin },
   }),
   strict: ({ accept }) => ({ status: accept === undefined ? 404 : 200 }),
+  versioned: (headers) => ({ status: "x-api-version" in headers ? 200 : 400 }),
   links: ({ host }) => ({ body: `<a href="http://${host}/about">About</a>` }),
   loop: ({ host }) => (`http://${host}` === cdn.cluster.frontDoor ? {} : redirect(`${cdn.cluster.frontDoor}/loop`)),
   guest: (headers) => ({ fields: { "set-cookie": `guest=${guestOf(headers) ?? randomUUID()}; Path=/` } }),
@@ -63,7 +65,7 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
     ),
   }),
   timed: () => ({ fields: { "content-type": "application/json" }, body: `{"took":${served++}}` }),
-  session: (headers) => ({
+  hello: (headers) => ({
     fields: { ...guestCookie(headers), "cache-control": "private" },
     body: `Hi ${guestOf(headers)?.slice(0, 6)}`,
   }),
@@ -151,15 +153,17 @@ afterAll(async () => {
 });
 
 /** The results of a comparison that begins at `page`, one on each line. */
-async function report(page: string, cookies?: readonly string[]): Promise<string[]> {
+async function report(page: string, cookies?: readonly string[], tops?: TopsAnswer): Promise<string[]> {
   asked.length = 0;
   askedAsUser.clear();
   const client = new ApiClient(cdn.cluster.control, cdn.cluster.token);
   const configuration = { kind: "unusable", lines: [] } as const;
   const environment = { SITE_KEY: "s3cret" };
-  const facts = await siteFacts({ client, configuration, run: undefined, page, cookies, environment });
+  const facts = await siteFacts({ client, configuration, run: undefined, page, cookies, environment, tops });
   await client.close();
-  return checkSite(facts).map(({ severity, check, detail, advice }) => `${severity} ${check}: ${detail} -> ${advice}`);
+  return checkSite(facts).map(({ severity, check, detail, advice }) =>
+    `${severity} ${check}: ${detail} -> ${advice}`.replaceAll("\n", " "),
+  );
 }
 
 /** Its warnings and problems. */
@@ -174,15 +178,15 @@ test.each([
   ["/greeting", /problem site content: .*own content.*variantHeaders: \["Accept-Language"\]/],
   ["/entrance", /problem site redirects: .*to \/de directly, but to \/en .*Accept-Language/],
   ["/device", /problem site content: .*key\.device/],
-  ["/type", /^warning site cache: .*fill-differs.*variantHeaders: \["Accept"\].*$/],
-  ["/font", /warning site cache: .*cross-origin.*Origin in variantHeaders/],
+  ["/type", /^warning site cache: .*depends on Accept,.*variantHeaders: \["Accept"\].*$/],
+  ["/font", /warning site cache: .*depends on Origin,.*variantHeaders: \["Origin"\]/],
   ["/data", /problem site CORS: .*variantHeaders: \["Origin"\]/],
-  ["/strict", /^warning site cache: .*fill-differs.*variantHeaders: \["Accept"\].*$/],
+  ["/strict", /^warning site cache: .*depends on Accept,.*variantHeaders: \["Accept"\].*$/],
   ["/links", /problem site links: .*name the origin.*origins\.site\.host/],
   ["/canonical", /^warning site links: .*canonical URL.*origins\.site\.host to "client"/],
   ["/blog", /^warning site links: \/feed: .*name the origin/],
   ["/loop", /problem site redirects: .*loop.*origins\.site\.host/],
-  ["/lifeless", /warning site cache: .*no-freshness.*ttl\.defaultSeconds/],
+  ["/lifeless", /warning site cache: .*sends no lifetime.*ttl: \{ defaultSeconds: 300 \}/],
 ])("the fault of %s is named, and the advised setting mends it", async (page, finding) => {
   expect(await findings(page)).toMatch(finding);
   expect(await findings(`/mended${page}`)).toBe("");
@@ -194,8 +198,8 @@ test.each([
   ["/domain", /problem site cookies: .*Domain=internal\.example/],
   ["/missing", /warning site status: .*first page has status 404/],
   ["/trap", /^warning site: no page .* was compared.*\n.*redirects to \/logout, which was not requested/],
-  ["/agent", /fill-differs.*User-Agent: Mozilla\/5.0 \(compatible; Meridian\)/],
-  ["/rails", /^warning site cache: .*gives guests a cookie.*_app_session.*Never list .* in ignoreCookies/],
+  ["/agent", /without a visitor's User-Agent.*User-Agent: Mozilla\/5.0 \(compatible; Meridian\)/],
+  ["/rails", /^warning site cache: .*Set-Cookie for _app_session, which counts as a login. No setting helps/],
   ["/limited", /warning site: .*not compared: a rate limit/],
 ])("the fault of %s is named", async (page, finding) => {
   expect(await findings(page)).toMatch(finding);
@@ -209,7 +213,7 @@ test.each(["/noisy", "/translated", "/growing", "/huge", "/old/page", "/moved/pa
 );
 
 test("a body that changes by itself is named as the cause of misses, and Origin is not", async () => {
-  expect(await findings("/timed")).toMatch(/^warning site cache: .*changes by itself.*unknownCookies: "ignore".*$/);
+  expect(await findings("/timed")).toMatch(/^warning site cache: .*changes by itself.*actions\.cors$/);
   const lines = await report("/timed");
   expect(lines[0]).toMatch(/hits for 1 of 1/);
   expect(lines.join()).not.toMatch(/cross-origin|variantHeaders/);
@@ -217,7 +221,7 @@ test("a body that changes by itself is named as the cause of misses, and Origin 
 
 test("a nonce is named as the reason why guests with a cookie miss, and their cookie is not", async () => {
   const found = await findings("/tracked");
-  expect(found).toMatch(/^warning site cache: \/noisy: .*changes by itself.*unknownCookies: "ignore".*$/);
+  expect(found).toMatch(/^warning site cache: \/noisy .*changes by itself.*unknownCookies: "ignore".*$/);
   expect(found).not.toMatch(/ignoreCookies|has set guest/);
 });
 
@@ -225,8 +229,19 @@ test("a nonce that has cost the visitors no hit is mentioned with what it costs 
   expect((await report("/noisy")).join("\n")).toMatch(/^ok site cache: .*by itself.*unknown cookies get no hits/m);
 });
 
+test("of the headers that visitors send and a refused fill lacks, the one that matters is found", async () => {
+  const tops = async () => (await cdn.api("/v1/top")).json as TopsAnswer;
+  const withheld = async () => {
+    await cdn.visit("/versioned", undefined, { headers: { "x-api-version": "2", "x-client": "app" } });
+    return (await tops()).advice?.find(({ paths }) => paths.includes("/versioned"))?.withheld;
+  };
+  await expect.poll(withheld, { interval: 250 }).toEqual(expect.arrayContaining(["x-api-version", "x-client"]));
+  const lines = (await report("/versioned", undefined, await tops())).join("\n");
+  expect(lines).toMatch(/^warning site cache: .*paths: \["\/versioned"\].*variantHeaders: \["X-Api-Version"\]/m);
+});
+
 test("a private page with a session is a miss, but no difference", async () => {
-  expect(await findings("/session")).toMatch(/^warning site cache: .*\(private\).*$/);
+  expect(await findings("/hello")).toMatch(/^warning site cache: .*Cache-Control: private. No setting helps.*$/);
 });
 
 test.each(["/trap", "/missing", "/endless", "/growing", "/huge"])(

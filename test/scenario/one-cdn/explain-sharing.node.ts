@@ -70,9 +70,12 @@ describe.each([
 
 test("the command prints the reason and its remedy", async () => {
   await cdn.visit("/text?cache-control=private", "DE");
-  const { text, advice } = explainCause("private");
-  expect(await explain("/text?cache-control=private", "--live")).toContain(`${text}.\n\nWhat to do:\n  ${advice}`);
+  const { text } = explainCause("private");
+  // The miss reaches the meter within seconds.
+  await expect
+    .poll(() => explain("/text?cache-control=private", "--live"))
+    .toMatch(new RegExp(`${text}.\\n\\nWhat to do:\\n[^]*the origin sends Cache-Control: private. No setting helps.`));
   expect(await explain("/text", "--header", "Cookie: PHPSESSID=1")).toMatch(
-    /which caches\n +private +bypass-cookie: .*ignoreCookies/,
+    /which caches\n +private +bypass-cookie: .*as logged-in users do/,
   );
 });

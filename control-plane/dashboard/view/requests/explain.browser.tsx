@@ -1,12 +1,13 @@
 // Explains how a request would be served: by which region, from what, and why.
 
 import type { JSX } from "preact";
-import { explainCause } from "../../../../config/runtime/causes.ts";
+import { generalRemedyOf } from "../../../../config/runtime/causes.ts";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import type { PageControls } from "../../controls.ts";
 import { formatFor, formatMillis } from "../../format.ts";
 import type { PageExplanation } from "../../model.ts";
 import type { ExplainForm, PageState } from "../../state.ts";
+import { adviceList } from "../advice.browser.tsx";
 import { explain } from "../problem.browser.ts";
 import { panel, table } from "../table.browser.tsx";
 import { field } from "./field.browser.tsx";
@@ -63,7 +64,7 @@ function explained(found: PageExplanation): JSX.Element {
   const facts = [
     ["Next answer", next?.text],
     ["At the edge", found.edge?.text],
-    ["What to do", next?.cause && explainCause(next.cause).advice],
+    ["What to do", next?.cause && generalRemedyOf(next.cause)],
     ["Route", mode === "bypass" ? `${route}, which bypasses the cache` : route],
     ["Regions, in order", regions.map(({ region, rttMillis }) => `${region} (${formatMillis(rttMillis)})`).join(", ")],
     ["Excluded", excluded.map(({ region, because }) => `${region} (${because})`).join(", ")],
@@ -100,6 +101,7 @@ function explained(found: PageExplanation): JSX.Element {
             ),
         )}
       </dl>
+      {found.advice && adviceList(found.advice)}
       {found.live && storedTable(found.live)}
     </>
   );

@@ -17,7 +17,7 @@ import { checkMachine } from "../doctor/machine-checks.ts";
 import { checkOrigins } from "../doctor/origin-checks.ts";
 import { checkProbes } from "../doctor/probe-checks.ts";
 import { loginCookiesIn } from "../doctor/site/login-cookie.ts";
-import { checkSite, type SiteFacts, whatWasNotCompared } from "../doctor/site/site-checks.ts";
+import { adviceOnSite, checkSite, type SiteFacts, whatWasNotCompared } from "../doctor/site/site-checks.ts";
 import { EXIT } from "../exit-codes.ts";
 import { CLI_LIMITS } from "../limits.ts";
 import { readRun } from "../local-run.node.ts";
@@ -98,13 +98,15 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     configuration.kind === "loaded" ? await originFacts(openOrigins(configuration.config, configuration.settings)) : [];
   begin(`the CDN at ${client.api}`);
   const answer = await client.ask(ROUTES.diagnosis, {}, { timeoutMillis: CLI_LIMITS.diagnosisMillis });
-  const tops = answer.kind === "answer" ? await client.ask(ROUTES.top, {}) : undefined;
-  const purges = tops?.kind === "answer" ? checkRefusedPurges(tops.value) : [];
+  const counted = answer.kind === "answer" ? await client.ask(ROUTES.top, {}) : undefined;
+  const tops = counted?.kind === "answer" ? counted.value : undefined;
+  const purges = tops === undefined ? [] : checkRefusedPurges(tops);
   begin("the site with and without Meridian");
   const ownRun = run?.control === client.api ? run : undefined;
-  const sources = { client, configuration, run: ownRun, page, cookies, environment: terminal.environment };
+  const sources = { client, configuration, run: ownRun, page, cookies, tops, environment: terminal.environment };
   const visited = answer.kind === "answer" ? await siteFacts(sources) : NO_CDN;
-  const site = [...checkSite(visited), ...(visited.forms ?? [])];
+  const advice = adviceOnSite(visited);
+  const site = [...checkSite(visited, advice), ...(visited.forms ?? [])];
   const isProbed = answer.kind === "answer" && isDeployment(client.api, answer.value);
   if (isProbed) begin("the platform");
   const platform = isProbed ? checkProbes(await platformFacts(client, visited)) : [];
@@ -124,7 +126,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
       : [...site, checkReach(answer.failure, isNamed)]),
   ];
   const diagnosis = answer.kind === "answer" ? { diagnosis: answer.value } : {};
-  terminal.out(options.json ? JSON.stringify({ results, ...diagnosis }) : doctorText(results, terminal));
+  terminal.out(options.json ? JSON.stringify({ results, advice, ...diagnosis }) : doctorText(results, terminal));
   const missing = (options.url ?? cookies) === undefined ? undefined : whatWasNotCompared(visited);
   const reason = visited.kind === "not-compared" ? `: ${visited.reason}` : "";
   if (missing !== undefined)
@@ -165,7 +167,7 @@ function doctorText(results: readonly CheckResult[], terminal: Terminal): string
   const tone = { ok: colours.green, warning: colours.yellow, problem: colours.red } as const;
   const rows = results.flatMap(({ severity, check, detail, advice }) => [
     [tone[severity](severity), check, detail],
-    ...(advice === undefined ? [] : [["", "", colours.dim(`-> ${advice}`)]]),
+    ...(advice?.split("\n") ?? []).map((line, index) => ["", "", colours.dim(`${index === 0 ? "->" : "  "} ${line}`)]),
   ]);
   const table = drawTable(["RESULT", "CHECK", "FOUND"], rows, terminal);
   return `${table}\n\n${countText(results)}`;

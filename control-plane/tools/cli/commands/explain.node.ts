@@ -4,6 +4,7 @@
 
 import type { Command } from "commander";
 import { NAVIGATION_LINES } from "../../../../config/runtime/browser-fields.ts";
+import { ASK_THE_ADVISOR } from "../../../../config/runtime/causes.ts";
 import { millis } from "../../../../config/runtime/units.ts";
 import type { TracedRequest } from "../../../api/observe/traced.ts";
 import { ROUTES } from "../../../api/routes.ts";
@@ -12,6 +13,7 @@ import { EXIT } from "../exit-codes.ts";
 import { OLDER_RELEASE } from "../failure.ts";
 import { siteUrl } from "../local-run.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { whatToDo } from "../text/advice-text.node.ts";
 import { explanationText } from "../text/explain-text.node.ts";
 import { formatAge, formatDuration } from "../text/measures.ts";
 import { findingLines } from "../text/status-text.node.ts";
@@ -103,7 +105,7 @@ const COLUMNS = [
  * Formats how a recent request was answered: a row for each tier that took part, and what to do if the cache was
  * missed.
  */
-function tracedText({ method, url, route, responses }: TracedRequest, terminal: Terminal): string {
+function tracedText({ method, url, route, responses, advice }: TracedRequest, terminal: Terminal): string {
   const { colours } = terminal;
   const rows = responses.map(({ region, tier, status, outcome, ageSeconds, timingsMillis, cause }) => [
     region,
@@ -116,7 +118,8 @@ function tracedText({ method, url, route, responses }: TracedRequest, terminal: 
       .join(", ") || "-",
     cause ?? "-",
   ]);
-  const advice = new Set(responses.flatMap((response) => (response.advice === undefined ? [] : [response.advice])));
+  const remedies = new Set(responses.flatMap((response) => response.advice ?? []));
+  remedies.delete(ASK_THE_ADVISOR);
   const status = responses[0]?.cacheStatus ?? [];
   return [
     `${method} ${colours.bold(url)}`,
@@ -124,6 +127,6 @@ function tracedText({ method, url, route, responses }: TracedRequest, terminal: 
     "",
     drawTable(COLUMNS, rows, terminal),
     ...(status.length === 0 ? [] : ["", `Cache-Status: ${status.join(", ")}`]),
-    ...(advice.size === 0 ? [] : ["", "What to do:", ...[...advice].map((text) => `  ${text}`)]),
+    ...whatToDo(advice, [...remedies], terminal),
   ].join("\n");
 }

@@ -23,10 +23,12 @@ import { adviceOn } from "../init/advice.ts";
 import { configurationText } from "../init/configuration-text.ts";
 import { isFixedHost } from "../init/find-host.ts";
 import { otherNode, servedState } from "../init/folder-warnings.node.ts";
+import { hitAdvice } from "../init/hit-advice.ts";
 import { askerOf } from "../init/look.node.ts";
 import { summaryOf } from "../init/summary.ts";
 import { survey } from "../init/survey.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
+import { whatToDo } from "../text/advice-text.node.ts";
 
 /** How long the whole look of `init` may take. */
 const WHOLE_LOOK_MILLIS = 120_000;
@@ -94,7 +96,6 @@ async function init(
   // With --print, the output is the configuration alone.
   const say = print === true ? terminal.err : terminal.out;
   for (const line of summaryOf(found, advice)) say(line);
-  if (found.hasOnlyFiles) say("Cookies:    unknown ones are ignored, because the site serves only files");
   if (print === true) terminal.out(configuration.trimEnd());
   else {
     await writeFile(DEFAULT_CONFIG, configuration);
@@ -104,6 +105,7 @@ async function init(
     const up = `npx meridian up${port === DEFAULT_FRONT_DOOR ? "" : ` --port ${port}`}`;
     say(`Wrote ${CONFIG_NAME}. Its comments say what to decide. To run it:  ${up}`);
   }
+  for (const line of whatToDo(hitAdvice(found, advice), [], terminal)) say(line);
   const losses = lostFields(found.seen.map(({ fields }) => ({ get: (name) => fields[name] })))
     .map(lossText)
     .map(({ finding, advice }) => `The site ${finding}. ${advice}.`);

@@ -1,12 +1,14 @@
 // `meridian top`: what is requested most, what misses the cache most, why, and what to do about it.
 
 import type { Command } from "commander";
+import { isAdvised } from "../../../../config/runtime/causes.ts";
+import { COOKIE_VERDICT_TEXTS } from "../../../../config/runtime/metrics/cookie-verdicts.ts";
 import type { Top, TopsAnswer } from "../../../api/observe/top.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { addCommonOptions, callApi, done } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
-import { withOwnColoursOnly } from "../text/colours.node.ts";
+import { whatToDo } from "../text/advice-text.node.ts";
 import { formatCount, formatShare } from "../text/measures.ts";
 import { drawTable, right } from "../text/table.node.ts";
 import { wholeNumber } from "../whole-number.node.ts";
@@ -20,7 +22,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   addCommonOptions(
     program
       .command("top")
-      .description("show the most requested URLs, the most frequent misses and why, and the cookies that cost hits")
+      .description("show the most requested URLs, the most frequent misses and why, and what would give more hits")
       .option("--rows <number>", "rows of each table, 1 to 20", wholeNumber(1, 20), 5),
   )
     .addHelpText(
@@ -53,8 +55,7 @@ const firstOf = (tops: TopsAnswer, rows: number): TopsAnswer => ({
 });
 
 /**
- * Formats what is requested most, and what misses the cache: a table for each list, and below them the advice for the
- * causes shown.
+ * Formats what is requested most, and what misses the cache: a table for each list, and below them what to do.
  */
 function topText(tops: TopsAnswer, terminal: Terminal): string {
   const { colours } = terminal;
@@ -83,12 +84,13 @@ function topText(tops: TopsAnswer, terminal: Terminal): string {
             terminal,
           ),
         ];
-  const advice = new Map(
+  const remedies = new Map(
     [...refusedPurges, ...missed, ...outdated, ...routes, ...tags]
       .flatMap(({ causes }) => causes.slice(0, 1))
-      .map(adviceOf),
+      .flatMap(({ cause, text, advice }) =>
+        advice === undefined || isAdvised(cause) ? [] : [[text, advice] as const],
+      ),
   );
-  advice.delete("");
   return [
     drawTable(
       [right("REQUESTS"), right("HITS"), "MOST REQUESTED URLS"],
@@ -101,9 +103,11 @@ function topText(tops: TopsAnswer, terminal: Terminal): string {
     ...ratios("ROUTE", routes),
     ...ratios("TAG", tags),
     ...cookieTable(tops, terminal),
-    ...(advice.size === 0 ? [] : ["", "What to do:"]),
-    ...[...advice].map(([text, what]) => `  ${colours.bold(text)}: ${what}`),
-    ...cookieAdvice(tops, terminal),
+    ...whatToDo(
+      tops.advice,
+      [...remedies].map(([text, what]) => `${colours.bold(text)}: ${what}`),
+      terminal,
+    ),
     ...silence(tops, terminal),
   ].join("\n");
 }
@@ -111,30 +115,17 @@ function topText(tops: TopsAnswer, terminal: Terminal): string {
 function cookieTable({ cookies = [] }: TopsAnswer, terminal: Terminal): string[] {
   if (cookies.length === 0) return [];
   const counts = ["MISSES", "SAME PAGE", "DIFFERENT", "NO RESULT", "NOT COMPARED"].map(right);
-  const rows = cookies.map(({ name, route, misses, same, different, unknown, notCompared, asLogin, isSetByOrigin }) => [
+  const rows = cookies.map(({ name, route, misses, same, different, unknown, notCompared, asLogin, ...cookie }) => [
     name || "(no name)",
     route,
     ...[misses, same, different, unknown, notCompared + asLogin].map((count) => formatCount(count)),
-    isSetByOrigin ? "yes" : "not seen",
+    cookie.isSetByOrigin ? "yes" : "not seen",
+    COOKIE_VERDICT_TEXTS[cookie.verdict],
   ]);
-  return ["", drawTable(["COOKIE", "ROUTE", ...counts, "SET BY ORIGIN"], rows, terminal)];
-}
-
-/** A setting stands on a line of its own, so that it can be copied. */
-function cookieAdvice({ cookieAdvice: all = [] }: TopsAnswer, { colours }: Terminal): string[] {
-  return all
-    .flatMap(({ route, cookies, text, line }, index) => [
-      ...(route === all[index - 1]?.route ? [] : ["", `Cookies on the route ${route}:`]),
-      `  ${colours.bold(cookies.join(", "))}: ${text}`,
-      ...(line === undefined ? [] : [`    ${line}`]),
-    ])
-    .map(withOwnColoursOnly);
+  return ["", drawTable(["COOKIE", "ROUTE", ...counts, "SET BY ORIGIN", "VERDICT"], rows, terminal)];
 }
 
 const causeOf = ({ causes: [first] }: Top): string => first?.text ?? "-";
-
-const adviceOf = ({ text, advice }: Top["causes"][number]): [string, string] =>
-  advice === undefined ? ["", ""] : [text, advice];
 
 const silence = ({ missing }: TopsAnswer, { colours }: Terminal): string[] =>
   missing.length === 0 ? [] : ["", colours.yellow(`Without ${missing.join(", ")}, which did not answer.`)];

@@ -6,10 +6,10 @@ import { isFromFileServer } from "../../../../config/runtime/file-server.ts";
 import { FRAMEWORKS, type Framework } from "../../../../config/schema/frameworks.ts";
 import { whyReserved } from "../../../../config/schema/reserved-fields.ts";
 import type { ConfigInput } from "../../../../config/schema/schema.ts";
-import { filesNeverFresh, isPrivate, purgeWarnings, saysHowLong } from "./lifetimes.ts";
+import { isPrivate, purgeWarnings, saysHowLong } from "./lifetimes.ts";
 import { type OriginAdvice, originAdvice } from "./origin-advice.ts";
 import { type Recognized, recognize } from "./programs.ts";
-import { controlOf, cookiesSetBy, FILE_ENDINGS, isFile, listed, pathOnly, type Seen, variesBy } from "./seen.ts";
+import { cookiesSetBy, FILE_ENDINGS, isFile, listed, pathOnly, type Seen, variesBy } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 
 type RouteInput = ConfigInput["routes"][number];
@@ -120,32 +120,12 @@ function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Fr
     translated.length > 0 &&
       `Responses depend on Accept-Language without saying so in Vary: ${listed(translated)}. variantHeaders keeps the languages apart.`,
     varying.length > 0 && `Responses vary by ${varying.join(", ")}: detectVary stores each variant.`,
-    ...reasonsForMisses(seen, unknown),
-  );
-  return { routes, shortLived: silent.filter((one) => !unknown.includes(one)), capped: [] };
-}
-
-/** Notes on what the site could change for more hits. `silent` responses have no lifetime, and get none here. */
-function reasonsForMisses(seen: readonly Seen[], silent: readonly Seen[]): readonly (string | false)[] {
-  const good = seen.filter(({ status }) => status === 200);
-  const refused = good.filter(isPrivate);
-  const unstored = good.filter((one) => variesBy(one).includes("*"));
-  const checked = filesNeverFresh(seen);
-  const cookies = [...new Set(good.filter((one) => !isPrivate(one)).flatMap(cookiesSetBy))];
-  return [
-    silent.length > 0 &&
-      `Responses without a lifetime: ${listed(silent)}. Add Cache-Control there, or set ttl.defaultSeconds here if none of them belongs to one visitor. Until then, pages are fetched for each request. A static file is stored for a tenth of its age, at most a day: purge it after a change, or set ttl.fileSeconds.`,
-    refused[0] !== undefined &&
-      `Responses that the site forbids to store: ${listed(refused)} (${controlOf(refused[0])}). If one is the same for all visitors, send Cache-Control: public, max-age=60 there, or more.`,
-    checked[0] !== undefined &&
-      `Files that are checked with the site for each request: ${listed(checked)} (${controlOf(checked[0])}). Give them a lifetime there, such as express.static(folder, { maxAge: "5m" }) in Express.`,
-    unstored.length > 0 &&
-      `Vary: * keeps these out of the cache: ${listed(unstored)}. Name the request headers that matter there.`,
+    unknown.some(({ fields }) => fields["last-modified"] !== undefined) &&
+      "A static file without a lifetime is stored for a tenth of its age, at most a day: purge it after a change, or set ttl.fileSeconds.",
     seen.some((one) => variesBy(one).includes("user-agent")) &&
       "Responses vary by User-Agent, but Meridian stores one for all browsers. If telephones get other pages, set key.device.",
-    cookies.length > 0 &&
-      `Pages set cookies (${cookies.join(", ")}). A cookie is never stored: a visitor who lacks it gets the page from the site. If it is a session cookie, so does a visitor who has it: start sessions only at login.`,
-  ];
+  );
+  return { routes, shortLived: silent.filter((one) => !unknown.includes(one)), capped: [] };
 }
 
 const mayBeStored = (one: Seen): boolean =>

@@ -1,6 +1,7 @@
 // Advice as a TypeScript file, laid out as the project's formatter would. Comments quote the
 // site, so they are reduced to printable ASCII: a line separator in one would turn the rest into code.
 
+import { inline, member, spread } from "../../../../config/schema/written-route.ts";
 import type { Advice } from "./advice.ts";
 
 const WIDTH = 120;
@@ -29,25 +30,6 @@ ${members.join("")}      // place: "weur",
 ${written.join("")}  ],
 });
 `;
-}
-
-function inline(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(inline).join(", ")}]`;
-  if (typeof value !== "object" || value === null) return JSON.stringify(value);
-  const members = Object.entries(value).map(([name, inner]) => `${name}: ${inline(inner)}`);
-  return `{ ${members.join(", ")} }`;
-}
-
-function spread(value: object, indent: string): string {
-  if (Array.isArray(value)) return `[\n${value.map((one) => `${indent}  ${inline(one)},\n`).join("")}${indent}]`;
-  const members = Object.entries(value).map(([name, inner]) => member(name, inner, `${indent}  `));
-  return `{\n${members.join("")}${indent}}`;
-}
-
-function member(name: string, value: unknown, indent: string): string {
-  const line = `${indent}${name}: ${inline(value)},`;
-  if (line.length <= WIDTH || typeof value !== "object" || value === null) return `${line}\n`;
-  return `${indent}${name}: ${spread(value, indent)},\n`;
 }
 
 function comments(notes: readonly string[]): string {

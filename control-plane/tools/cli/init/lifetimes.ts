@@ -3,7 +3,7 @@
 
 import { tagsIn } from "../../../../config/runtime/tag-fields.ts";
 import type { Recognized } from "./programs.ts";
-import { controlOf, isFile, listed, pathOnly, type Seen } from "./seen.ts";
+import { controlOf, listed, pathOnly, type Seen } from "./seen.ts";
 
 /** A change that stays unseen for this long is taken for a fault. */
 const LONG_LIFE_SECONDS = 3600;
@@ -24,12 +24,6 @@ export function lifetimeOf(one: Seen): number {
   return Number(seconds ?? Math.max(0, (Date.parse(expires) - Date.parse(date)) / 1000 || 0));
 }
 
-/** The files that the site wants to be asked about for each request, as `express.static` does by default. */
-export const filesNeverFresh = (seen: readonly Seen[]): readonly Seen[] =>
-  seen.filter(
-    (one) => one.status === 200 && isFile(one.path) && saysHowLong(one) && !isPrivate(one) && !lifetimeOf(one),
-  );
-
 /** Whether a file gets another URL when it changes: it says so, or has a query or a hash in its name. */
 const isVersioned = (one: Seen): boolean =>
   /immutable/i.test(controlOf(one)) ||
@@ -39,9 +33,13 @@ const isVersioned = (one: Seen): boolean =>
 const expectsPurges = ({ fields }: Seen): boolean =>
   fields["meridian-cdn-cache-control"] !== undefined || tagsIn({ get: (name) => fields[name] }).length > 0;
 
+/** Whether a site purges what it changes. Ghost does so with a header that Meridian obeys. */
+export const isPurgedByItself = (seen: readonly Seen[], names: readonly string[]): boolean =>
+  seen.some(expectsPurges) || names.includes("Ghost");
+
 /** Warnings about what would stay old for long after a change. */
 export function purgeWarnings(seen: readonly Seen[], { framework, names }: Recognized): readonly string[] {
-  if (seen.some(expectsPurges)) return [];
+  if (isPurgedByItself(seen, names)) return [];
   const good = seen.filter(({ status }) => status === 200);
   const long = good.filter((one) => lifetimeOf(one) >= LONG_LIFE_SECONDS && !isVersioned(one));
   const byHand = "After a change, run: npx meridian purge --prefix /";

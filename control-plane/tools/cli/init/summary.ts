@@ -6,7 +6,7 @@ import { listed, type Seen } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 
 /** One line for the site, one for its host, and one for each way in which its pages and files are treated. */
-export function summaryOf({ origin: url, seen }: SiteSurvey, advice: Advice): readonly string[] {
+export function summaryOf({ origin: url, seen, hasOnlyFiles }: SiteSurvey, advice: Advice): readonly string[] {
   const { origin, names, routes } = advice;
   const last = routes.at(-1)?.route;
   const preset = last?.framework === undefined ? "" : `; the routes have framework: "${last.framework}"`;
@@ -17,26 +17,26 @@ export function summaryOf({ origin: url, seen }: SiteSurvey, advice: Advice): re
     row("Host", hostText(origin)),
     ...[...groups].map(([[label, why], group]) => row(label, `${listed(group)} (${why})`)),
     ...(last?.variantHeaders === undefined ? [] : [row("Languages", "each language of a page is cached apart")]),
+    ...(hasOnlyFiles ? [row("Cookies", "unknown ones are ignored, because the site serves only files")] : []),
   ];
 }
 
 const row = (label: string, text: string): string => `${`${label}:`.padEnd(12)}${text}`;
 
-function hostText({ url, host, originHeader }: Advice["origin"]): string {
-  if (host === "client") return "the site gets the name that the visitor used, because it makes its addresses from it";
+function hostText({ url, host }: Advice["origin"]): string {
+  if (host === "client") return "the site gets the name that the visitor used";
   if (host !== undefined) return `the site gets ${host}, the name by which its server knows it`;
-  const forwarded = originHeader === "site" ? ", and makes its addresses from X-Forwarded-Host" : "";
-  return `the site gets its own name, ${new URL(url).host}${forwarded}`;
+  return `the site gets its own name, ${new URL(url).host}`;
 }
 
 const TREATMENTS = {
   own: ["Cached", "for as long as the site says"],
   short: ["Cached", "for five minutes, because the site gives no lifetime"],
   guessed: ["Cached", "for a tenth of their age, because the site gives no lifetime"],
-  checked: ["Checked", "with the site for each request; a max-age above 0 would save that"],
+  checked: ["Checked", "with the site for each request"],
   capped: ["Checked", "with the site for each request, because it never purges"],
   refused: ["Not cached", "the site forbids it"],
-  silent: ["Not cached", "the site gives no lifetime: send Cache-Control: public, max-age=60"],
+  silent: ["Not cached", "the site gives no lifetime"],
 } as const;
 
 function treatmentOf(one: Seen, { shortLived, capped }: Advice): (typeof TREATMENTS)[keyof typeof TREATMENTS] {

@@ -1,12 +1,14 @@
 // Formats an explanation: from the client's place to the edge, the region, the shard, the shield and the origin, then the cache
 // key and the rules that apply. It computes nothing: the edge has.
 
-import { explainCause } from "../../../../config/runtime/causes.ts";
+import type { Advice } from "../../../../config/runtime/advice.ts";
+import { explainCause, generalRemedyOf } from "../../../../config/runtime/causes.ts";
 import type { LiveRegion, StoredVariant } from "../../../../config/runtime/explanation.ts";
 import { bytes, millis } from "../../../../config/runtime/units.ts";
 import { REGIONS, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import type { ApiExplanation } from "../../../api/observe/explanation.ts";
 import type { Terminal } from "../terminal.node.ts";
+import { whatToDo } from "./advice-text.node.ts";
 import { formatAge, formatBytes, formatCount, formatDuration, formatPlace } from "./measures.ts";
 import { drawTable, right } from "./table.node.ts";
 
@@ -25,8 +27,8 @@ export function explanationText(explanation: ApiExplanation, now: number, termin
     ],
   ];
   if (cause !== undefined) {
-    const { text, advice = "" } = explainCause(cause);
-    steps.push(["private", colours.yellow(`${cause}: ${text}. ${advice}`.trimEnd())]);
+    const why = `${cause}: ${explainCause(cause).text}. ${generalRemedyOf(cause) ?? ""}`;
+    steps.push(["private", colours.yellow(why.trimEnd())]);
   }
   const { edgeAnswer } = explanation;
   if (edgeAnswer !== undefined) {
@@ -66,15 +68,11 @@ export function explanationText(explanation: ApiExplanation, now: number, termin
   steps.push(["key", explanation.key ?? "none: it is never stored"]);
   if (explanation.varyWithheld) {
     const fields = explanation.varyWithheld.join(", ");
-    steps.push([
-      "withheld",
-      colours.yellow(
-        `${fields}: responses of this route vary by it, but the origin does not receive it. ${WHAT_TO_DO}`,
-      ),
-    ]);
+    const what = `${fields}: responses of this route vary by it, but the origin does not receive it.`;
+    steps.push(["withheld", colours.yellow(what)]);
   }
   const lines = [`${explanation.method} ${colours.bold(explanation.url)}`, "", ...steps.map(step(terminal))];
-  if (explanation.live) return [...lines, "", storedText(explanation.live, terminal)].join("\n");
+  if (explanation.live) return [...lines, "", storedText(explanation.live, explanation.advice, terminal)].join("\n");
   if (others.length > 0 && !isDirect) {
     const rows = others.map((region) => [region.region, distance(region), why(region, now, "the next nearest")]);
     lines.push("", "If that region is lost, in this order:", drawTable(["REGION", "AWAY", "WHY"], rows, terminal));
@@ -82,10 +80,8 @@ export function explanationText(explanation: ApiExplanation, now: number, termin
   if (excluded.length > 0 && !isDirect)
     lines.push("", ...excluded.map(({ region, because }) => EXCLUDED[because](region)));
   lines.push("", "Rules of the route:", ...ruleLines(rules).map(step(terminal)));
-  return lines.join("\n");
+  return [...lines, ...whatToDo(explanation.advice, [], terminal)].join("\n");
 }
-
-const WHAT_TO_DO = "List it in variantHeaders, or set detectVary or a framework; User-Agent: key.device.";
 
 const step =
   ({ colours }: Terminal) =>
@@ -128,6 +124,7 @@ function ruleLines(rules: ApiExplanation["rules"]): [string, string][] {
     ["ttl", asText(rules.ttl)],
   ];
   if (rules.residency) lines.push(["residency", `${rules.residency.join(", ")} only these may store it`]);
+  if (rules.unknownCookies) lines.push(["cookies", `unknownCookies ${rules.unknownCookies}`]);
   lines.push(["cut off", rules.whenCutOff]);
   return lines;
 }
@@ -165,7 +162,7 @@ const WHY_NOT_STORED =
  * Formats what each region has stored for a URL: a table with a row for each stored response, the purges that affect
  * them, and what the next request to each region would get.
  */
-function storedText(live: readonly LiveRegion[], terminal: Terminal): string {
+function storedText(live: readonly LiveRegion[], advice: readonly Advice[] | undefined, terminal: Terminal): string {
   const { colours } = terminal;
   const rows = live.flatMap((region) => {
     const name = [region.region, region.drained ? `${region.state}, drained` : region.state];
@@ -174,7 +171,8 @@ function storedText(live: readonly LiveRegion[], terminal: Terminal): string {
   });
   const width = Math.max(...live.map(({ region }) => region.length));
   const next = live.map(({ region, next }) => `  ${colours.bold(region.padEnd(width))}  ${next.text}`);
-  const advice = new Set(live.flatMap(({ next: { cause } }) => (cause && explainCause(cause).advice) ?? []));
+  const remedies = new Set(live.flatMap(({ next: { cause } }) => (cause && generalRemedyOf(cause)) ?? []));
+  const toDo = whatToDo(advice, [...remedies], terminal);
   const learned = live.flatMap(({ region, learned }) =>
     learnedLines(learned).map((line) => `  ${region.padEnd(width)}  ${line}`),
   );
@@ -185,8 +183,9 @@ function storedText(live: readonly LiveRegion[], terminal: Terminal): string {
     "The next request would get:",
     ...next,
     ...(learned.length === 0 ? [] : ["", "Cookies and credentials, compared with the shared response:", ...learned]),
-    ...(advice.size === 0 ? [] : ["", "What to do:", ...[...advice].map((line) => `  ${line}`)]),
-    ...(advice.size > 0 || live.some(({ stored, next }) => stored.length > 0 || PASSING.includes(next.outcome))
+    ...toDo,
+    ...(toDo.length > 0 ||
+    live.some(({ stored, next }) => stored.length > 0 || next.cause !== undefined || PASSING.includes(next.outcome))
       ? []
       : ["", WHY_NOT_STORED]),
     ...(purges.length === 0 ? [] : ["", "Purges that match a stored response:", ...purges]),

@@ -68,7 +68,7 @@ test("a token limited to hosts sees their URLs, and neither routes nor tags", as
 });
 
 test("a cause is explained in words, even one that is not in the list", () => {
-  expect(explainCause("no-freshness")).toMatchObject({ text: "the origin states no lifetime" });
+  expect(explainCause("private")).toMatchObject({ text: "the origin marks it as private" });
   expect(explainCause("origin-refused")).toEqual({ text: "origin refused" });
   expect(explainCause("constructor")).toEqual({ text: "constructor" });
 });
@@ -96,11 +96,32 @@ test("the cookies of all regions are added up before they are judged, and a limi
     world.measure("enam", {}, { cookies: { "gone;a": counts(1, { different: 1 }), "gone;b": counts(6, { same: 6 }) } });
     return tops(world);
   };
-  expect((await measured(await Deployment.start())).cookieAdvice).toMatchObject([
-    { kind: "ignore", line: 'ignoreCookies: ["b"]' },
-    { kind: "mixed", cookies: ["a"] },
+  expect((await measured(await Deployment.start())).cookies).toMatchObject([
+    { name: "a", verdict: "mixed" },
+    { name: "b", verdict: "harmless" },
   ]);
   const limited = { name: "shop", sha256: await sha256(TOKENS.read), scopes: ["read"], hosts: ["a.example"] } as const;
   const answer = await measured(await Deployment.start({ tokens: [limited] }));
-  expect([answer.cookies, answer.cookieAdvice]).toEqual([undefined, undefined]);
+  expect(answer).not.toHaveProperty("cookies");
+});
+
+test("the misses of all regions get advice, but not for a limited token", async () => {
+  const measured = async (world: Deployment): Promise<TopsAnswer> => {
+    const miss = {
+      ...{ url: "https://shop.example/a", route: "all", cause: "no-store", wants: "page", status: 200 },
+      ...{ cookies: [], withheld: [], variant: "", setCookies: [], fields: { "cache-control": "no-store" } },
+      ...{ firstAt: Number.MAX_SAFE_INTEGER, lastAt: Number.MAX_SAFE_INTEGER },
+    };
+    const lists = { misses: { a: { ...counts(5), miss } }, routes: { all: counts(10) } };
+    for (const region of ["weur", "enam"] as const) world.measure(region, {}, lists);
+    return tops(world);
+  };
+  expect((await measured(await Deployment.start())).advice).toMatchObject([{ kind: "origin", share: 9 / 20 }]);
+  const limited = {
+    name: "shop",
+    sha256: await sha256(TOKENS.read),
+    scopes: ["read"],
+    hosts: ["shop.example"],
+  } as const;
+  expect(await measured(await Deployment.start({ tokens: [limited] }))).not.toHaveProperty("advice");
 });

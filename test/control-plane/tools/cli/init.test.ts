@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import example from "../../../../config/example.config.ts";
+import { adviceLines } from "../../../../config/runtime/advice.ts";
 import { configSchema } from "../../../../config/schema/schema.ts";
 import { validate } from "../../../../config/schema/validate.ts";
 import { frontDoorBeside, mayReplace, register } from "../../../../control-plane/tools/cli/commands/init.node.ts";
@@ -15,6 +16,7 @@ import { adaptExample } from "../../../../control-plane/tools/cli/init/adapt-exa
 import { type Advice, adviceOn } from "../../../../control-plane/tools/cli/init/advice.ts";
 import { configurationText } from "../../../../control-plane/tools/cli/init/configuration-text.ts";
 import { otherNode, servedState } from "../../../../control-plane/tools/cli/init/folder-warnings.node.ts";
+import { hitAdvice } from "../../../../control-plane/tools/cli/init/hit-advice.ts";
 import { askerOf } from "../../../../control-plane/tools/cli/init/look.node.ts";
 import type { AskSite, Seen } from "../../../../control-plane/tools/cli/init/seen.ts";
 import { summaryOf } from "../../../../control-plane/tools/cli/init/summary.ts";
@@ -253,11 +255,10 @@ test("the summary names the programs, the host, and what is cached", async () =>
     "Host:       the site gets its own name, site.test",
     "Cached:     / (for as long as the site says)",
     "Cached:     /a.png (for five minutes, because the site gives no lifetime)",
-    "Checked:    /b.css (with the site for each request; a max-age above 0 would save that)",
+    "Checked:    /b.css (with the site for each request)",
     "Not cached: /me (the site forbids it)",
-    "Not cached: /new (the site gives no lifetime: send Cache-Control: public, max-age=60)",
+    "Not cached: /new (the site gives no lifetime)",
   ]);
-  expect(advice.routes.at(-1)?.notes).toContainEqual(expect.stringMatching(/\/b\.css .*express\.static/));
 });
 
 describe("the project's folder", () => {
@@ -438,30 +439,28 @@ describe("a look at a site", () => {
   });
 
   test("keeps the site's text inside comments", async () => {
-    const advice = await advised(() => seen("", { "cache-control": "private\u2028oops()" }));
-    expect(configurationText(advice)).toContain("private?oops()");
+    const advice = await advised(() => seen(""));
+    expect(configurationText({ ...advice, warnings: ["private\u2028oops()"] })).toContain("private?oops()");
   });
 
-  test("says what keeps pages out of the cache", async () => {
-    const advice = await advised(() => seen("", { "set-cookie": "session=1; Path=/, ab=2", age: "3" }));
-    expect(advice.routes[0]?.notes.join(" ")).toMatch(/without a lifetime: \/\..*for each request.*\(session, ab\)/);
+  test("says that another cache answers", async () => {
+    const advice = await advised(() => seen("", { age: "3" }));
     expect(advice.originNotes).toContainEqual(expect.stringContaining("Another cache"));
   });
 
   test.each([
-    ["s-maxage=31536000, stale-while-revalidate", undefined],
-    ["max-age=0", undefined],
-    ["no-cache, private", /forbids to store: \/ \(no-cache, private\)/],
-    ["no-store, no-cache, must-revalidate", /forbids to store/],
-    ["public", /without a lifetime/],
-  ])("reads Cache-Control: %s", async (control, note) => {
-    const { notes } = await lastRoute(seen("", { "cache-control": control }));
-    expect(notes).toEqual(note === undefined ? [] : [expect.stringMatching(note)]);
-  });
-
-  test("believes the field for CDNs before the one for all caches", async () => {
-    const fields = { "cache-control": "private", "cdn-cache-control": "max-age=600" };
-    expect((await lastRoute(seen("", fields))).notes).toEqual([]);
+    [{ "cache-control": "s-maxage=31536000, stale-while-revalidate" }, /^$/],
+    [{ "cache-control": "private", "cdn-cache-control": "max-age=600" }, /^$/],
+    [{ "cache-control": "max-age=60", "set-cookie": "ab=2" }, /^$/],
+    [{ "cache-control": "max-age=0" }, /ttl: \{ edgeSeconds: 300 \}/],
+    [{ "cache-control": "public" }, /ttl: \{ defaultSeconds: 300 \}/],
+    [{ "cache-control": "no-cache, private" }, /sends Cache-Control: no-cache, private. No setting helps/],
+    [{ "cache-control": "max-age=60", vary: "*" }, /sends Vary: \*. No setting helps/],
+    [{ "set-cookie": "ab=2" }, /sends no lifetime. No setting helps/],
+    [{ "set-cookie": "session=1; Path=/, ab=2" }, /Set-Cookie for ab, session, which counts as a login/],
+  ])("says what would give hits to a page with %j", async (fields, expected) => {
+    const found = await surveyed(() => seen("", { "content-type": "text/html", ...fields }));
+    expect(adviceLines(hitAdvice(found, adviceOn(found))).join("\n")).toMatch(expected);
   });
 
   test.each([
@@ -469,7 +468,7 @@ describe("a look at a site", () => {
     ["RSC, Next-Router-Prefetch", false, []],
     ["X-Currency", true, [expect.stringContaining("vary by x-currency")]],
     ["User-Agent", false, [expect.stringContaining("key.device")]],
-    ["*", false, [expect.stringContaining("Vary: * keeps")]],
+    ["*", false, []],
   ])("of a Next.js site that varies by %s: detectVary %s", async (vary, detectVary, notes) => {
     const fields = { "cache-control": "max-age=60", "x-powered-by": "Next.js", vary };
     const advice = await lastRoute(seen("", fields));
@@ -505,7 +504,7 @@ describe("the command", () => {
     const { out, err, exit } = await runCommand(register, ["init", address, "--print"]);
     expect([exit, err]).toEqual([0, expect.stringContaining("Not cached: /, /login")]);
     expect(validate(evaluated(out)).kind).toBe("valid");
-    expect(out).toContain("without a lifetime: /, /login");
+    expect(err).toMatch(/What to do:\n +\/ \(route all\): the origin sends no lifetime.\n/);
   });
 
   test.each([
@@ -523,7 +522,7 @@ describe("the command", () => {
 
   test("follows redirects within the site, as visitors do, and not for ever", async () => {
     const run = await runCommand(register, ["init", `${address}/start`, "--print"]);
-    expect([run.exit, run.out]).toEqual([0, expect.stringContaining("/en?a=b, /login")]);
+    expect([run.exit, run.err]).toEqual([0, expect.stringContaining("/en?a=b, /login")]);
     const { err, exit } = await runCommand(register, ["init", `${address}/loop`, "--print"]);
     expect([exit, err]).toEqual([1, expect.stringContaining("redirects without end")]);
   });

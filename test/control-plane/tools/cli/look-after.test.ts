@@ -184,11 +184,11 @@ describe("meridian explain", () => {
     expect(Object.fromEntries(query)).toEqual({ url: "https://h/a?b=c&d", from: "JP", method: "HEAD" });
   });
 
-  it("names the fields that the origin varies on but does not receive, with advice", async () => {
+  it("names the fields that the origin varies on but does not receive", async () => {
     const body = { ...EXPLANATION, varyWithheld: ["next-url", "rsc"] };
     const address = await api.start(() => ({ status: 200, body }));
     const { out } = await runCommand(registerExplain, ["explain", EXPLANATION.url, "--api", address]);
-    expect(out).toMatch(/withheld +next-url, rsc: responses of this route vary by it.*variantHeaders.*detectVary/s);
+    expect(out).toMatch(/withheld +next-url, rsc: responses of this route vary by it/);
   });
 
   it("shows the path from the client to the origin, with reasons", async () => {
@@ -293,7 +293,7 @@ describe("meridian explain", () => {
     expect(run.out).toMatch(
       /apac +shard +200 +miss +0 s +shard 171 ms, shield 1 ms, origin 6 ms +the origin marks it as/,
     );
-    expect(run.out).toMatch(/What to do:\n +Send public or s-maxage/);
+    expect(run.out).toMatch(/What to do:\n.*private. No setting helps.\n.*\n +Cache-Control: public, /);
   });
 
   it("prints the explanation alone with --json", async () => {

@@ -37,7 +37,7 @@ it("shows what is requested most, why it misses, and what to do", async () => {
   expect(run.out).toMatch(/820 +https:\/\/shop\.example\/search +each query is cached by itself/);
   expect(run.out).toMatch(/40 +https:\/\/shop\.example\/news +the origin has changed it without a purge/);
   expect(run.out).toMatch(/pages +9,100 +91\.0 % +requests have cookies that are not in the key/);
-  expect(run.out).toMatch(/What to do:\n +each query is cached by itself: List the parameters/);
+  expect(run.out).toMatch(/What to do:\n +the origin has changed it without a purge: Purge it.*\n\n/);
   expect(run.out).toContain("Without apac, which did not answer.");
 });
 
@@ -62,13 +62,34 @@ it("names refused purges and the relay, even if there were no other requests", a
 });
 
 it("names the cookies that cost hits, and prints the whole line however few rows are shown", async () => {
-  const counts = { misses: 42, same: 40, different: 0, unknown: 2, notCompared: 0, asLogin: 0, isSetByOrigin: true };
+  const counts = {
+    misses: 42,
+    same: 40,
+    different: 0,
+    unknown: 2,
+    notCompared: 0,
+    asLogin: 0,
+    isSetByOrigin: true,
+    verdict: "harmless",
+  };
   const cookies = ["a\u001b[2J", "b", "c"].map((name) => ({ route: "pages", name, ...counts }));
   const line = 'ignoreCookies: ["b", "c"]';
-  const cookieAdvice = [{ route: "pages", kind: "ignore", cookies: ["b", "c"], text: "Set:", line }];
-  const address = await api.start(() => ({ status: 200, body: { ...TOPS, cookies, cookieAdvice } }));
+  const steps = [{ text: "Set:", lines: [line] }];
+  const advice = [
+    {
+      kind: "setting",
+      route: "pages",
+      causes: [],
+      paths: ["/\u001b[2J"],
+      pathCount: 3,
+      finding: "why.",
+      steps,
+      share: 0.2,
+    },
+  ];
+  const address = await api.start(() => ({ status: 200, body: { ...TOPS, cookies, advice } }));
   const { out } = await runCommand(register, ["top", "--rows", "2", "--api", address]);
-  expect(out).toMatch(/\nb +pages +42 +40 +0 +2 +0 +yes\n\n/);
-  expect(out).toContain(`Cookies on the route pages:\n  b, c: Set:\n    ${line}\n`);
+  expect(out).toMatch(/\nb +pages +42 +40 +0 +2 +0 +yes +changes no page\n\n/);
+  expect(out).toContain(` and 2 more (route pages): why.\n    Set:\n      ${line}\n    Gain: about 20 % of`);
   expect(out).not.toContain("\u001b");
 });

@@ -2,7 +2,7 @@
 // requests that differ in one header. A header that the origin or the route already declares is never blamed.
 
 import { FILL_AGENT } from "../../../../../config/runtime/browser-fields.ts";
-import { type Aspect, type ObservedUrl, stableValue, type VariedHeader } from "./observation.ts";
+import { type Aspect, type ObservedUrl, stableValue } from "./observation.ts";
 
 /** Where a setting belongs. */
 export const onRoute = ({ plan }: ObservedUrl): string => `on the route ${plan.route.name}`;
@@ -27,7 +27,15 @@ export function headerAdvice(observed: ObservedUrl, aspect: Aspect): string | un
   return `Set key.device ${onRoute(observed)}, and let the origin read Meridian-Device; or set variantHeaders: ["User-Agent"]`;
 }
 
-function isDeclared({ plan: { route }, direct }: ObservedUrl, header: VariedHeader): boolean {
+/** The headers, in lower case, without which an aspect changes, as it would for a fill. Undefined if none was found. */
+export function neededHeaders(observed: ObservedUrl, aspect: Aspect): string[] | undefined {
+  const names = variationsOf(observed, aspect)
+    .filter(({ header, value = FILL_AGENT }) => value === FILL_AGENT && !isDeclared(observed, header))
+    .map(({ header }) => header.toLowerCase());
+  return names.length === 0 ? undefined : names;
+}
+
+function isDeclared({ plan: { route }, direct }: ObservedUrl, header: string): boolean {
   // Meridian makes no variants for `Vary: User-Agent`.
   const vary = header === "User-Agent" ? [] : (direct[0].at(-1)?.fields.vary?.split(",") ?? []);
   const names = [...vary, ...(route.variantHeaders ?? []), ...route.key.headers];

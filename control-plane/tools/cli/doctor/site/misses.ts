@@ -1,11 +1,10 @@
-// Why returning visitors miss the cache, as Meridian's `Cache-Status` says. The words and their remedies are those of
-// `meridian top` and the dashboard (config/runtime/causes.ts), unless the visits show more: the visitors are known to be
-// guests, and the origin was asked which header it reads. A cause without a remedy is what the configuration intends.
+// Why returning visitors miss the cache, as Meridian's `Cache-Status` says. The remedies are the advisor's
+// (hit-advice.ts), or else those that every site has (config/runtime/causes.ts). A miss without a remedy is intended.
 // Meridian cannot tell why two bodies differ, and names what the visitor sent. Equal requests to the origin can.
 
-import { explainCause } from "../../../../../config/runtime/causes.ts";
+import { type Advice, adviceBody, adviceHeading } from "../../../../../config/runtime/advice.ts";
+import { explainCause, generalRemedyOf } from "../../../../../config/runtime/causes.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
-import { headerAdvice, onRoute } from "./header-advice.ts";
 import { type Aspect, mediaTypeOf, type ObservedUrl, type SeenResponse, type SeenVisit } from "./observation.ts";
 
 /** Meridian's members of `Cache-Status`, the one nearest to the origin first. */
@@ -50,11 +49,8 @@ const needsHeader = (cause: string): boolean => cause === "fill-differs" || caus
 export const isMissingHeader = (observed: ObservedUrl): boolean =>
   observed.direct[0].length > 0 && lastCauses(observed).some(needsHeader);
 
-/** So many `compared` requests of one visitor are normal. */
-const NORMAL_COMPARISONS = 4;
-
 /** Whether the origin has answered two equal requests with different bodies. */
-function changesByItself({ direct }: ObservedUrl): boolean {
+export function changesByItself({ direct }: ObservedUrl): boolean {
   const cookiesOf = (visit: SeenVisit | undefined): string => JSON.stringify([...(visit?.cookies ?? [])]);
   return direct.some((visits) => {
     // A request has the cookies that the visit before it left.
@@ -93,62 +89,44 @@ export function hasHits(observed: ObservedUrl): boolean {
   });
 }
 
-/** What a body that changes by itself costs: a warning if the visitors have missed because of it. */
-function changesOf(observed: ObservedUrl): CheckResult[] {
-  const { through, plan } = observed;
-  const changes = "the body changes by itself between equal requests, as with a nonce or a timing";
-  const ignore = `list your logins in bypassCookies and preferences in key.cookies, and set unknownCookies: "ignore" ${onRoute(observed)}`;
-  const compares = (plan.route.unknownCookies ?? "compare") === "compare";
-  const causes = lastCauses(observed).filter((cause) => isDueToChanges(cause, observed));
-  if (causes.length === 0) {
-    const isCached = through.flat().some((visit) => cacheStatusOf(visit).some((member) => /;hit\b/.test(member)));
-    const detail = `${changes}, so visitors with unknown cookies get no hits. To give them hits, ${ignore}`;
-    return compares && isCached && changesByItself(observed) ? [ok("site cache", detail)] : [];
-  }
-  const steady = "Let the origin send the same body each time.";
-  if (causes.includes("fill-differs")) return [warning("site cache", `${changes}, so it is not shared`, steady)];
-  // The second guest requests everything but pages as a script of another site would.
-  const isCrossSite = through[1].some((visit) => mediaTypeOf(visit) !== "text/html");
-  const who = [compares && "visitors with unknown cookies", isCrossSite && "scripts of other sites"].filter(Boolean);
-  const advice = [steady, compares && `Or ${ignore}.`, isCrossSite && "For other sites, set actions.cors."];
-  const detail = `${changes}, so no comparison agrees, and ${who.join(" and ") || "some visitors"} get no hits`;
-  return [warning("site cache", detail, advice.filter(Boolean).join(" ").slice(0, -1))];
+/** Whether a miss is due to a body that changes by itself, and no setting for cookies would help. */
+export const isAboutChanges = (cause: string, observed: ObservedUrl): boolean =>
+  (cause === "fill-differs" || cause === "cross-origin") && isDueToChanges(cause, observed);
+
+const CHANGES = "the body changes by itself between equal requests, as with a nonce or a timing";
+const STEADY = "Let the origin send the same body each time";
+
+/** The advisor's advice as a result. */
+export const adviceResult = (advice: Advice): CheckResult =>
+  warning("site cache", adviceHeading(advice), adviceBody(advice).join("\n"));
+
+/** A result for each cause for which a guest's last request missed, unless it is among the causes of `advice`. */
+export function missesOf(observed: ObservedUrl, advice: readonly Advice[]): CheckResult[] {
+  const { route } = observed.plan;
+  const isAdvised = (cause: string): boolean =>
+    advice.some((one) => one.route === route.name && one.causes.includes(cause));
+  const causes = lastCauses(observed);
+  const results = causes.flatMap((cause) => {
+    if (cause === "fill-differs" && isAboutChanges(cause, observed))
+      return warning("site cache", `${CHANGES}, so it is not shared`, STEADY);
+    if (isAboutChanges(cause, observed))
+      return warning(
+        "site cache",
+        `${CHANGES}, so scripts of other sites get no hits`,
+        `${STEADY}, or set actions.cors`,
+      );
+    if (isAdvised(cause) || cause === "compared") return [];
+    const detail = `no hit on the route ${route.name} (${cause}): ${explainCause(cause).text}`;
+    const remedy = generalRemedyOf(cause);
+    return remedy === undefined ? ok("site cache", detail) : warning("site cache", detail, remedy);
+  });
+  const isUnnoticed =
+    causes.length === 0 && (route.unknownCookies ?? "compare") === "compare" && changesByItself(observed);
+  const isCached = observed.through.flat().some((visit) => /;hit\b/.test(cacheStatusOf(visit).join()));
+  const note = ok("site cache", `${CHANGES}, so visitors with unknown cookies get no hits`);
+  return isUnnoticed && isCached && !isAdvised("cookie") ? [note] : results;
 }
 
-/** A result for each cause for which a guest's last request missed, and one for a body that changes by itself. */
-export const missesOf = (observed: ObservedUrl): CheckResult[] => [...changesOf(observed), ...otherMissesOf(observed)];
-
-function otherMissesOf(observed: ObservedUrl): CheckResult[] {
-  const { through, plan } = observed;
-  const keepsComparing = through.some(
-    (visits) => visits.filter((visit) => missCauseOf(visit) === "compared").length > NORMAL_COMPARISONS,
-  );
-  return lastCauses(observed)
-    .filter((cause) => (cause !== "compared" || keepsComparing) && !isDueToChanges(cause, observed))
-    .map((cause) => {
-      const { text, advice } = explainToGuests(cause, observed);
-      const detail = `no hit on the route ${plan.route.name} (${cause}): ${text}`;
-      return advice === undefined ? ok("site cache", detail) : warning("site cache", detail, advice);
-    });
-}
-
-const outlineOf: Aspect = (response) =>
+/** What a fill has to agree in. */
+export const outlineOf: Aspect = (response) =>
   `${response.status} ${mediaTypeOf(response)} ${response.fields.location?.replace(/\?.*/, "")}`;
-
-const UNLESS_LOGIN =
-  "Never list a cookie in ignoreCookies that also holds logins: logged-in users would get the guests' pages. npx meridian doctor --cookie checks that";
-
-function explainToGuests(cause: string, observed: ObservedUrl): ReturnType<typeof explainCause> {
-  const { text, advice } = explainCause(cause);
-  if (needsHeader(cause)) return { text, advice: headerAdvice(observed, outlineOf) ?? advice };
-  const cookies = [...(observed.through[0].at(-1)?.cookies.keys() ?? [])].join(", ");
-  if (cookies === "" || !(cause.endsWith("cookie") || cause === "compared")) return { text, advice };
-  if (cause === "bypass-cookie") {
-    return {
-      text: `the site gives guests a cookie that counts as a login; it has set ${cookies}`,
-      advice: `Let the origin start a session only when it needs one, at a login or on a page with a form. ${UNLESS_LOGIN}`,
-    };
-  }
-  const caution = advice?.includes("ignoreCookies") ? ` ${UNLESS_LOGIN}` : "";
-  return { text: `${text}; the site has set ${cookies}`, advice: advice && advice + caution };
-}

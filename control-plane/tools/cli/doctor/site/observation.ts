@@ -17,8 +17,9 @@ export interface SeenResponse {
   readonly isWhole: boolean;
 }
 
-/** A response, and the cookies that its visitor has afterwards. */
+/** A response, the fields of its request, and the cookies that its visitor has afterwards. */
 export interface SeenVisit extends SeenResponse {
+  readonly sent: Readonly<Record<string, string>>;
   readonly cookies: ReadonlyMap<string, string>;
 }
 
@@ -33,16 +34,15 @@ export interface UrlPlan {
   readonly originPath: string;
   /** Fields that the origin needs besides a browser's. */
   readonly originFields: Readonly<Record<string, string>>;
+  /** Fields that its visitors send besides a browser's, with guessed values. One of them may be what fills lack. */
+  readonly visitorFields?: Readonly<Record<string, string>>;
   /** Why the origin is not asked directly, and how to change that. Without advice, there is nothing to compare. */
   readonly notDirect?: { readonly reason: string; readonly advice?: string };
 }
 
-/** The request headers that origins read without saying so. */
-export type VariedHeader = "Accept" | "Accept-Language" | "Sec-Fetch-Dest" | "Sec-Fetch-Mode" | "User-Agent";
-
 /** The origin's response to the first visitor with another value of one header, or without that header. */
 export interface VariedResponse {
-  readonly header: VariedHeader;
+  readonly header: string;
   readonly value: string | undefined;
   readonly response: SeenResponse;
 }

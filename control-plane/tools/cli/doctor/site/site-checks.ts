@@ -2,14 +2,16 @@
 // wrong even if the origin does them directly, too: links, redirects and cookies that name the origin, and redirects
 // without an end. Whatever could not be compared is reported as such, and never counts as equal.
 
+import type { Advice } from "../../../../../config/runtime/advice.ts";
 import type { ConnectionFault } from "../../../connection-faults.ts";
 import { parseSetCookie } from "../../../cookie-jar.ts";
 import { type CheckResult, ok, problem, warning } from "../check-result.ts";
 import { adviceForFault } from "../origin-checks.ts";
 import { contentPatterns, differencesOf, isComparable } from "./differences.ts";
+import { hitAdvice, type KnownSite } from "./hit-advice.ts";
 import { longLifetimes } from "./lifetimes.ts";
 import { checkLogin, isLoginCompared, type LoginFacts } from "./login-checks.ts";
-import { hasHits, missesOf } from "./misses.ts";
+import { adviceResult, hasHits, missesOf } from "./misses.ts";
 import {
   hostAtOrigin,
   hostsOfSite,
@@ -25,15 +27,13 @@ import { linksOfPage } from "./page-links.ts";
 
 export type SiteFacts =
   | { readonly kind: "not-compared"; readonly reason: string; readonly advice: string }
-  | {
+  | (KnownSite & {
       readonly kind: "observed";
       /** What the guests saw. The first page comes first. */
       readonly urls: readonly [ObservedUrl, ...ObservedUrl[]];
       /** Absent unless a cookie was given. */
       readonly login?: LoginFacts | undefined;
-      /** The time of the CDN's latest purge, if it remembers one. */
-      readonly lastPurgeAt?: string | undefined;
-    };
+    });
 
 /** Whether the origin has sent content for a URL, not a redirect or an error, and Meridian has answered too. */
 const isComparedPage = (observed: ObservedUrl): boolean =>
@@ -49,13 +49,17 @@ export function whatWasNotCompared(facts: SiteFacts): "page" | "login" | undefin
   return facts.urls.some(isComparedPage) ? undefined : "page";
 }
 
+/** What would give the site more hits. */
+export const adviceOnSite = (facts: SiteFacts): Advice[] =>
+  facts.kind === "observed" ? hitAdvice(facts.urls, facts) : [];
+
 /** A summary, then each finding once, with the URLs that have it. */
-export function checkSite(facts: SiteFacts): CheckResult[] {
+export function checkSite(facts: SiteFacts, advice: readonly Advice[] = adviceOnSite(facts)): CheckResult[] {
   if (facts.kind === "not-compared") return [warning("site", `nothing was compared: ${facts.reason}`, facts.advice)];
   const { urls } = facts;
   if (isServedElsewhere(urls[0])) {
-    const advice = "Point its DNS record at the Worker, or name the site with --url";
-    return [warning("site", `nothing was compared: ${urls[0].url.origin} is not served by Meridian`, advice)];
+    const remedy = "Point its DNS record at the Worker, or name the site with --url";
+    return [warning("site", `nothing was compared: ${urls[0].url.origin} is not served by Meridian`, remedy)];
   }
   const findings = grouped(urls, (observed) => [
     ...gapsOf(observed),
@@ -71,7 +75,8 @@ export function checkSite(facts: SiteFacts): CheckResult[] {
     ...findings,
     ...login,
     ...(findings.some(({ check }) => check === "site links") ? [] : unseenLinks(urls)),
-    ...grouped(urls, missesOf),
+    ...advice.map(adviceResult),
+    ...grouped(urls, (observed) => missesOf(observed, advice)),
     ...longLifetimes(urls, facts.lastPurgeAt),
   ];
 }

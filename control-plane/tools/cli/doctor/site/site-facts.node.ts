@@ -4,8 +4,10 @@
 
 import * as z from "zod";
 import { epochMillis } from "../../../../../config/runtime/units.ts";
+import { withFramework } from "../../../../../config/schema/frameworks.ts";
 import { originSchema } from "../../../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, routeSchema } from "../../../../../config/schema/schema.ts";
+import type { TopsAnswer } from "../../../../api/observe/top.ts";
 import { ROUTES } from "../../../../api/routes.ts";
 import type { RunRecord } from "../../../local/state/state-files.ts";
 import type { ApiClient } from "../../client.node.ts";
@@ -21,6 +23,7 @@ import { withoutSecrets } from "./login-cookie.ts";
 import { checkForms } from "./login-origin.ts";
 import { isServedElsewhere, type ObservedUrl, pathAndQuery, type UrlPlan } from "./observation.ts";
 import type { SiteFacts } from "./site-checks.ts";
+import { visitorFieldsFor } from "./visitor-fields.ts";
 import { type WalkPorts, walkAsGuests, walkAsUser } from "./walk.ts";
 
 export interface SiteSources {
@@ -33,6 +36,8 @@ export interface SiteSources {
   /** The `name=value` pairs of a logged-in user. */
   readonly cookies?: readonly string[] | undefined;
   readonly environment: Terminal["environment"];
+  /** What the CDN has seen of visitors. */
+  readonly tops?: TopsAnswer | undefined;
 }
 
 type RunningSettings = Pick<Config, "origins" | "routes">;
@@ -75,7 +80,9 @@ export async function siteFacts(
   const forms = await checkForms(urls, ports.get);
   const purges = await sources.client.ask(ROUTES.purges, { query: { limit: "1" } });
   const lastPurgeAt = purges.kind === "answer" ? purges.value.purges[0]?.acceptedAt : undefined;
-  return { kind: "observed", urls, login, lastPurgeAt, forms };
+  const differingCookies = sources.tops?.cookies?.filter(({ different }) => different > 0);
+  const routes = settings.routes.map(withFramework);
+  return { kind: "observed", urls, login, routes, differingCookies, lastPurgeAt, forms };
 }
 
 /** `isKnown`: whether something on this machine names an origin, not only a remote control API. */
@@ -173,7 +180,8 @@ async function planOf(
   } = answer.value;
   const [route, origin] = [routes.find((each) => each.name === answer.value.route), origins[name]];
   if (route === undefined || origin === undefined) return undefined;
-  const plan = { route, origin, originPath, originFields: fieldsOfRoute(route, url) };
+  const visitorFields = visitorFieldsFor(url, sources.tops?.advice ?? []);
+  const plan = { route, origin, originPath, originFields: fieldsOfRoute(route, url), visitorFields };
   const notDirect = (reason: string, advice?: string): UrlPlan => ({ ...plan, notDirect: { reason, advice } });
   if (edgeAnswer !== undefined) return notDirect(`the route ${route.name} answers by itself (${edgeAnswer.reason})`);
   const { configuration } = sources;

@@ -1,5 +1,5 @@
 // Requests one URL as two visitors, at the origin and through Meridian. Requests are GETs, one at a time, and go only to
-// the CDN and to the URL's configured origin. A URL usually costs 12 requests, and at most 29.
+// the CDN and to the URL's configured origin. A URL usually costs 12 requests, and at most 36.
 
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../../../../config/runtime/browser-fields.ts";
 import type { EpochMillis } from "../../../../../config/runtime/units.ts";
@@ -15,7 +15,6 @@ import {
   pathAndQuery,
   type SeenResponse,
   type SeenVisit,
-  type VariedHeader,
   type VariedResponse,
 } from "./observation.ts";
 
@@ -90,7 +89,7 @@ const LEARNING_ROUNDS = 3;
 const CONFIRMATION: readonly VisitSide[] = ["direct", "direct"];
 
 /** Changes of the first guest's request: to the second guest's value, or to that of a request whose response is shared. */
-const VARIATIONS: readonly (readonly [header: VariedHeader, value?: string])[] = [
+const VARIATIONS: readonly (readonly [header: string, value?: string])[] = [
   ["Accept-Language", TELEPHONE.language],
   ["User-Agent", TELEPHONE.agent],
   ["Accept"],
@@ -116,7 +115,8 @@ export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, por
   await play(CONFIRMATION);
   const usual = requestOf(observed, guests[0], "direct", ports);
   const varied: VariedResponse[] = [];
-  for (const [header, value] of VARIATIONS) {
+  const ofVisitors = Object.keys(step.plan.visitorFields ?? {}).map((name) => [name] as const);
+  for (const [header, value] of [...VARIATIONS, ...ofVisitors]) {
     const { [header.toLowerCase()]: _, ...others } = usual.fields;
     const fields = value === undefined ? others : { ...others, [header.toLowerCase()]: value };
     const response = await ports.get({ ...usual, fields });
@@ -150,7 +150,7 @@ function visitsTo(
         const response = await ports.get(request);
         if ("status" in response) {
           visitor.jars[side].receive(response.setCookies, withoutQuery(request.path), ports.now());
-          visits[side][visitor.index].push({ ...response, cookies: visitor.jars[side].values() });
+          visits[side][visitor.index].push({ ...response, sent: request.fields, cookies: visitor.jars[side].values() });
         } else faults[side] = response;
       }
     }
@@ -178,6 +178,7 @@ function requestOf(observed: ObservedUrl, visitor: SiteVisitor, side: VisitSide,
     "sec-fetch-dest": destination,
     "sec-fetch-mode": destination === "document" ? "navigate" : "no-cors",
     cookie: [analytics, ...visitor.jars[side].pairsFor(withoutQuery(path))].join("; "),
+    ...plan.visitorFields,
     ...(isCors && { origin: "https://other-site.example", "sec-fetch-mode": "cors" }),
   };
   if (side === "through") return { server: cdn, path, fields: { ...fields, host: url.host } };

@@ -1,0 +1,72 @@
+// Settings as lines of a configuration file, laid out as the project's formatter would. A route is written as its owner
+// would write it: without what the defaults and its framework add. Texts are quoted, so none can end its line of code.
+
+import { FRAMEWORKS } from "./frameworks.ts";
+import { type Route, routeSchema } from "./schema.ts";
+
+const WIDTH = 120;
+/** A route's depth in the file. */
+const ROUTE_INDENT = "    ";
+
+type Members = Readonly<Record<string, unknown>>;
+
+/** A value on one line. */
+export function inline(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(inline).join(", ")}]`;
+  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  const members = Object.entries(value).map(([name, inner]) => `${keyOf(name)}: ${inline(inner)}`);
+  return `{ ${members.join(", ")} }`;
+}
+
+const keyOf = (name: string): string => (/^(?:[a-z]\w*|\d+)$/i.test(name) ? name : JSON.stringify(name));
+
+/** An object or an array with a line for each member. Its first line has no indent. */
+export function spread(value: object, indent: string): string {
+  if (Array.isArray(value)) return `[\n${value.map((one) => `${indent}  ${inline(one)},\n`).join("")}${indent}]`;
+  const members = Object.entries(value).map(([name, inner]) => member(name, inner, `${indent}  `));
+  return `{\n${members.join("")}${indent}}`;
+}
+
+/** A member of an object, on one line if it fits. */
+export function member(name: string, value: unknown, indent: string): string {
+  const line = `${indent}${keyOf(name)}: ${inline(value)},`;
+  if (line.length <= WIDTH || typeof value !== "object" || value === null) return `${line}\n`;
+  return `${indent}${keyOf(name)}: ${spread(value, indent)},\n`;
+}
+
+/** The lines of a route in the list of routes; undefined if it is invalid. */
+export function writtenRoute(route: Route): string[] | undefined {
+  const members = ownMembers(route);
+  if (members === undefined) return undefined;
+  const line = `${inline(members)},`;
+  return ROUTE_INDENT.length + line.length <= WIDTH ? [line] : `${spread(members, "")},`.split("\n");
+}
+
+/** The lines of the members in which a route differs from `before`; undefined if it is invalid. */
+export function writtenMembers(route: Route, before: Route): string[] | undefined {
+  const [members, earlier = {}] = [ownMembers(route), ownMembers(before)];
+  const changed = Object.entries(members ?? {}).filter(([name, value]) => !isEqual(value, earlier[name]));
+  return members && changed.flatMap(([name, value]) => member(name, value, "").trimEnd().split("\n"));
+}
+
+const isEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
+
+const without = (values: Members, defaults: Members): Members =>
+  Object.fromEntries(Object.entries(values).filter(([name, value]) => !isEqual(value, defaults[name])));
+
+function ownMembers(route: Route): Members | undefined {
+  const settings = Object.keys(routeSchema.shape).flatMap((name) =>
+    name in route ? [[name, route[name as keyof Route]]] : [],
+  );
+  if (!routeSchema.safeParse(Object.fromEntries(settings)).success) return undefined;
+  const defaults = routeSchema.parse({ name: route.name, origin: route.origin });
+  const preset = route.framework === undefined ? defaults : FRAMEWORKS[route.framework];
+  const own = {
+    ...Object.fromEntries(settings),
+    ttl: without(route.ttl, defaults.ttl),
+    key: without(route.key, defaults.key),
+    variantHeaders: route.variantHeaders.filter((name) => !preset.variantHeaders.includes(name)),
+    bypassCookies: route.bypassCookies.filter((name) => !preset.bypassCookies.includes(name)),
+  };
+  return without(own, { ...defaults, name: undefined, origin: undefined, ttl: {}, key: {} });
+}

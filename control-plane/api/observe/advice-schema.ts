@@ -1,0 +1,31 @@
+// Advice for more hits in the control API's answers. config/runtime/advice.ts has the same as a type, and as text.
+
+import * as z from "zod";
+
+const texts = z.array(z.string());
+
+const adviceSchema = z.strictObject({
+  kind: z.enum(["setting", "origin", "check"]).meta({
+    description:
+      "setting: change the configuration; origin: no setting helps, so change the origin's headers; check: find out more first",
+  }),
+  route: z.string(),
+  causes: texts.meta({ description: "Why the requests have missed" }),
+  paths: texts.meta({ description: "The most requested of the paths that it is about" }),
+  pathCount: z.int().min(1),
+  finding: z.string(),
+  steps: z
+    .array(z.strictObject({ text: z.string(), lines: texts }))
+    .meta({ description: "What to do, and the lines to copy" }),
+  share: z.number().min(0).max(1).meta({
+    description: "Of all observed requests, those that would become hits. For a check, those that miss so",
+  }),
+  price: z.string().optional().meta({ description: "What you accept by following it" }),
+  withheld: texts.optional().meta({ description: "The headers that visitors sent, and refused fills did not" }),
+});
+
+/** The member `advice` of an answer. */
+export const adviceListSchema = z.array(adviceSchema).optional().meta({
+  description:
+    "Changes that would give hits, tried on the misses of the last ten to twenty minutes. Absent if there are none, and for a token that is limited to hosts",
+});

@@ -1,0 +1,38 @@
+// Asks the advisor about the requests that the meters have counted, for /v1/top, /v1/explain and /v1/requests/{id}.
+// Advice has a route's settings and the paths of all its hosts, so a token that is limited to hosts gets none.
+
+import { mergeTops, type Tops } from "../../../config/runtime/metrics/tops.ts";
+import { advise } from "../../../edge/advice/advisor.ts";
+import type { ReceiptPage } from "../../hub/commands.ts";
+import type { TokenRecord } from "../access/access.ts";
+import { isLimited } from "../access/token-limits.ts";
+import { answersIn, askAll, askHubs } from "../nodes.worker.ts";
+import type { ControlPorts } from "../ports.worker.ts";
+import { presentConfig } from "../rollout/present-version.worker.ts";
+import type { AdvisedTops } from "./top.ts";
+import { trafficEvidence } from "./traffic-evidence.ts";
+
+/** What the meters of all regions have counted. */
+export async function countedTops(ports: ControlPorts): Promise<Pick<AdvisedTops, "tops" | "missing">> {
+  const { bodies, missing } = answersIn(await askAll<Tops>(ports, ports.meter, { path: "/tops" }));
+  const tops: Tops = {};
+  for (const ofRegion of bodies) mergeTops(tops, ofRegion, Number.POSITIVE_INFINITY);
+  return { tops, missing };
+}
+
+/** What the meters have counted, and the advice on it. With `about`, only the advice that concerns this URL's path. */
+export async function advisedTops(ports: ControlPorts, token: TokenRecord, about?: string): Promise<AdvisedTops> {
+  const { tops, missing } = await countedTops(ports);
+  const [path = ""] = about?.split("?") ?? [];
+  const hasMisses = Object.values(tops.misses ?? {}).some(({ miss }) => miss?.url.startsWith(path));
+  const hasCookies = about === undefined && Object.keys(tops.cookies ?? {}).length > 0;
+  if (isLimited(token) || !(hasMisses || hasCookies)) return { tops, missing, routes: [] };
+  const [config, purges] = await Promise.all([
+    presentConfig(ports),
+    askHubs<ReceiptPage>(ports, ports.ownRegion, { path: "/purges?limit=1&scopes=none" }),
+  ]);
+  const routes = config?.routes ?? [];
+  const isPurged = purges.kind === "answer" && purges.body.purges.length > 0;
+  const advice = advise(trafficEvidence(tops, { routes, isPurged, now: ports.now() }), about);
+  return { tops, missing, routes, advice: advice.length > 0 ? advice : undefined };
+}

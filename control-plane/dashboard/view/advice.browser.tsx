@@ -1,0 +1,27 @@
+// The advisor's advice, in the words of `meridian top`. Paths and names in it come from clients and origins: they are
+// shown as text and never as markup.
+
+import { Fragment, type JSX } from "preact";
+import { type Advice, adviceHeading, adviceTerms } from "../../../config/runtime/advice.ts";
+
+/** A list with an item for each piece of advice. */
+export function adviceList(all: readonly Advice[]): JSX.Element {
+  return (
+    <ul class="advice-list">
+      {all.map((advice) => (
+        <li key={adviceHeading(advice)}>
+          <strong>{adviceHeading(advice)}</strong>
+          {advice.steps.map(({ text, lines }) => (
+            <Fragment key={text}>
+              <p>{text}</p>
+              {lines.length > 0 && <code class="setting">{lines.join("\n")}</code>}
+            </Fragment>
+          ))}
+          {adviceTerms(advice).map((text) => (
+            <p key={text}>{text}</p>
+          ))}
+        </li>
+      ))}
+    </ul>
+  );
+}

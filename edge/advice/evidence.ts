@@ -1,0 +1,117 @@
+// Turns observed misses into cases for forecasts. Misses outlast the settings and the headers under which they happened, so
+// each gets its present route, and one that the origin has mended since is left out. No visitor sees a fill's response,
+// so that is inferred from the responses to visitors without cookies.
+
+import type { Miss } from "../../config/runtime/metrics/miss.ts";
+import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import { isSentByRoute } from "../request/withheld.ts";
+import { matchRoute } from "../route/match-route.ts";
+import { isDeletion } from "../sharing/guest-cookies.ts";
+import { isDisagreement } from "../sharing/reasons.ts";
+import { type Case, forecastOf } from "./forecast.ts";
+import { cachingOf } from "./miss.ts";
+
+export type ObservedMiss = Pick<Case, "miss" | "requests" | "counted" | "needs">;
+
+/** A cookie of a route with which all comparisons have agreed. `name` may end in `*`. */
+export interface HarmlessCookie {
+  readonly route: string;
+  readonly name: string;
+  readonly isSetByOrigin: boolean;
+}
+
+/** All that the advisor knows. */
+export interface Evidence {
+  /** The routes in use. */
+  readonly routes: readonly Route[];
+  readonly misses: readonly ObservedMiss[];
+  /** All observed requests, hits included. */
+  readonly requests: number;
+  /** URLs with hits, whose caching no advice should change. */
+  readonly hitUrls: readonly string[];
+  /** Present if visitors have made the requests. Otherwise each was a probe, and stands for many of its URL. */
+  readonly traffic?: {
+    readonly now: EpochMillis;
+    readonly harmlessCookies: readonly HarmlessCookie[];
+  };
+  /** Whether something is known to purge the site. */
+  readonly isPurged: boolean;
+}
+
+/** Paths whose responses belong to one visitor or to one moment, whatever their headers say. */
+const UNSHARED_PATH =
+  /\/(?:cart|basket|checkout|orders?|(?:my-?)?account|profile|me|(?:wp-)?admin|ghost|dashboard|auth|session|log-?(?:in|out)|sign-?(?:in|out|up)|register|password|csrf|preview|healthz?|status|ping|metrics)(?:[/._]|$)/i;
+
+/** Whether a path's name says that its response should not be shared. No lifetime is advised for it. */
+export const looksUnshared = (path: string): boolean => UNSHARED_PATH.test(path);
+
+/** The causes of misses that comparisons can have. */
+const DOUBTS = ["compared", "cookie", "authorization", "cross-origin"];
+
+/** The present route of a URL. A route's conditions hold if they are those of the route `name`, on which it was seen. */
+export function routeOf(routes: readonly Route[], url: string, name?: string): Route | undefined {
+  const met = JSON.stringify(routes.find((route) => route.name === name)?.match.when);
+  return matchRoute(routes, { ...partsOfUrl(url), method: "GET", meets: (when) => JSON.stringify(when) === met });
+}
+
+/** The cases of successful responses on routes that cache, the most requested first. */
+export function casesOf({ routes, misses }: Evidence): Case[] {
+  const placed = misses.flatMap((observed): Case[] => {
+    const { url, status, route: name } = observed.miss;
+    const route = routeOf(routes, url, name);
+    if (route?.mode !== "cache" || !(status < 300 || status === 304)) return [];
+    return [{ ...observed, route, path: partsOfUrl(url).path, fillCookies: [], isDoubted: false }];
+  });
+  const byPath = Map.groupBy(placed, ({ miss }) => miss.url.replace(/\?.*/, ""));
+  const guestCookies = guestCookiesOf(placed);
+  return [...byPath.values()]
+    .flatMap((ofPath) => withoutMended(ofPath.map((one) => completed(one, ofPath, guestCookies))))
+    .sort((a, b) => b.requests - a.requests || (a.miss.url < b.miss.url ? -1 : 1));
+}
+
+const kindOf = ({ route, miss }: Case): string => `${route.name} ${miss.wants}`;
+
+/** The cookies that visitors who lacked them have got, by route and purpose. */
+function guestCookiesOf(cases: readonly Case[]): ReadonlyMap<string, readonly string[]> {
+  const shared = cases.filter(({ path }) => !looksUnshared(path));
+  const given = ({ miss }: Case): string[] =>
+    miss.setCookies.filter((name) => !isDeletion(name) && !miss.cookies.includes(name));
+  return new Map([...Map.groupBy(shared, kindOf)].map(([kind, same]) => [kind, [...new Set(same.flatMap(given))]]));
+}
+
+function completed(one: Case, ofPath: readonly Case[], guestCookies: ReturnType<typeof guestCookiesOf>): Case {
+  const latestFirst = ofPath.map(({ miss }) => miss).sort((a, b) => b.lastAt - a.lastAt);
+  // If no visitor without the cookie was seen here, the path is taken to be like the others.
+  const isSetHere = (name: string): boolean =>
+    latestFirst.find(({ cookies }) => !cookies.includes(name))?.setCookies.includes(name) ?? true;
+  const fillCookies = (guestCookies.get(kindOf(one)) ?? []).filter(isSetHere);
+  const whole = { ...one, miss: withType(one.miss, latestFirst), fillCookies };
+  // If the headers do not explain such a cause, comparisons do.
+  return {
+    ...whole,
+    isDoubted: DOUBTS.includes(one.miss.cause) && forecastOf({ ...whole, miss: steady(whole) }).kind === "hit",
+  };
+}
+
+const steady = ({ miss: { isUnsteady: _, ...miss } }: Case): Miss => miss;
+
+/** A 304 lacks the media type. */
+function withType(miss: Miss, ofPath: readonly Miss[]): Miss {
+  if (miss.status !== 304) return miss;
+  const whole = ofPath.find(({ status }) => status !== 304)?.fields ?? (miss.wants === "page" ? PAGE : {});
+  const type = whole["content-type"];
+  return type === undefined ? miss : { ...miss, fields: { ...miss.fields, "content-type": type } };
+}
+
+const PAGE: Miss["fields"] = { "content-type": "text/html" };
+
+/** Leaves out the misses of a path that ended when other headers began, and refused fills that now send more. */
+function withoutMended(ofPath: readonly Case[]): Case[] {
+  const hits = ofPath.filter((one) => forecastOf(one).kind === "hit").map(({ miss }) => miss);
+  const isMended = ({ miss, route, needs }: Case): boolean =>
+    hits.some((later) => later.firstAt > miss.lastAt && cachingOf(later) !== cachingOf(miss)) ||
+    (isDisagreement(miss.cause) && needs === undefined && miss.withheld.some((name) => isSentByRoute(route, name)));
+  return ofPath.filter((one) => !isMended(one));
+}

@@ -1,0 +1,100 @@
+// Whether requests like those of a miss would be hits once their URL is cached. A forecast asks the functions that decide
+// for real requests, in their order: admission, the visitor's own response, the fill's, and whether that one suits the
+// visitor. It has no rule of caching of its own. What only comparisons can show comes from the evidence.
+
+import type { Miss } from "../../config/runtime/metrics/miss.ts";
+import { type Millis, millis } from "../../config/runtime/units.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import { decideStore } from "../http/store.ts";
+import { policyOf } from "../http/terms.ts";
+import { varyOf } from "../http/vary.ts";
+import { cacheKey } from "../request/cache-key.ts";
+import { privateByCookies } from "../request/cookies.ts";
+import { withoutCredentials } from "../request/keyed-fields.ts";
+import { isSentByRoute, unlistedIn } from "../request/withheld.ts";
+import { fillFor, withoutGuestCookies } from "../sharing/guest-cookies.ts";
+import { wholeStatus } from "../sharing/outline.ts";
+import { isDisagreement } from "../sharing/reasons.ts";
+import { doubtedTraits, lessonOf, objectionTo } from "../sharing/suitability.ts";
+import { visitorOf } from "../sharing/visitor.ts";
+import { requestOf, responseOf } from "./miss.ts";
+
+/** A response that has expired is worth a longer lifetime only if it has less than this. */
+const SHORT_LIFE_MILLIS = 60_000;
+/** Far above all lifetimes that a forecast tells apart. */
+const RETENTION_SECONDS = 86_400;
+
+/** Parameters that advertisers and newsletters add to links. Only scripts in the browser read them. */
+const CAMPAIGN_PARAMETERS = ["utm_*", "fbclid", "gclid", "gad_source", "gbraid", "wbraid", "msclkid", "mc_eid"];
+
+/** A miss on its present route, with what other observations add to it. */
+export interface Case {
+  readonly miss: Miss;
+  readonly route: Route;
+  readonly path: string;
+  /** The requests that it stands for, and how many of them are known to have been for this very URL. */
+  readonly requests: number;
+  readonly counted: number;
+  /** The cookies that the origin sets for a request without any, as a fill is. */
+  readonly fillCookies: readonly string[];
+  /** Comparisons have not cleared its visitor's traits. */
+  readonly isDoubted: boolean;
+  /** For a refused fill: the headers without which the origin answers differently, if they are known. */
+  readonly needs?: readonly string[] | undefined;
+}
+
+export type Forecast =
+  | { readonly kind: "miss"; readonly cause: string }
+  /** `key`: equal for requests that share a response. `compares`: the visitor's traits have to be cleared first. */
+  | { readonly kind: "hit"; readonly key: string; readonly usableFor: Millis; readonly compares: boolean };
+
+const missed = (cause: string): Forecast => ({ kind: "miss", cause });
+
+/** What the cache would do with the requests of a case. */
+export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Case): Forecast {
+  const { url, cause, lastAt: at } = miss;
+  const request = requestOf(miss);
+  const barred = route.mode === "cache" ? privateByCookies(url, request, route) : "bypass";
+  if (barred !== undefined) return missed(barred);
+  const policy = policyOf(route, RETENTION_SECONDS);
+  const visitor = visitorOf(request, { url }, route);
+  const head = { status: wholeStatus(miss.status), bornAt: at, receivedAt: at };
+  const lesson = lessonOf({ ...head, fields: responseOf(miss, miss.setCookies) }, visitor, policy);
+  if (lesson.kind !== "shareable") return missed(lesson.kind === "private" ? lesson.reason : "origin-error");
+
+  const fill = { fields: withoutCredentials(request, route, url), context: { url, fill: fillFor(visitor) } };
+  const { fields } = withoutGuestCookies(
+    { ...head, fields: responseOf(miss, fillCookies), responseAt: at },
+    fill,
+    policy,
+  );
+  const decision = decideStore(
+    { method: "GET", url, fields: fill.fields, personal: false },
+    { ...head, fields },
+    policy,
+  );
+  if (decision.kind === "refuse") return missed(decision.reason);
+  const stored = { ...head, fields, terms: decision.terms };
+  const objection = objectionTo(stored, visitor, policy);
+  if (objection !== undefined) return missed(objection);
+  const vary = varyOf(fields);
+  if (vary.kind === "fields" && unlistedIn(route, vary.names, request).length > 0) return missed("vary-withheld");
+
+  const { alwaysRevalidate, freshFor, staleWhileRevalidateFor } = decision.terms;
+  const usableFor = millis(alwaysRevalidate ? 0 : freshFor + staleWhileRevalidateFor);
+  if (usableFor === 0 || (cause === "stale" && usableFor < SHORT_LIFE_MILLIS)) return missed("stale");
+  if (isDisagreement(cause) && !needs?.every((name) => isSentByRoute(route, name))) return missed(cause);
+  const traits = doubtedTraits(stored, visitor);
+  if (traits.length > 0 && (isDoubted || miss.isUnsteady)) return missed(isDoubted ? cause : "compared");
+  const { key, forwardPath } = cacheKey({ url, fields: request }, route);
+  if (campaignParametersIn(forwardPath).length > 0) return missed("query");
+  return { kind: "hit", key: `${key} ${miss.variant}`, usableFor, compares: traits.length > 0 };
+}
+
+/** The members of `CAMPAIGN_PARAMETERS` that a URL has. */
+export function campaignParametersIn(url: string): string[] {
+  const query = `&${url.split("?")[1] ?? ""}`;
+  return CAMPAIGN_PARAMETERS.filter((name) =>
+    query.includes(name.endsWith("*") ? `&${name.slice(0, -1)}` : `&${name}=`),
+  );
+}

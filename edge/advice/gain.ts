@@ -1,0 +1,47 @@
+// How many of the observed requests a change would have won. A response that can be cached still costs its first
+// request, the comparisons of its visitors' cookies, and a request for each expiry. So a URL that was requested once
+// wins nothing. The estimate errs low for a site with more URLs than the meters list.
+
+import { AGREEING_VALUES } from "../sharing/comparisons.ts";
+import type { Evidence } from "./evidence.ts";
+import { type Case, forecastOf } from "./forecast.ts";
+
+/** Counts are halved every ten minutes, so they stand for about this long. */
+const COUNTED_MILLIS = 900_000;
+
+/** Misses by which the cache learns about a URL, or about a cookie. */
+const LEARNING = ["new", "scout", "compared"];
+
+/** The cases, and the misses of their paths for learning. A gain subtracts those, so it has to count them first. */
+export function withLearning(cases: readonly Case[], ofRoute: readonly Case[]): Case[] {
+  const paths = new Set(cases.map(({ path }) => path));
+  const learning = ofRoute.filter(
+    (one) => paths.has(one.path) && LEARNING.includes(one.miss.cause) && !cases.includes(one),
+  );
+  return [...cases, ...learning.map((one) => ({ ...one, isDoubted: false }))];
+}
+
+/** The requests of these cases that would be hits. */
+export function wonBy(cases: readonly Case[], { traffic }: Evidence): number {
+  const hits = cases.flatMap((one) => {
+    const forecast = forecastOf(one);
+    return forecast.kind === "hit" ? [{ ...one, ...forecast }] : [];
+  });
+  let won = 0;
+  for (const same of Map.groupBy(hits, ({ key }) => key).values()) {
+    const sum = (member: "requests" | "counted"): number => same.reduce((all, one) => all + one[member], 0);
+    const counted = sum("counted");
+    if (traffic === undefined || same.every(({ isDoubted }) => isDoubted)) {
+      won += sum("requests");
+      continue;
+    }
+    const observedFor = Math.min(COUNTED_MILLIS, Math.max(0, ...same.map(({ miss }) => traffic.now - miss.firstAt)));
+    const usableFor = Math.min(...same.map((one) => one.usableFor));
+    // Requests at random times find a response of lifetime L expired once in 1 + rate * L.
+    const expiries = (counted * observedFor) / (observedFor + counted * usableFor);
+    const compared = same.reduce((all, one) => all + (one.compares ? one.counted : 0), 0);
+    const lost = Math.max(1, expiries) + Math.min(compared, AGREEING_VALUES);
+    won += counted > lost ? sum("requests") * (1 - lost / counted) : 0;
+  }
+  return won;
+}

@@ -1,0 +1,131 @@
+// Reduces a request and its response to a `Miss`, and makes stand-ins for both from it again. Invariant: the decisions
+// on caching treat the stand-ins like the originals, although they have no value of a cookie or of a request header.
+
+import { BROWSER_ACCEPT } from "../../config/runtime/browser-fields.ts";
+import { shortHash } from "../../config/runtime/hash.ts";
+import { MISS_CHARACTERS, type Miss } from "../../config/runtime/metrics/miss.ts";
+import { withTarget } from "../../config/runtime/spelling/normal-url.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import { kindOfField } from "../http/credentials.ts";
+import { type FieldLine, Fields } from "../http/fields.ts";
+import { targetsOf } from "../http/terms.ts";
+import { variantKey, varyOf } from "../http/vary.ts";
+import { cacheKey } from "../request/cache-key.ts";
+import { commonRoleOf, cookiesOf, withoutPlatformCookies } from "../request/cookies.ts";
+import { keyCookieField, localeCookies } from "../request/keyed-fields.ts";
+import { cookiesSetBy, isDeletion } from "../sharing/guest-cookies.ts";
+import { isDisagreement } from "../sharing/reasons.ts";
+import { visitorOf } from "../sharing/visitor.ts";
+
+/** A longer value of a query parameter is replaced by its hash. */
+const PARAMETER_CHARACTERS = 24;
+/** Names in each list of a miss. */
+const MOST_NAMES = 24;
+
+/** Their values differ between responses that are cached alike. */
+const DATED_FIELDS = ["date", "expires", "last-modified", "etag", "x-amz-request-id"];
+const CACHING_FIELDS = ["cache-control", "vary", "content-type", "accept-ranges", ...DATED_FIELDS];
+
+/** A GET or HEAD on a route, with the origin's response. */
+export interface Exchange {
+  /** Normalized. */
+  readonly url: string;
+  readonly route: Route;
+  readonly request: Iterable<FieldLine>;
+  readonly status: number;
+  readonly response: Iterable<FieldLine>;
+  readonly cause: string;
+  readonly at: EpochMillis;
+}
+
+/** What the advisor needs of an exchange; undefined if that is too long to be kept. */
+export function missOf({ url, route, status, cause, at, ...lines }: Exchange): Miss | undefined {
+  const [request, response] = [Fields.from(lines.request), withoutPlatformCookies(Fields.from(lines.response))];
+  const visitor = visitorOf(request, { url }, route);
+  const vary = varyOf(response);
+  const named = vary.kind === "fields" ? vary.names : [];
+  const mayMatter = (name: string): boolean =>
+    isDisagreement(cause) ||
+    kindOfField(name) !== "usual" ||
+    (name === "origin" ? visitor.isCrossOrigin : named.includes(name));
+  const cookies = cookiesOf(request, route)
+    .filter(({ name }) => visitor.cookies.includes(name) && !commonRoleOf(name).isIgnored)
+    .map(({ name, value }) => (value === "" ? `${name}=` : name));
+  const selecting = [...named, ...route.variantHeaders, ...route.key.headers]
+    .map((name) => name.toLowerCase())
+    .filter(
+      (name) => !["accept-encoding", "cookie", "user-agent"].includes(name) && kindOfField(name) !== "credential",
+    );
+  const keyedCookies = [keyCookieField(request, route), ...localeCookies(request, route, url)];
+  const kept = [...CACHING_FIELDS, ...targetsOf(route)].filter((name) => response.has(name));
+  const miss: Miss = {
+    url: printed(shortUrl(url, route)),
+    route: route.name,
+    cause,
+    wants: visitor.wants,
+    cookies: namesOf(cookies),
+    withheld: namesOf(visitor.withheld.filter(mayMatter)),
+    variant: shortHash(variantKey(selecting, request) + keyedCookies.join()),
+    status,
+    fields: Object.fromEntries(kept.map((name) => [name, printed(response.get(name) ?? "")])),
+    setCookies: namesOf(cookiesSetBy(response, at)),
+    ...(response.get("content-security-policy")?.includes("'nonce-") && { isUnsteady: true }),
+    firstAt: at,
+    lastAt: at,
+  };
+  return JSON.stringify(miss).length <= MISS_CHARACTERS ? miss : undefined;
+}
+
+const printed = (text: string): string => text.replace(/[^ -~]/g, "?");
+
+/** A question mark stands for the names beyond the limit. No list of a route can name it, so nothing is promised. */
+function namesOf(names: readonly string[]): string[] {
+  const distinct = [...new Set(names.map(printed))].sort();
+  return distinct.length <= MOST_NAMES ? distinct : [...distinct.slice(0, MOST_NAMES), "?"];
+}
+
+const shortUrl = (url: string, route: Route): string =>
+  withTarget(url, cacheKey({ url, fields: new Fields() }, route).forwardPath).replace(/\?.*/, (query) =>
+    query.replace(/=([^&]*)/g, (whole, value: string) =>
+      value.length > PARAMETER_CHARACTERS ? `=${shortHash(value)}` : whole,
+    ),
+  );
+
+/** The caching headers of a miss as one text, without the values that change with time. */
+export const cachingOf = ({ fields, setCookies }: Miss): string =>
+  JSON.stringify([Object.entries(fields).filter(([name]) => !DATED_FIELDS.includes(name)), setCookies]);
+
+/** Equal for misses that are alike. */
+export const nameOfMiss = (miss: Miss): string =>
+  shortHash(
+    JSON.stringify([miss.url, miss.route, miss.cause, miss.wants, miss.cookies, miss.withheld, miss.variant]) +
+      miss.status +
+      cachingOf(miss),
+  );
+
+/** The headers from which `purposeOf` reads each purpose. */
+const ASKS_FOR: Readonly<Record<Miss["wants"], readonly FieldLine[]>> = {
+  page: [["accept", BROWSER_ACCEPT.document[0]]],
+  asset: [],
+  download: [["sec-fetch-mode", "navigate"]],
+  embedded: [["sec-fetch-dest", "image"]],
+  events: [["accept", "text/event-stream"]],
+};
+
+/** A request like those of a miss. */
+export function requestOf({ wants, cookies, withheld }: Miss): Fields {
+  const names = withheld.filter((name) => !name.startsWith("sec-fetch-"));
+  const fields = Fields.from([...new Set([...names, "user-agent"])].map((name) => [name, "x"]));
+  for (const [name, value] of ASKS_FOR[wants]) fields.set(name, value);
+  const pairs = cookies.map((name) => (name.endsWith("=") ? name : `${name}=1`));
+  if (pairs.length > 0) fields.set("cookie", pairs.join("; "));
+  return fields;
+}
+
+/** The headers of a response like that of a miss, which sets these cookies. */
+export const responseOf = ({ fields }: Miss, setCookies: readonly string[]): Fields =>
+  Fields.from([
+    ...Object.entries(fields),
+    ...setCookies.map((name): FieldLine => ["set-cookie", isDeletion(name) ? `${name}; Max-Age=0` : `${name}=1`]),
+  ]);

@@ -1,0 +1,260 @@
+// What the advisor says about single sites, and what it must never say. closed-loop.test.ts checks that it is true.
+
+import { describe, expect, test } from "vitest";
+import { MISS_CHARACTERS } from "../../../config/runtime/metrics/miss.ts";
+import { epochMillis } from "../../../config/runtime/units.ts";
+import { withFramework } from "../../../config/schema/frameworks.ts";
+import { routeSchema } from "../../../config/schema/schema.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { ENOUGH_COMPARISONS } from "../../../control-plane/api/observe/costly-cookies.ts";
+import { missOf } from "../../../edge/advice/miss.ts";
+import { patternsFor } from "../../../edge/advice/patterns.ts";
+import { adviseOnProbes } from "../../../edge/advice/probes.ts";
+import { CONFIG } from "../../fixtures/shard-world.ts";
+import { TwoTiers } from "../../fixtures/two-tiers.ts";
+import { adviceOn, followed, printed, topsOf } from "./owner.ts";
+
+const HTML = { "content-type": "text/html" };
+const BROWSER = { "user-agent": "Mozilla/5.0", "accept-language": "de" };
+const ALL = { name: "all", origin: "shop" };
+const routeOf = (settings = {}) => withFramework(routeSchema.parse({ ...ALL, ...settings }));
+
+/** The advice on one probe for each path. */
+function probed(responses, { route = {}, isPurged = false, request = {}, ...more } = {}) {
+  const probes = Object.entries(responses).map(([path, { status = 200, ...fields }]) => ({
+    url: `http://site.test${path}`,
+    request: Object.entries({ ...BROWSER, ...request }),
+    status,
+    response: Object.entries({ ...HTML, ...fields }),
+    cause: "new",
+    at: epochMillis(0),
+    ...more,
+  }));
+  return adviseOnProbes(probes, { routes: [routeOf(route)], isPurged });
+}
+
+const linesOf = (advice) => advice.flatMap(({ steps }) => steps.flatMap(({ lines }) => lines)).join("\n");
+const control = (value) => ({ "cache-control": value, etag: '"1"' });
+
+describe("a lifetime", () => {
+  test("is advised for the paths that lack one, with its gain and its price", () => {
+    expect(printed(probed({ "/": {}, "/blog/a": {}, "/blog/b": {}, "/news": control("max-age=60") }))).toBe(
+      [
+        "/, /blog/a, /blog/b (route all): the origin sends no lifetime.",
+        "  Add this route before the route all:",
+        '    { name: "pages", match: { paths: ["/", "/blog/*"] }, origin: "shop", ttl: { defaultSeconds: 300 } },',
+        "  Gain: about 75 % of the observed requests become hits.",
+        "  Price: After a change they are old for up to five minutes, because nothing purges these pages. All guests get the same response, so it must not be personal.",
+      ].join("\n"),
+    );
+    expect(probed({ "/": {} }, { isPurged: true })[0].price).toContain("unless a purge removes them");
+  });
+
+  test.each([
+    [control("public, max-age=0"), "ttl: { edgeSeconds: 300 }"],
+    [{ "content-type": "image/png" }, "ttl: { fileSeconds: 300 }"],
+    [control("no-cache"), "Cache-Control: public, max-age=0, s-maxage=300"],
+    [control("private"), "Cache-Control: public, max-age=0, s-maxage=300"],
+    [{ ...control("max-age=60"), "cdn-cache-control": "no-store" }, "Cdn-Cache-Control: max-age=300"],
+  ])("for %j is the one that works", (fields, line) => {
+    expect(linesOf(probed({ "/a": fields }))).toContain(line);
+  });
+
+  test("that cannot override the origin names its header, whatever the route has set", () => {
+    const [advice] = probed(
+      { "/": control("no-cache") },
+      { route: { ttl: { defaultSeconds: 300, edgeSeconds: 300 } } },
+    );
+    expect(advice).toMatchObject({ kind: "origin", finding: expect.stringContaining("Cache-Control: no-cache") });
+  });
+
+  test.each([
+    ["a cart", { "/cart": {}, "/my-account/orders": control("private") }, {}],
+    ["an error", { "/gone": { status: 404 } }, {}],
+    ["a playlist", { "/live.m3u8": { "content-type": "application/vnd.apple.mpegurl", ...control("no-cache") } }, {}],
+    ["a route whose owner has capped lifetimes", { "/": {} }, { route: { ttl: { maxSeconds: 0 } } }],
+    ["a route that bypasses the cache", { "/": {} }, { route: { mode: "bypass" } }],
+    ["a login", { "/": {} }, { request: { cookie: "sessionid=1" } }],
+    ["a lifetime that the owner has chosen", { "/": {} }, { route: { ttl: { defaultSeconds: 5 } }, cause: "stale" }],
+  ])("is not advised for %s", (_, responses, options) => {
+    expect(printed(probed(responses, options))).toBe("");
+  });
+
+  test.each([
+    ["GraphQL", { "/graphql": { "content-type": "application/json" } }, {}],
+    ["credentials", { "/api": {} }, { request: { authorization: "Bearer 1" } }],
+  ])("for %s has to come from the origin", (_, responses, options) => {
+    expect(probed(responses, options).map(({ kind }) => kind)).toEqual(["origin"]);
+  });
+
+  test("covers a blog's later posts if its first ones are public", () => {
+    const blog = (fields) => linesOf(probed({ "/": fields, "/first-post/": fields }));
+    expect(blog(control("public, max-age=0"))).toContain('paths: ["/", "*/"]');
+    expect(blog(control("max-age=0"))).toContain('paths: ["/", "/first-post/"]');
+  });
+
+  test("does not reach a cart through a pattern", () => {
+    const pages = { "/shop/a": {}, "/shop/b": {} };
+    expect(linesOf(probed(pages))).toContain('paths: ["/shop/*"]');
+    expect(linesOf(probed({ ...pages, "/shop/cart": {} }))).toContain('paths: ["/shop/a", "/shop/b"]');
+  });
+
+  test("is advised for the segments of an old video, and not for those of a live stream", () => {
+    const segment = {
+      "content-type": "video/mp2t",
+      "accept-ranges": "bytes",
+      "last-modified": new Date(0).toUTCString(),
+    };
+    const aged = (at) => probed({ "/v/1.ts": segment }, { at, cause: "stale" });
+    expect(aged(86_400_000)).toMatchObject([{ price: expect.stringContaining("new names for its segments") }]);
+    expect(aged(10_000)).toEqual([]);
+  });
+});
+
+describe("a new route", () => {
+  test("keeps all that its owner wrote, and the configuration accepts it", () => {
+    const route = {
+      framework: "next",
+      match: { hosts: ["site.test"] },
+      key: { country: true },
+      ttl: { byStatus: { 404: 5 } },
+      actions: { response: { set: { "X-Frame-Options": "DENY" } } },
+    };
+    const routes = followed([{ ...ALL, ...route }], printed(probed({ "/a": {} }, { route })));
+    expect(routes[0]).toMatchObject({ ...route, match: { hosts: ["site.test"], paths: ["/a"] } });
+    expect(routes[0]).not.toHaveProperty("variantHeaders");
+    expect(validate({ ...CONFIG, routes }).kind).toBe("valid");
+  });
+
+  test("is not needed if the present one is as narrow", () => {
+    const advice = probed({ "/blog/a": {}, "/blog/b": {} }, { route: { match: { paths: ["/blog/*"] } } });
+    expect(advice[0].steps).toEqual([{ text: "Set on the route all:", lines: ["ttl: { defaultSeconds: 300 },"] }]);
+  });
+
+  test("has a path as text, whatever a client wrote", () => {
+    const path = "/a'+process.exit(1)+'";
+    expect(followed([ALL], printed(probed({ [path]: {} })))[0].match.paths).toEqual([path]);
+  });
+
+  test.each([
+    [["/a/1", "/a/2", "/b"], [], undefined, ["/a/*", "/b"]],
+    [["/a/b/1", "/a/b/2"], [], undefined, ["/a/b/*"]],
+    [["/a/b/1", "/a/b/2", "/a/3"], ["/a/4"], undefined, ["/a/b/*", "/a/3"]],
+    [["/", "/a/", "/b/", "/c/"], ["/a.css"], undefined, ["/", "*/"]],
+    [["/a/1.html", "/a/2.html"], [], ["*.html"], ["/a/1.html", "/a/2.html"]],
+  ])("for %j beside %j, within %j, has the patterns %j", (wanted, others, paths, patterns) => {
+    expect(patternsFor(wanted, others, routeOf({ match: { paths } }))).toEqual(patterns);
+  });
+});
+
+describe("a refused fill", () => {
+  const demanding = ({ fields }) =>
+    fields.has("x-api-version") ? { fields: { ...HTML, ...control("max-age=60") }, body: "ok" } : { status: 400 };
+  const visit = async (cdn) => {
+    for (let count = 0; count < 8; count++) await cdn.get("/api/it's", { ...BROWSER, "x-api-version": "2" });
+    return cdn;
+  };
+
+  test("names the headers that it lacked, the application's own first, and promises nothing", async () => {
+    const advice = adviceOn(await visit(new TwoTiers([ALL], demanding)));
+    expect(advice).toMatchObject([{ kind: "check", withheld: ["x-api-version", "accept-language", "user-agent"] }]);
+    expect(printed(advice)).toMatch(
+      /They sent X-Api-Version, .*\n.*\n +npx meridian doctor --url \/api\/it%27s\n +At stake/,
+    );
+  });
+
+  test("is not named any more once the route sends the header", async () => {
+    const before = await visit(new TwoTiers([ALL], demanding));
+    const after = await visit(new TwoTiers([{ ...ALL, variantHeaders: ["X-Api-Version"] }], demanding));
+    expect(adviceOn(after, { tops: topsOf(before, after) })).toEqual([]);
+  });
+
+  test.each([
+    ["x-api-version", 'variantHeaders: ["X-Api-Version"]'],
+    ["user-agent", "User-Agent: Mozilla/5.0 (compatible; Meridian)"],
+  ])("that needs %s gets the remedy for that", (name, line) => {
+    const options = { request: { [name]: "2" }, cause: "fill-differs", needs: [name] };
+    expect(linesOf(probed({ "/a": control("max-age=60") }, options))).toContain(line);
+  });
+});
+
+describe("a cookie", () => {
+  const greeting = ({ fields }) => ({
+    fields: { ...HTML, "cache-control": "max-age=3600" },
+    body: /who=\w+/.exec(fields.get("cookie") ?? "")?.[0] ?? "guest",
+  });
+  async function visited(cookies, route = {}) {
+    const cdn = new TwoTiers([{ ...ALL, ...route }], greeting);
+    for (let page = 0; page < ENOUGH_COMPARISONS; page++) {
+      await cdn.get(`/${page}`, BROWSER);
+      for (const cookie of cookies) await cdn.get(`/${page}`, { ...BROWSER, cookie: cookie.replaceAll("#", page) });
+    }
+    return cdn;
+  }
+
+  test("that changes no page is added to the route's list, and then gets hits at once", async () => {
+    const route = { ignoreCookies: ["old"] };
+    const before = await visited(["banner=v#"], route);
+    const advice = adviceOn(before);
+    expect([linesOf(advice), advice[0].share]).toEqual(['ignoreCookies: ["old", "banner"],', 0.5]);
+    const [next] = followed([{ ...ALL, ...route }], printed(advice));
+    const after = await visited(["banner=v#"], next);
+    expect(after.records.filter((record) => record.cause() === undefined)).toHaveLength(ENOUGH_COMPARISONS);
+    expect(adviceOn(after, { tops: topsOf(before, after) })).toEqual([]);
+  });
+
+  test("that changes pages is named, and never ignored", async () => {
+    const text = printed(adviceOn(await visited(["who=ann#", "who=ann#"])));
+    expect(text).toContain("visitors with the cookie who got another response");
+    expect(text).not.toMatch(/ignoreCookies|unknownCookies/);
+  });
+
+  test("gets no line that a route would refuse", async () => {
+    const full = { ignoreCookies: Array.from({ length: 64 }, (_, index) => `c${index}`) };
+    expect(adviceOn(await visited(["banner=v#"], full))).toEqual([]);
+    expect(adviceOn(await visited(['a"]=v#']))).toEqual([]);
+  });
+
+  test("on a page with a nonce can only be ignored, at the stated price", () => {
+    const page = { ...control("max-age=60"), "content-security-policy": "script-src 'nonce-abc'" };
+    const [advice] = probed({ "/a": page }, { request: { cookie: "banner=1" }, cause: "cookie" });
+    expect(linesOf([advice])).toContain('unknownCookies: "ignore"');
+    expect(advice.price).toMatch(/such as banner, get the guests' page. First list your logins/);
+  });
+});
+
+test("a query is dropped only if campaigns add it, and unique queries get no lifetime", async () => {
+  const cdn = new TwoTiers([ALL], ({ path }) => ({
+    fields: path.startsWith("/search") ? HTML : control("max-age=60"),
+  }));
+  for (let count = 0; count < 25; count++) {
+    for (const path of ["/app.js?v=", "/search?q=", "/?fbclid="]) await cdn.get(path + count, BROWSER);
+  }
+  expect(linesOf(adviceOn(cdn))).toBe('key: { query: { except: ["fbclid"] } },');
+});
+
+test("a rarely requested private page gets advice only if somebody asks about it", async () => {
+  const cdn = new TwoTiers([ALL], ({ path }) => ({ fields: control(path === "/own" ? "private" : "max-age=60") }));
+  for (let count = 0; count < 60; count++) await cdn.get(count < 2 ? "/own" : "/", BROWSER);
+  expect(adviceOn(cdn)).toEqual([]);
+  expect(adviceOn(cdn, { about: "http://site.test/own?a" })).toMatchObject([{ kind: "origin", paths: ["/own"] }]);
+});
+
+test("a miss has no value of a cookie or a request header, no long parameter, and a limit", () => {
+  const exchange = {
+    url: `http://site.test/a?token=${"secret".repeat(9)}`,
+    route: routeOf(),
+    request: Object.entries({ cookie: "a=secret", authorization: "secret", "x-tenant": "secret" }),
+    status: 200,
+    response: Object.entries({ "set-cookie": "b=secret", vary: "X-Tenant", "x-debug": "secret", etag: '"é"' }),
+    cause: "private",
+    at: epochMillis(0),
+  };
+  expect(missOf(exchange)).toMatchObject({
+    cookies: ["a"],
+    withheld: ["authorization", "x-tenant"],
+    setCookies: ["b"],
+  });
+  expect(JSON.stringify(missOf(exchange))).not.toMatch(/secret|[^ -~]/);
+  expect(missOf({ ...exchange, url: `http://site.test/${"a".repeat(MISS_CHARACTERS)}` })).toBeUndefined();
+});
