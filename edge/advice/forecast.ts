@@ -39,7 +39,7 @@ export interface Case {
   readonly fillCookies: readonly string[];
   /** Comparisons have not cleared its visitor's traits. */
   readonly isDoubted: boolean;
-  /** For a refused fill: the headers without which the origin answers differently, if they are known. */
+  /** The headers on which the response depends without naming them in `Vary`, if a tool has found any. */
   readonly needs?: readonly string[] | undefined;
 }
 
@@ -83,7 +83,9 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Case)
   const { alwaysRevalidate, freshFor, staleWhileRevalidateFor } = decision.terms;
   const usableFor = millis(alwaysRevalidate ? 0 : freshFor + staleWhileRevalidateFor);
   if (usableFor === 0 || (cause === "stale" && usableFor < SHORT_LIFE_MILLIS)) return missed("stale");
-  if (isDisagreement(cause) && !needs?.every((name) => isSentByRoute(route, name))) return missed(cause);
+  // A response that depends on a header which fills lack would be refused, or be the wrong one.
+  const lacksHeader = needs?.some((name) => !isSentByRoute(route, name)) ?? isDisagreement(cause);
+  if (lacksHeader) return missed("fill-differs");
   const traits = doubtedTraits(stored, visitor);
   if (traits.length > 0 && (isDoubted || miss.isUnsteady)) return missed(isDoubted ? cause : "compared");
   const { key, forwardPath } = cacheKey({ url, fields: request }, route);

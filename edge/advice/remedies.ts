@@ -105,7 +105,7 @@ function lifetimePrice(cases: Cases, { isPurged }: Evidence): string {
   const old = isPurged ? "unless a purge removes them" : "because nothing purges these pages";
   const stream = cases.some((one) => partOf(one) === "segment")
     ? "A live stream that starts again there needs new names for its segments."
-    : "All guests get the same response, so it must not be personal.";
+    : "All guests get the same response, so it must be neither personal nor translated.";
   return `After a change they are old for up to five minutes, ${old}. ${stream}`;
 }
 
@@ -179,7 +179,7 @@ const ACCEPT_FILLS: OriginRemedy = {
   finding: ([first]) =>
     `the origin answers differently without a visitor's ${unlistable(first).map(headerName).join(" and ")}`,
   step: () => ({
-    text: "Let the origin treat a fill like a browser's request, or give fills a constant value with actions.request.set. They have no Referer, and:",
+    text: "Let the origin treat a fill like a browser's request, or give fills a constant value with actions.request.set. If telephones get other pages, set key.device, and let it read Meridian-Device. Fills have no Referer, and:",
     lines: [`User-Agent: ${FILL_AGENT}`],
   }),
 };

@@ -44,7 +44,7 @@ const PATIENTLY = { timeout: 20_000 };
 
 test("cookies that miss without a comparison are named, and no line is advised for them", async () => {
   await cdn.prime("/varying");
-  await visit("/varying", "basket=secret");
+  for (let count = 0; count < 8; count++) await visit("/varying", "basket=secret");
   await visit("/varying", "permutive-session=secret");
   await expect.poll(verdicts, PATIENTLY).toEqual([
     ["not-compared", "basket"],

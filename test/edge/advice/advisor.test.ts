@@ -44,7 +44,7 @@ describe("a lifetime", () => {
         "  Add this route before the route all:",
         '    { name: "pages", match: { paths: ["/", "/blog/*"] }, origin: "shop", ttl: { defaultSeconds: 300 } },',
         "  Gain: about 75 % of the observed requests become hits.",
-        "  Price: After a change they are old for up to five minutes, because nothing purges these pages. All guests get the same response, so it must not be personal.",
+        "  Price: After a change they are old for up to five minutes, because nothing purges these pages. All guests get the same response, so it must be neither personal nor translated.",
       ].join("\n"),
     );
     expect(probed({ "/": {} }, { isPurged: true })[0].price).toContain("unless a purge removes them");
@@ -85,6 +85,11 @@ describe("a lifetime", () => {
     ["credentials", { "/api": {} }, { request: { authorization: "Bearer 1" } }],
   ])("for %s has to come from the origin", (_, responses, options) => {
     expect(probed(responses, options).map(({ kind }) => kind)).toEqual(["origin"]);
+  });
+
+  test("for a page that is known to be translated comes with a variant for each language", () => {
+    const lines = linesOf(probed({ "/": {} }, { needs: ["accept-language"] }));
+    expect(lines).toMatch(/defaultSeconds: 300.*variantHeaders: \["Accept-Language"\]/s);
   });
 
   test("covers a blog's later posts if its first ones are public", () => {

@@ -55,6 +55,7 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
   guest: (headers) => ({ fields: { "set-cookie": `guest=${guestOf(headers) ?? randomUUID()}; Path=/` } }),
   domain: () => ({ fields: { "set-cookie": "a=1; Domain=internal.example" } }),
   lifeless: () => ({ fields: { "cache-control": "public" } }),
+  untimed: (headers) => ({ fields: { "cache-control": "public" }, body: languageOf(headers) }),
   price: () => ({ body: `Price: ${price} EUR ${randomUUID()}` }),
   missing: () => ({ status: 404 }),
   limited: () => ({ status: 429 }),
@@ -186,6 +187,7 @@ test.each([
   ["/canonical", /^warning site links: .*canonical URL.*origins\.site\.host to "client"/],
   ["/blog", /^warning site links: \/feed: .*name the origin/],
   ["/loop", /problem site redirects: .*loop.*origins\.site\.host/],
+  ["/untimed", /warning site cache: .*defaultSeconds: 300.*variantHeaders: \["Accept-Language"\]/],
   ["/lifeless", /warning site cache: .*sends no lifetime.*ttl: \{ defaultSeconds: 300 \}/],
 ])("the fault of %s is named, and the advised setting mends it", async (page, finding) => {
   expect(await findings(page)).toMatch(finding);

@@ -15,9 +15,9 @@ import type { SiteSurvey } from "./survey.ts";
 const BROWSER = NAVIGATION_LINES.map((line) => line.split(": ") as [string, string]);
 
 /** The advice on the responses of a look, under the routes that `init` has chosen. */
-export function hitAdvice({ seen, door }: SiteSurvey, { routes, names }: Advice): HitAdvice[] {
+export function hitAdvice({ seen, byLanguage, door }: SiteSurvey, { routes, names }: Advice): HitAdvice[] {
   return adviseOnProbes(
-    seen.flatMap((one) => probesOf(one, door)),
+    seen.flatMap((one) => probesOf(one, door, byLanguage.includes(one) ? ["accept-language"] : undefined)),
     {
       routes: routes.map(({ route }) => withFramework(routeSchema.parse(route))),
       isPurged: isPurgedByItself(seen, names),
@@ -26,13 +26,13 @@ export function hitAdvice({ seen, door }: SiteSurvey, { routes, names }: Advice)
 }
 
 /** A look keeps no cookies. A returning guest is assumed to have those that were set, and not to get them again. */
-function probesOf(one: Seen, door: string): Probe[] {
+function probesOf(one: Seen, door: string, needs: Probe["needs"]): Probe[] {
   const { path, status, fields } = one;
   const response = Object.entries(fields).flatMap(([name, value]) =>
     value === undefined || name === "set-cookie" ? [] : [[name, value] as const],
   );
   const at = epochMillis(Date.parse(fields.date ?? "") || 0);
-  const common = { url: `http://${door}${path}`, status, cause: "new", at };
+  const common = { url: `http://${door}${path}`, status, cause: "new", at, needs };
   const pairs = cookiesSetBy(one).map((name) => `${name}=1`);
   const setCookies = pairs.map((pair) => ["set-cookie", pair] as const);
   return [

@@ -443,6 +443,12 @@ describe("a look at a site", () => {
     expect(configurationText({ ...advice, warnings: ["private\u2028oops()"] })).toContain("private?oops()");
   });
 
+  test("advises no lifetime for a translated page without keeping its languages apart", async () => {
+    const found = await surveyed(() => seen("", { "content-type": "text/html" }));
+    const advice = hitAdvice({ ...found, byLanguage: found.seen }, adviceOn(found));
+    expect(adviceLines(advice).join("\n")).toContain('variantHeaders: ["Accept-Language"]');
+  });
+
   test("says that another cache answers", async () => {
     const advice = await advised(() => seen("", { age: "3" }));
     expect(advice.originNotes).toContainEqual(expect.stringContaining("Another cache"));

@@ -27,12 +27,12 @@ export function headerAdvice(observed: ObservedUrl, aspect: Aspect): string | un
   return `Set key.device ${onRoute(observed)}, and let the origin read Meridian-Device; or set variantHeaders: ["User-Agent"]`;
 }
 
-/** The headers, in lower case, without which an aspect changes, as it would for a fill. Undefined if none was found. */
+/** The headers, in lower case, on which an aspect depends without being declared. Undefined if none was found. */
 export function neededHeaders(observed: ObservedUrl, aspect: Aspect): string[] | undefined {
   const names = variationsOf(observed, aspect)
-    .filter(({ header, value = FILL_AGENT }) => value === FILL_AGENT && !isDeclared(observed, header))
+    .filter(({ header }) => !isDeclared(observed, header))
     .map(({ header }) => header.toLowerCase());
-  return names.length === 0 ? undefined : names;
+  return names.length === 0 ? undefined : [...new Set(names)];
 }
 
 function isDeclared({ plan: { route }, direct }: ObservedUrl, header: string): boolean {

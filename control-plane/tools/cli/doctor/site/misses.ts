@@ -3,9 +3,16 @@
 // Meridian cannot tell why two bodies differ, and names what the visitor sent. Equal requests to the origin can.
 
 import { type Advice, adviceBody, adviceHeading } from "../../../../../config/runtime/advice.ts";
-import { explainCause, generalRemedyOf } from "../../../../../config/runtime/causes.ts";
+import { explainCause, generalRemedyOf, isAdvised } from "../../../../../config/runtime/causes.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
-import { type Aspect, mediaTypeOf, type ObservedUrl, type SeenResponse, type SeenVisit } from "./observation.ts";
+import {
+  type Aspect,
+  mediaTypeOf,
+  type ObservedUrl,
+  type SeenResponse,
+  type SeenVisit,
+  stableValue,
+} from "./observation.ts";
 
 /** Meridian's members of `Cache-Status`, the one nearest to the origin first. */
 export function cacheStatusOf({ fields }: SeenResponse): string[] {
@@ -45,9 +52,13 @@ export const isBeingCompared = (observed: ObservedUrl): boolean => lastCauses(ob
 
 const needsHeader = (cause: string): boolean => cause === "fill-differs" || cause === "fill-fails";
 
-/** Whether the origin needs a header that shared fills lack, and can be asked which. */
-export const isMissingHeader = (observed: ObservedUrl): boolean =>
-  observed.direct[0].length > 0 && lastCauses(observed).some(needsHeader);
+/** Whether the origin reads a header that shared fills lack, or would lack if the response were cached. */
+export function isMissingHeader(observed: ObservedUrl): boolean {
+  const causes = observed.direct[0].length > 0 ? lastCauses(observed) : [];
+  const [first, second] = observed.direct.map((visits) => stableValue(visits, ({ body }) => body));
+  const guestsDiffer = first !== undefined && second !== undefined && first !== second;
+  return causes.some((cause) => needsHeader(cause) || (guestsDiffer && isAdvised(cause)));
+}
 
 /** Whether the origin has answered two equal requests with different bodies. */
 export function changesByItself({ direct }: ObservedUrl): boolean {
@@ -103,7 +114,7 @@ export const adviceResult = (advice: Advice): CheckResult =>
 /** A result for each cause for which a guest's last request missed, unless it is among the causes of `advice`. */
 export function missesOf(observed: ObservedUrl, advice: readonly Advice[]): CheckResult[] {
   const { route } = observed.plan;
-  const isAdvised = (cause: string): boolean =>
+  const hasAdvice = (cause: string): boolean =>
     advice.some((one) => one.route === route.name && one.causes.includes(cause));
   const causes = lastCauses(observed);
   const results = causes.flatMap((cause) => {
@@ -115,7 +126,7 @@ export function missesOf(observed: ObservedUrl, advice: readonly Advice[]): Chec
         `${CHANGES}, so scripts of other sites get no hits`,
         `${STEADY}, or set actions.cors`,
       );
-    if (isAdvised(cause) || cause === "compared") return [];
+    if (hasAdvice(cause) || cause === "compared") return [];
     const detail = `no hit on the route ${route.name} (${cause}): ${explainCause(cause).text}`;
     const remedy = generalRemedyOf(cause);
     return remedy === undefined ? ok("site cache", detail) : warning("site cache", detail, remedy);
@@ -124,7 +135,7 @@ export function missesOf(observed: ObservedUrl, advice: readonly Advice[]): Chec
     causes.length === 0 && (route.unknownCookies ?? "compare") === "compare" && changesByItself(observed);
   const isCached = observed.through.flat().some((visit) => /;hit\b/.test(cacheStatusOf(visit).join()));
   const note = ok("site cache", `${CHANGES}, so visitors with unknown cookies get no hits`);
-  return isUnnoticed && isCached && !isAdvised("cookie") ? [note] : results;
+  return isUnnoticed && isCached && !hasAdvice("cookie") ? [note] : results;
 }
 
 /** What a fill has to agree in. */
