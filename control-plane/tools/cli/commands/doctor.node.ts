@@ -31,7 +31,7 @@ interface DoctorOptions extends CommonOptions {
   readonly cookie?: string;
 }
 
-const NO_CDN: SiteFacts & { readonly forms?: never } = {
+const NO_CDN: SiteFacts = {
   kind: "not-compared",
   reason: "no running CDN has answered",
   advice:
@@ -106,7 +106,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const sources = { client, configuration, run: ownRun, page, cookies, tops, environment: terminal.environment };
   const visited = answer.kind === "answer" ? await siteFacts(sources) : NO_CDN;
   const advice = adviceOnSite(visited);
-  const site = [...checkSite(visited, advice), ...(visited.forms ?? [])];
+  const site = checkSite(visited, advice);
   const isProbed = answer.kind === "answer" && isDeployment(client.api, answer.value);
   if (isProbed) begin("the platform");
   const platform = isProbed ? checkProbes(await platformFacts(client, visited)) : [];

@@ -33,6 +33,8 @@ export type SiteFacts =
       readonly urls: readonly [ObservedUrl, ...ObservedUrl[]];
       /** Absent unless a cookie was given. */
       readonly login?: LoginFacts | undefined;
+      /** The findings on logins and forms, which need requests of their own. */
+      readonly forms: readonly CheckResult[];
     });
 
 /** Whether the origin has sent content for a URL, not a redirect or an error, and Meridian has answered too. */
@@ -69,7 +71,7 @@ export function checkSite(facts: SiteFacts, advice: readonly Advice[] = adviceOn
     ...differencesOf(observed),
     ...(observed === urls.at(-1) && urls.slice(0, -1).every(lastTarget) ? deadEnd(observed, urls) : []),
   ]);
-  const login = facts.login === undefined ? [] : checkLogin(facts.login);
+  const login = [...facts.forms, ...(facts.login === undefined ? [] : checkLogin(facts.login))];
   return [
     summaryOf(urls, [...findings, ...login]),
     ...findings,

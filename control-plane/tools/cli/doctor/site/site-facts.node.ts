@@ -14,7 +14,6 @@ import type { ApiClient } from "../../client.node.ts";
 import { isLoopback } from "../../common-options.node.ts";
 import { originKind } from "../../platform-settings.ts";
 import type { Terminal } from "../../terminal.node.ts";
-import type { CheckResult } from "../check-result.ts";
 import type { ConfigurationFacts } from "../configuration-checks.ts";
 import { firstPathOf } from "../first-path.ts";
 import { fetchResponse } from "./fetch-response.node.ts";
@@ -42,10 +41,8 @@ export interface SiteSources {
 
 type RunningSettings = Pick<Config, "origins" | "routes">;
 
-/** What two visitors see of the site, or why it cannot be visited. `forms` has the findings on its logins and forms. */
-export async function siteFacts(
-  sources: SiteSources,
-): Promise<SiteFacts & { readonly forms?: readonly CheckResult[] }> {
+/** What two visitors see of the site, or why it cannot be visited. */
+export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
   const notCompared = (reason: string, advice = "Name a page of the site: --url URL"): SiteFacts => ({
     kind: "not-compared",
     reason,
