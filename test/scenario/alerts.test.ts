@@ -145,11 +145,22 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
     expect(await firing()).toEqual([]);
   });
 
+  test("a purge that most regions cannot store causes MeridianPurgeUnapplied", async () => {
+    const each = (action: string) =>
+      Promise.all(["enam", "apac"].map((region) => admin(`/regions/${region}/${action}`)));
+    const begin = async () => {
+      await each("stop");
+      await cdn.api("/v1/purges", { tags: ["product-1"], wait: "accepted" });
+    };
+    await expectAlerts(["MeridianPurgeUnapplied", "MeridianRegionDown"], begin, () => each("start"));
+  });
+
+  // The origins fail last. A breaker that has opened causes one more failover when its isolate is next asked, however late.
   test.each([
+    ["kill:apac", ["MeridianRegionDown"], []],
     ["origin-down:shop", ["MeridianOriginFailover"], []],
     // One origin may fail before the others, or be back before them, and then answers in their place.
     ["origin-down", ["MeridianErrors", "MeridianOriginBreakerOpen"], ["MeridianOriginFailover"]],
-    ["kill:apac", ["MeridianRegionDown"], []],
   ])("the fault %s causes %j, which end with it", async (name, expected, possible) => {
     const links = [...cdn.cluster.cables.links.keys()];
     const parsed = parseFault(name, { regions: REGIONS, links });
@@ -161,16 +172,6 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
       () => Promise.all(end.map(admin)),
       possible,
     );
-  });
-
-  test("a purge that most regions cannot store causes MeridianPurgeUnapplied", async () => {
-    const each = (action: string) =>
-      Promise.all(["enam", "apac"].map((region) => admin(`/regions/${region}/${action}`)));
-    const begin = async () => {
-      await each("stop");
-      await cdn.api("/v1/purges", { tags: ["product-1"], wait: "accepted" });
-    };
-    await expectAlerts(["MeridianPurgeUnapplied", "MeridianRegionDown"], begin, () => each("start"));
   });
 
   test("clients that request what no cache has cause MeridianHitRatioDrop", async () => {

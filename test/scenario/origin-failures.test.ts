@@ -254,7 +254,9 @@ test("a binding can send any Host; without one a client's Host is never resolved
   const headers = { "x-client-host": "www.example" };
   const bound = await launch({ origin: { host: "client" }, binding: true });
   expect((await ask(bound, "/echo", { headers })).text).toMatch(/^host: www\.example\r$/im);
-  const unbound = await launch({ origin: { host: "client" } });
+  const local = await launch({ origin: { host: "client" } });
+  expect((await ask(local, "/echo", { headers })).text).toContain(`127.0.0.1:${originPort}\r`);
+  const unbound = await launch({ origin: { url: "http://origin.invalid", host: "client" } });
   expect(await ask(unbound, "/echo", { headers })).toMatchObject({ error: "not-configured" });
 });
 
