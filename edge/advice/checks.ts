@@ -43,7 +43,7 @@ function refusedFills(cases: Cases, { traffic }: Evidence): Proposal {
   const lacking = withheld.length === 0 ? "their address" : withheld.map(headerName).join(", ");
   return {
     ...check(cases),
-    finding: `the origin gives a fill another response than visitors. They sent ${lacking}, and the fill did not.`,
+    finding: `the origin answers visitors differently than Meridian's own request for the cache, the fill. They sent ${lacking}, and the fill did not.`,
     steps: [
       {
         text: traffic
