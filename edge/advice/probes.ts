@@ -17,6 +17,15 @@ export interface Probe extends Omit<Exchange, "route" | "cause">, Pick<ObservedM
   readonly isUnsteady?: boolean | undefined;
   /** It only shows which cookies a new visitor gets, and counts as no request. */
   readonly isFirstVisit?: boolean | undefined;
+  /** The response came through Meridian, so the route's rules may have changed its headers. */
+  readonly isDelivered?: boolean | undefined;
+}
+
+/** Whether a route hides the origin's caching headers from clients. Advice would then blame the origin for a rule. */
+function hidesCaching({ actions }: Route): boolean {
+  const { remove = [], set = {}, add = {} } = actions?.response ?? {};
+  const names = [...remove, ...Object.keys({ ...set, ...add })];
+  return names.some((name) => /^(?:.*-control|expires|vary|set-cookie)$/i.test(name));
 }
 
 /** The advice on these routes. `isPurged`: whether something is known to purge the site. */
@@ -24,11 +33,12 @@ export function adviseOnProbes(
   probes: readonly Probe[],
   site: { readonly routes: readonly Route[]; readonly isPurged: boolean },
 ): Advice[] {
-  const misses = probes.flatMap(({ needs, isUnsteady, isFirstVisit, ...exchange }): ObservedMiss[] => {
+  const misses = probes.flatMap(({ needs, isUnsteady, isFirstVisit, isDelivered, ...exchange }): ObservedMiss[] => {
     const normal = normaliseUrl(exchange.url);
     if (normal.kind === "invalid" || exchange.cause === "hit") return [];
     const route = routeOf(site.routes, normal.url);
-    const miss = route && missOf({ ...exchange, url: normal.url, route: routeForUrl(route, normal.url) });
+    if (route === undefined || (isDelivered && hidesCaching(route))) return [];
+    const miss = missOf({ ...exchange, url: normal.url, route: routeForUrl(route, normal.url) });
     const requests = isFirstVisit ? 0 : 1;
     return miss ? [{ miss: isUnsteady ? { ...miss, isUnsteady } : miss, requests, counted: requests, needs }] : [];
   });

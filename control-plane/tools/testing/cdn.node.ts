@@ -177,7 +177,7 @@ class RunningCdn implements Cdn {
   async #adviceOn({ url, method, headers }: Request, response: Response, cause: string): Promise<readonly Advice[]> {
     if (method !== "GET") return [];
     const request = Object.entries({ ...BROWSER_HEADERS, ...Object.fromEntries(headers) });
-    const probe = { url, request, status: response.status, response: [...response.headers], cause };
+    const probe = { url, request, status: response.status, response: [...response.headers], cause, isDelivered: true };
     return this.#launcher.ask({ kind: "advice", probe: { ...probe, at: epochMillis(Date.now()) } });
   }
 

@@ -92,6 +92,12 @@ describe("a lifetime", () => {
     expect(lines).toMatch(/defaultSeconds: 300.*variantHeaders: \["Accept-Language"\]/s);
   });
 
+  test("is not demanded of the origin for a header that the route has set", () => {
+    const route = { actions: { response: { set: { "Cache-Control": "no-store" } } } };
+    expect(probed({ "/": control("no-store") }, { route })).toMatchObject([{ kind: "origin" }]);
+    expect(probed({ "/": control("no-store") }, { route, isDelivered: true })).toEqual([]);
+  });
+
   test("covers a blog's later posts if its first ones are public", () => {
     const blog = (fields) => linesOf(probed({ "/": fields, "/first-post/": fields }));
     expect(blog(control("public, max-age=0"))).toContain('paths: ["/", "*/"]');

@@ -40,6 +40,7 @@ function probesOf(observed: ObservedUrl, { differingCookies = [] }: KnownSite): 
     cause,
     at: epochMillis(Date.parse(fields.date ?? "") || 0),
     isUnsteady,
+    isDelivered: direct.some((visits) => visits.length === 0),
     needs: neededHeaders(observed, outlineOf) ?? (isUnsteady ? undefined : neededHeaders(observed, ({ body }) => body)),
   });
   const ofGuests = ([0, 1] as const).flatMap((guest): Probe[] => {
