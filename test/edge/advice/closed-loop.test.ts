@@ -124,6 +124,7 @@ function mended(page, steps) {
 }
 
 const kinds = new Set<string>();
+const gains: number[] = [];
 
 test.each(Array.from({ length: SEEDS }, (_, index) => index + 1))(
   "the advice for site %i wins what it promises, keeps every answer right, and is not repeated",
@@ -151,6 +152,7 @@ test.each(Array.from({ length: SEEDS }, (_, index) => index + 1))(
 
     const promised = advice.reduce((sum, { share }) => sum + share, 0);
     const won = (after.hits.length - before.hits.length) / REQUESTS;
+    gains.push(won);
     expect(Math.abs(won - promised), `won ${won}, promised:\n${text}`).toBeLessThanOrEqual(0.1);
     for (const [index, paths] of pathsOf.entries()) {
       const on = ({ hits }) => hits.filter((path) => paths.includes(path)).length;
@@ -166,6 +168,7 @@ test.each(Array.from({ length: SEEDS }, (_, index) => index + 1))(
   },
 );
 
-test("the sites have got advice of both kinds", () => {
+test("the sites have got advice of both kinds, which has won a third of their requests", () => {
+  expect(gains.reduce((sum, gain) => sum + gain) / gains.length).toBeGreaterThan(1 / 3);
   expect([...kinds].sort()).toEqual(["origin", "setting"]);
 });
