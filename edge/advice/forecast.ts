@@ -1,6 +1,7 @@
 // Whether requests like those of a miss would be hits once their URL is cached. A forecast asks the functions that decide
 // for real requests, in their order: admission, the visitor's own response, the fill's, and whether that one suits the
-// visitor. It has no rule of caching of its own. What only comparisons can show comes from the evidence.
+// visitor. What only comparisons can show comes from the evidence. Two kinds of response count as misses although they
+// can be cached: one that has expired within a minute, and one whose key has a campaign's parameter.
 
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
