@@ -106,7 +106,7 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
     }
   }
   if (actions.redirect !== undefined) {
-    const secure = local ? "unknown" : scheme === "https" ? "yes" : "no";
+    const secure = scheme === "https" ? "yes" : local ? "unknown" : "no";
     const redirect = redirectOf(actions.redirect, { url: admitted.url, written: admitted.written, method, secure });
     if (redirect !== undefined) {
       const { status, location } = redirect;

@@ -107,6 +107,8 @@ export interface Arrival {
   readonly cf: CfFacts | undefined;
   /** The client address that the local front door asserted, verified. */
   readonly assertedAddress: string | undefined;
+  /** The same for the scheme, in a run for tests. */
+  readonly assertedScheme?: "https" | undefined;
   readonly local: boolean;
   readonly region: RegionId | undefined;
   readonly countryOf: (address: string) => string | undefined;
@@ -151,6 +153,7 @@ export function admit(arrival: Arrival): Admitted | RefusedRequest {
   const client = clientOf({
     cf: arrival.cf,
     assertion: arrival.assertedAddress,
+    assertedScheme: arrival.assertedScheme,
     meridianFrom: fields.get("meridian-from"),
     local,
   });

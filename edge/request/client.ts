@@ -24,17 +24,19 @@ export interface TrustedClient {
 
 /**
  * Selects the trusted facts. `assertion` is an address from a field whose signature, age and nonce have been verified.
+ * `assertedScheme` is from the same field.
  */
 export function clientOf(input: {
   readonly cf?: CfFacts | undefined;
   readonly assertion?: string | undefined;
+  readonly assertedScheme?: "https" | undefined;
   readonly meridianFrom?: string | undefined;
   readonly local: boolean;
 }): TrustedClient {
   const address = parseIpAddress((input.local ? input.assertion : input.cf?.connectingIp) ?? "")?.text;
   if (input.local) {
     // The front door and the regions' own ports use plain HTTP, whatever a client writes into X-Forwarded-Proto.
-    return { address, scheme: "http", from: input.meridianFrom };
+    return { address, scheme: input.assertedScheme ?? "http", from: input.meridianFrom };
   }
   const scheme = input.cf?.scheme ?? "https";
   if (input.cf === undefined) return { address, scheme };

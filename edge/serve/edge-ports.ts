@@ -17,7 +17,9 @@ import type { EdgeLeaseRequest, EdgeLeaseResponse } from "../tier/wire.ts";
 import type { VersionPorts } from "../version/edge-version.ts";
 
 /** A client's request, and the trusted facts about that client. */
-export interface ArrivedRequest extends Partial<Pick<Arrival, "cf" | "assertedAddress">>, Pick<Arrival, "countryOf"> {
+export interface ArrivedRequest
+  extends Partial<Pick<Arrival, "cf" | "assertedAddress" | "assertedScheme">>,
+    Pick<Arrival, "countryOf"> {
   readonly received: RecordedRequest["received"];
   readonly requestId: string;
   readonly arrivedAt: EpochMillis;

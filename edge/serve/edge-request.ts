@@ -207,7 +207,7 @@ export class EdgeRequest {
 
   /** Finds the route and the client's place, under the edge's present version of the configuration. */
   #admit(): Next {
-    const { received, cf, assertedAddress, countryOf } = this.#arrived;
+    const { received, cf, assertedAddress, assertedScheme, countryOf } = this.#arrived;
     const { ownRegion: region } = this.#ports;
     this.#referral = undefined;
     if (++this.#admissions > MOST.admissions) {
@@ -217,7 +217,18 @@ export class EdgeRequest {
     const config = this.#edge.version.config(this.#ports, cf?.colo);
     const { method, url, fields } = received;
     const local = region !== undefined;
-    const admitted = admit({ method, url, fields, cf, assertedAddress, local, region, countryOf, config });
+    const admitted = admit({
+      method,
+      url,
+      fields,
+      cf,
+      assertedAddress,
+      assertedScheme,
+      local,
+      region,
+      countryOf,
+      config,
+    });
     this.#admission = { admitted };
     if (admitted.kind === "refused") return this.#ifStillUnder(config, ending(admitted));
     // A shard checks the version of a cached request. Any other is sent only once, so its version is confirmed first.

@@ -34,14 +34,15 @@ async function answerClient(
   countryOf: Arrival["countryOf"],
 ): Promise<Response> {
   const [arrivedAt, requestId] = [now(), newRequestId()];
-  const { method, url, headers } = sent;
+  const { method, headers } = sent;
   const fields = withoutInternal(Fields.from(headers));
   const ports = new WorkerPorts(env, sent, waitUntil);
   const isLocal = ports.ownRegion !== undefined;
   if (!isLocal) restoreAcceptEncoding(sent, fields);
   const cf = isLocal ? undefined : cfFacts(sent, fields);
-  const assertedAddress = isLocal ? await vouchedAddress(env, headers, arrivedAt) : undefined;
-  const arrived = { received: { method, url, fields }, requestId, arrivedAt, cf, assertedAddress, countryOf };
+  const { assertedAddress, assertedScheme } = isLocal ? await vouchedFacts(env, headers, arrivedAt) : NOT_VOUCHED;
+  const received = { method, url: assertedScheme ? sent.url.replace(/^http:/, "https:") : sent.url, fields };
+  const arrived = { received, requestId, arrivedAt, cf, assertedAddress, assertedScheme, countryOf };
   const request = new EdgeRequest(ports.edge, ports, arrived);
   try {
     return responseOf(await request.answer());
@@ -91,13 +92,15 @@ function restoreAcceptEncoding(request: Request, fields: Fields): void {
 // Verifies the client address that the local front door asserts (config/runtime/node/client-assertion.ts): signed with the
 // cluster key, recent and not replayed. Only in local mode; in production the platform identifies clients.
 
-/** The client's address, if the assertion is valid; undefined otherwise. */
-async function vouchedAddress(env: Environment, sent: Headers, now: EpochMillis): Promise<string | undefined> {
-  const text = sent.get(CLIENT_FIELD);
-  if (text === null) return undefined;
-  const assertion = parseClientAssertion(text);
-  if (assertion === undefined) return undefined;
-  if (Math.abs(now - assertion.timestampMillis) > LIMITS.peerSignatureWindowMillis) return undefined;
-  if (!(await verifyMac(env.CLUSTER_KEY, signedText(assertion), assertion.signature))) return undefined;
-  return edgeOf(env).common.nonces.admit(assertion.nonce, now) ? assertion.address : undefined;
+type VouchedFacts = Partial<Pick<Arrival, "assertedAddress" | "assertedScheme">>;
+const NOT_VOUCHED: VouchedFacts = {};
+
+/** The client's address and scheme, as far as the assertion is valid. */
+async function vouchedFacts(env: Environment, sent: Headers, now: EpochMillis): Promise<VouchedFacts> {
+  const assertion = parseClientAssertion(sent.get(CLIENT_FIELD) ?? "");
+  if (assertion === undefined) return NOT_VOUCHED;
+  if (!(await verifyMac(env.CLUSTER_KEY, signedText(assertion), assertion.signature))) return NOT_VOUCHED;
+  const isRecent = Math.abs(now - assertion.timestampMillis) <= LIMITS.peerSignatureWindowMillis;
+  const isNew = isRecent && edgeOf(env).common.nonces.admit(assertion.nonce, now);
+  return { assertedAddress: isNew ? assertion.address : undefined, assertedScheme: assertion.scheme };
 }

@@ -1,11 +1,15 @@
 // How the local front door passes a client's address to an edge: one field with the address, a timestamp, a nonce and a
 // signature with the cluster key. The format is defined here for both sides; signing and verifying need a platform's
-// HMAC and are in their shells. An edge ignores a field that is unsigned, old or replayed.
+// HMAC and are in their shells. An edge ignores an address that is unsigned, old or replayed. Only the door of a run for
+// tests asserts https, for which the signature is enough: a busy machine or a wrong clock must not change a request's URL.
 //
-// Meridian-Internal-Client: v1;<address>;<timestamp in ms>;<nonce>;<base64url HMAC-SHA256>
+// Meridian-Internal-Client: v1;<address>;<timestamp in ms>;<nonce>[;https];<base64url HMAC-SHA256>
 
 /** The field, in lower case. Data ports remove it from clients' requests if it does not verify. */
 export const CLIENT_FIELD = "meridian-internal-client";
+
+/** The field in which a test tells its front door the scheme of a request. Other doors ignore it, and all remove it. */
+export const SCHEME_FIELD = "meridian-internal-scheme";
 
 /** The asserted facts. */
 export interface ClientAssertion {
@@ -15,6 +19,8 @@ export interface ClientAssertion {
   readonly timestampMillis: number;
   /** Unique for every request: 8 to 64 characters of `A-Z a-z 0-9 _ -`. */
   readonly nonce: string;
+  /** Present if the request counts as sent over TLS. */
+  readonly scheme?: "https" | undefined;
 }
 
 /**
@@ -22,17 +28,20 @@ export interface ClientAssertion {
  * part makes signatures for other purposes with the same key invalid here.
  */
 export const signedText = (assertion: ClientAssertion): string =>
-  `meridian-client-v1|${assertion.address}|${assertion.timestampMillis}|${assertion.nonce}`;
+  ["meridian-client-v1", ...partsOf(assertion)].join("|");
+
+const partsOf = ({ address, timestampMillis, nonce, scheme }: ClientAssertion): readonly (string | number)[] =>
+  scheme === undefined ? [address, timestampMillis, nonce] : [address, timestampMillis, nonce, scheme];
 
 /** The field's value. `signature` is base64url without padding. */
 export const formatClientAssertion = (assertion: ClientAssertion, signature: string): string =>
-  `v1;${assertion.address};${assertion.timestampMillis};${assertion.nonce};${signature}`;
+  ["v1", ...partsOf(assertion), signature].join(";");
 
-const PATTERN = /^v1;([0-9A-Fa-f:.]{2,45});(\d{1,15});([\w-]{8,64});([\w-]{43})$/;
+const PATTERN = /^v1;([0-9A-Fa-f:.]{2,45});(\d{1,15});([\w-]{8,64})(;https)?;([\w-]{43})$/;
 
 /** Parses a field's value; undefined if it has another form. The signature is not verified here. */
 export function parseClientAssertion(text: string): (ClientAssertion & { readonly signature: string }) | undefined {
-  const [, address, timestamp, nonce, signature] = PATTERN.exec(text) ?? [];
+  const [, address, timestamp, nonce, secure, signature] = PATTERN.exec(text) ?? [];
   if (address === undefined || nonce === undefined || signature === undefined) return undefined;
-  return { address, timestampMillis: Number(timestamp), nonce, signature };
+  return { address, timestampMillis: Number(timestamp), nonce, ...(secure && { scheme: "https" }), signature };
 }

@@ -68,6 +68,7 @@ export interface LaunchOptions {
   /** The first replaces every origin, and the others are its backups. */
   readonly originUrls?: readonly string[];
   readonly distances?: "emulated" | "none";
+  readonly schemes?: Surroundings["schemes"];
   /** The front door's port; the other ports shift with it. */
   readonly frontDoor?: number;
   /** `.meridian` in the project by default. */
@@ -305,6 +306,7 @@ async function openDoors(
     atlas: { home: regionPlace(plan.config, plan.regions[0] ?? "enam"), country, address },
     clusterKey: await plan.folder.clusterKey(),
     distances: plan.distances,
+    schemes: plan.options.schemes,
     doors: () => cluster.doors(),
     edgePort: (id) => cluster.region(id).options.ports.edge,
     controlPort: (id) => cluster.region(id).options.ports.control,

@@ -82,9 +82,14 @@ describe("the front door", () => {
   });
 
   it("asserts the client's address, and trusts none that a client sends", async () => {
-    const headers = { "Meridian-Internal-Client": "v1;203.0.113.9;1;abcdefgh;forged", "Meridian-Internal-Node": "hub" };
+    const headers = {
+      "Meridian-Internal-Client": "v1;203.0.113.9;1;abcdefgh;forged",
+      "Meridian-Internal-Node": "hub",
+      "Meridian-Internal-Scheme": "https",
+    };
     const seen = (await ask("/", "NL", { headers })).headers;
     expect(seen["meridian-internal-client"]).toMatch(/^v1;127\.0\.0\.1;\d{13};/);
+    expect(seen["meridian-internal-client"]).not.toContain(";https;");
     expect(seen["meridian-internal-node"]).toBeUndefined();
     expect(seen["meridian-from"]).toBe("NL");
   });

@@ -6,7 +6,12 @@ import { createHmac, createSecretKey, type KeyObject, randomUUID } from "node:cr
 import type { IncomingMessage, Server } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LIMITS } from "../../../../config/limits.ts";
-import { CLIENT_FIELD, formatClientAssertion, signedText } from "../../../../config/runtime/node/client-assertion.ts";
+import {
+  CLIENT_FIELD,
+  formatClientAssertion,
+  SCHEME_FIELD,
+  signedText,
+} from "../../../../config/runtime/node/client-assertion.ts";
 import { DATA_CENTRE_FIELD } from "../../../../config/runtime/node/emulated-edges.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../../../config/runtime/units.ts";
 import { nearestDataCentre } from "../../../../config/runtime/world/data-centres.ts";
@@ -29,6 +34,8 @@ export interface Surroundings {
   readonly clusterKey: string;
   /** Whether distances are emulated. */
   readonly distances: "emulated" | "none";
+  /** `claimed`: the front door asserts https for a client that asks for it. Only for tests. */
+  readonly schemes?: "claimed" | undefined;
 }
 
 /** How long a region may leave any request unanswered, before it is abandoned for the next one. */
@@ -84,7 +91,8 @@ export function createFrontDoor(
         silentUntil.set(port, Date.now() + LOCAL_LIMITS.silentEdgeMillis);
       };
       const address = request.socket.remoteAddress ?? "127.0.0.1";
-      const client = signClient(clusterKey, address, Date.now());
+      const isSecure = surroundings.schemes === "claimed" && request.headers[SCHEME_FIELD] === "https";
+      const client = signClient(clusterKey, address, Date.now(), isSecure ? "https" : undefined);
       const fields: [string, string][] = [[CLIENT_FIELD, client]];
       if (centre !== undefined) fields.push([DATA_CENTRE_FIELD, centre.code]);
       return { targets, fields, drop: INTERNAL, onSilent };
@@ -147,10 +155,15 @@ export function createDirectDoor(surroundings: Surroundings, origin: DirectOrigi
  * The value of `Meridian-Internal-Client` for a client at `address`, signed at `nowMillis`. Edges verify it
  * (config/runtime/node/client-assertion.ts).
  */
-export function signClient(clusterKey: KeyObject | string, address: string, nowMillis: number): string {
+export function signClient(
+  clusterKey: KeyObject | string,
+  address: string,
+  nowMillis: number,
+  scheme?: "https",
+): string {
   // A dual-stack socket reports IPv4 clients as mapped IPv6 addresses; a zone has no meaning beyond this machine.
   const plain = address.replace(/^::ffff:(?=\d+\.)/i, "").replace(/%.*$/, "");
-  const assertion = { address: plain, timestampMillis: nowMillis, nonce: randomUUID() };
+  const assertion = { address: plain, timestampMillis: nowMillis, nonce: randomUUID(), scheme };
   const signature = createHmac("sha256", clusterKey).update(signedText(assertion)).digest("base64url");
   return formatClientAssertion(assertion, signature);
 }

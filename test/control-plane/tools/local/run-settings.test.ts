@@ -173,6 +173,12 @@ describe("the assertion of a client's address", () => {
     expect(signedText({ address: "a", timestampMillis: 1, nonce: "n" })).toBe("meridian-client-v1|a|1|n");
   });
 
+  it("is signed over the scheme too, so that nobody can add one", () => {
+    const parsed = parseClientAssertion(signClient("key", "192.0.2.1", 5, "https"));
+    const expected = createHmac("sha256", "key").update(`meridian-client-v1|192.0.2.1|5|${parsed?.nonce}|https`);
+    expect(parsed).toMatchObject({ scheme: "https", signature: expected.digest("base64url") });
+  });
+
   it.each(["", "v1;a", "v2;192.0.2.1;5;abcdefgh;x", `v1;not an address;5;abcdefgh;${"A".repeat(43)}`])(
     "is not read from %j",
     (text) => expect(parseClientAssertion(text)).toBeUndefined(),
