@@ -5,8 +5,9 @@
 // pending delays has no timer after one tick, because a native timer would keep it billed.
 //
 // A deployed clock never passes the due time of a pending native timer, and shows that time in the timer's callback
-// (workerd, `IoContext::now`). So a late tick holds the clock back. Invariant: while the clock may be held, no delay
-// ends, no native timer starts, and `caughtUp` waits (docs/consistency.md, "Clocks that fall behind").
+// (workerd, `IoContext::now`). So a late tick holds the clock back, at exactly its due time. A clock that shows any
+// other time is not held. Invariant: while the clock may be held, no delay ends, no native timer starts, and
+// `caughtUp` waits (docs/consistency.md, "Clocks that fall behind").
 
 import { type EpochMillis, type Millis, millis } from "./units.ts";
 
@@ -29,6 +30,16 @@ export interface TimerPorts {
 }
 
 /**
+ * The readings between which a native timer is due, by the platform's clock. The runtime adds the delay to a reading of
+ * its own (`TimeoutManagerImpl::setTimeoutImpl`), which lies between ours before and after the start. They are equal
+ * if the clock stands still during an event, as a deployed one does.
+ */
+interface DueReadings {
+  readonly earliest: number;
+  readonly latest: number;
+}
+
+/**
  * Pending delays of one object, which must have no other timers. `act` runs in the object's own I/O context, so objects
  * must not share an instance.
  */
@@ -38,7 +49,7 @@ export class Timers {
   /** What is due at each instant. */
   readonly #due = new Map<number, Set<() => void>>();
   /** When the native timers are due. Each is earlier than those before it, so there is at most one for each millisecond of a tick. */
-  readonly #native = new Set<number>();
+  readonly #native = new Map<number, DueReadings>();
   #nextNativeAt = Number.POSITIVE_INFINITY;
   #catchingUp: PromiseWithResolvers<void> | undefined;
   #lastReading = Number.NEGATIVE_INFINITY;
@@ -73,8 +84,19 @@ export class Timers {
    */
   caughtUp(): Promise<void> | undefined {
     // mutant: messages-under-a-held-clock
-    if (this.#native.size > 0 && this.#now() >= this.#nextNativeAt) this.#catchingUp ??= Promise.withResolvers();
+    if (this.#mayBeHeld()) this.#catchingUp ??= Promise.withResolvers();
     return this.#catchingUp?.promise;
+  }
+
+  /**
+   * Whether the clock shows the due time of a native timer. It may be any of them: the earliest releases the clock when
+   * its callback ends, one event before `#fired`, and the next can hold it meanwhile.
+   */
+  #mayBeHeld(): boolean {
+    if (this.#native.size === 0) return false;
+    const reading = this.#ports.now();
+    for (const { earliest, latest } of this.#native.values()) if (earliest <= reading && reading <= latest) return true;
+    return false;
   }
 
   /** The clock without its steps back, which would delay everything that is pending. */
@@ -91,17 +113,18 @@ export class Timers {
     const dueAt = now + delay;
     if (this.#nextNativeAt <= dueAt) return;
     this.#nextNativeAt = dueAt;
-    this.#native.add(dueAt);
+    const earliest = this.#lastReading + delay;
     // mutant: work-in-the-timer, with this.#ports.start(delay, () => this.#fired(dueAt));
     this.#ports.start(delay, () => this.#ports.nextEvent(() => this.#fired(dueAt)));
+    this.#native.set(dueAt, { earliest, latest: this.#ports.now() + delay });
   }
 
   #fired(dueAt: number): void {
     this.#native.delete(dueAt);
-    this.#nextNativeAt = Math.min(...this.#native);
+    this.#nextNativeAt = Math.min(...this.#native.keys());
     const now = this.#now();
     // Another native timer holds the clock, and is about to fire.
-    if (now >= this.#nextNativeAt) return;
+    if (this.#mayBeHeld()) return;
     this.#catchingUp?.resolve();
     this.#catchingUp = undefined;
     const due = [...this.#due].filter(([at]) => at <= now).sort(([a], [b]) => a - b);

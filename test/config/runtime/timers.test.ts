@@ -168,4 +168,59 @@ describe("a busy object, whose timers hold its clock back", () => {
     native.time += 1;
     expect(timers.caughtUp()).toBeDefined();
   });
+
+  test("waits while a second timer holds the clock, right after the callback of the first", () => {
+    const native = new HeldClock();
+    const timers = new Timers({ ...native.ports, nextEvent: () => undefined });
+    const start = native.time;
+    for (const delay of [10, 5]) timers.after(millis(delay), () => undefined);
+    native.time += 400;
+    native.turn();
+    expect(native.ports.now()).toBe(start + 10);
+    expect(timers.caughtUp()).toBeDefined();
+  });
+
+  test.each([1, 7, 30])("waits although the clock advanced by %i ms while the timer was started", (step) => {
+    const native = new HeldClock();
+    const timers = new Timers({
+      ...native.ports,
+      start(delay, fire) {
+        native.time += step;
+        native.ports.start(delay, fire);
+      },
+    });
+    timers.after(millis(10), () => undefined);
+    native.time += 400;
+    expect(timers.caughtUp()).toBeDefined();
+  });
+
+  test("waits although the clock was set back before or after the timer was started", () => {
+    const native = new HeldClock();
+    const timers = new Timers(native.ports);
+    for (const delay of [10, 15]) {
+      timers.after(millis(delay), () => undefined);
+      native.time -= 3;
+    }
+    timers.after(millis(1_000), () => undefined);
+    native.time += 400;
+    expect(timers.caughtUp()).toBeDefined();
+    native.pass(0);
+    native.time += 400;
+    expect(timers.caughtUp()).toBeDefined();
+  });
+});
+
+describe("a busy object whose clock nothing holds, as in the local run", () => {
+  test.each([
+    [9, false],
+    [10, true],
+    [11, false],
+    [400, false],
+  ])("with a timer due at 10 ms, a message at %i ms waits: %s", (reading, waits) => {
+    let now = epochMillis(0);
+    const timers = new Timers({ now: () => now, start: () => undefined, nextEvent: () => undefined });
+    timers.after(millis(10), () => undefined);
+    now = epochMillis(reading);
+    expect(timers.caughtUp() !== undefined).toBe(waits);
+  });
 });
