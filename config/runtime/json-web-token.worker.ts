@@ -82,7 +82,7 @@ export class TokenChecker {
   readonly #fetchKeys: (url: string) => Promise<JSONWebKeySet>;
   readonly #now: () => number;
 
-  constructor(fetchKeys: (url: string) => Promise<JSONWebKeySet> = fetchKeySet, now: () => number = Date.now) {
+  constructor(fetchKeys: (url: string) => Promise<JSONWebKeySet> = fetchKeySet, now = (): number => Date.now()) {
     this.#fetchKeys = fetchKeys;
     this.#now = now;
   }

@@ -9,11 +9,17 @@ import { Hub, Meter, Shard } from "../worker.ts";
 
 const runtimeNow = Date.now;
 let aheadMillis = 0;
-Date.now = () => runtimeNow() + aheadMillis;
+let advanceMillis = 0;
+Date.now = () => runtimeNow() + advanceMillis + aheadMillis;
 
-/** Sets the clock so much ahead of the runtime's. */
+/** Sets the clock so much ahead of the right time. */
 export function setAhead(millis: number): void {
   aheadMillis = millis;
+}
+
+/** Sets the time that a test has let pass (advanced-clock.worker.ts). A wrong clock adds to it. */
+export function setAdvance(millis: number): void {
+  advanceMillis = millis;
 }
 
 /**
@@ -34,7 +40,7 @@ export async function setClock(request: Request, env: Environment): Promise<Resp
 function withOwnClock(ctx: DurableObjectState): DurableObjectState {
   const { storage } = ctx;
   const setAlarm = storage.setAlarm.bind(storage);
-  storage.setAlarm = (at, options) => setAlarm(Number(at) - aheadMillis, options);
+  storage.setAlarm = (at, options) => setAlarm(Number(at) - advanceMillis - aheadMillis, options);
   return ctx;
 }
 

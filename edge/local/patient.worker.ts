@@ -1,13 +1,16 @@
 // The local run's script for tests. It has endless patience, and tells how many fills are under way: the one that follows
-// a scout runs in the background, so no response shows when it has ended. Deployed code carries nothing for that count.
+// a scout runs in the background, so no response shows when it has ended. Its clock can be advanced
+// (advanced-clock.worker.ts). Deployed code carries nothing for either.
 
-import { FILLS_PATH } from "../../config/runtime/test-run.ts";
+import { ADVANCE_PATH, FILLS_PATH } from "../../config/runtime/test-run.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { Flights } from "../shard/fetch/flights.ts";
+import { advanceClock } from "./advanced-clock.worker.ts";
 import { Control as LocalControl } from "./local.worker.ts";
 import { bePatient } from "./patience.ts";
 
-export { default, Hub, Internal, Meter, Shard } from "./local.worker.ts";
+export { Hub, Meter, Shard } from "./advanced-clock.worker.ts";
+export { default, Internal } from "./local.worker.ts";
 
 bePatient();
 // These comparisons come at random times, and would spoil a test's count of origin requests.
@@ -21,9 +24,12 @@ Flights.prototype.joinOrBegin = function (this: Flights, ...asked) {
   return joinOrBegin.apply(this, asked);
 };
 
+const fills = (): number => [...used].reduce((sum, { size }) => sum + size, 0);
+
 export class Control extends LocalControl {
   override async fetch(request: Request): Promise<Response> {
-    if (new URL(request.url).pathname !== FILLS_PATH) return super.fetch(request);
-    return Response.json([...used].reduce((sum, { size }) => sum + size, 0));
+    const { pathname } = new URL(request.url);
+    if (pathname === ADVANCE_PATH) return advanceClock(request, this.env, fills);
+    return pathname === FILLS_PATH ? Response.json(fills()) : super.fetch(request);
   }
 }

@@ -48,7 +48,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "control-plane/tools/monitoring/": scenarios("alerts"),
   "control-plane/tools/package/": ["package/install"],
-  "control-plane/tools/testing/": ["scenario/test-api", "package/tutorial"],
+  "control-plane/tools/testing/": ["scenario/advance", "scenario/test-api", "package/tutorial"],
 
   "docs/deploying.md": ["scenario/guides", "package/guide"],
   "docs/migration.md": ["scenario/guides", "sites/mediawiki"],
@@ -63,7 +63,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/coalescing/": [...scenarios("abandoned sharing one-cdn deploys"), "sim/exhaustive"],
   "edge/copies/": [...scenarios("complete long-lease"), "platform/store", "sim/exhaustive"],
   "edge/http/": [...scenarios("conformance differential"), ...platform("fields tags"), "sites/live-stream"],
-  "edge/local/": scenarios("local/up local/data-centres test-api"),
+  "edge/local/": scenarios("advance local/up local/data-centres test-api"),
   "edge/observe/": [...scenarios("traces top-cookies"), "cost/current"],
   "edge/regions/": scenarios("places drain residency"),
   "edge/request/": [...scenarios("one-cdn hostile-requests"), ...sites("graphql sveltekit")],

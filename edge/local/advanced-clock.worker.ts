@@ -1,0 +1,138 @@
+// A region's part in letting time pass for a test (control-plane/tools/testing/advance.node.ts). To the nodes, a jump of
+// the clock (local-clock.worker.ts) is a pause without requests: what has expired is renewed, and pending timers fire.
+// A call that is under way would time out, and its node would take the other for lost. So the clock jumps between calls.
+// Only the script for tests has this code.
+
+import { env as bindings } from "cloudflare:workers";
+import { LIMITS } from "../../config/limits.ts";
+import { NODE_URL } from "../../config/runtime/node/ask-node.worker.ts";
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { nodesOf, ownRegion } from "../../config/runtime/node/nodes.worker.ts";
+import { Nonces, verifyMac } from "../../config/runtime/node/peer-signature.worker.ts";
+import type { Node } from "../../config/runtime/node/ports.worker.ts";
+import { ADVANCE_PATH, ADVANCED_BINDING } from "../../config/runtime/test-run.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
+import { OriginClient } from "../../origin/origin.ts";
+import { cookieSetBy } from "../request/cookies.ts";
+import { LocalHub, LocalMeter, LocalShard, setAdvance } from "./local-clock.worker.ts";
+
+/** The path at which a hub or meter learns of a jump. */
+const JUMPED_PATH = "/jumped";
+/** Calls that end by themselves within seconds. Others last as long as a fill or a purge's wait. */
+const SHORT_CALL = /\/(?:sync|exchange|apply|changed|counts|add)$/;
+
+let advancedMillis = 0;
+/** Short calls under way, by the name of the object that sends them. */
+const calls = new Map<string | undefined, { count: number }>();
+
+const atStart: unknown = Reflect.get(bindings, ADVANCED_BINDING);
+if (atStart !== undefined) advanceTo(Number(atStart));
+
+function advanceTo(millis: number): void {
+  // The front door signs by the machine's clock, and regions jump one after the other. So a signature may have any age.
+  // Nonces are kept for as long as signatures are valid, and would fill their table.
+  Object.assign(LIMITS, { peerSignatureWindowMillis: Number.POSITIVE_INFINITY });
+  Nonces.prototype.admit = () => true;
+  advancedMillis = millis;
+  setAdvance(millis);
+}
+
+/**
+ * Answers `POST /advance?to=MILLISECONDS&when=quiet|now&mac=MAC`, signed with the cluster key: sets the clock so much
+ * ahead of the machine's, unless it is further already. With `quiet`, the answer is 409 while a fill or a short call is
+ * under way.
+ */
+export async function advanceClock(request: Request, env: Environment, fills: () => number): Promise<Response> {
+  const { to = "", when, mac = "" } = Object.fromEntries(new URL(request.url).searchParams);
+  const region = ownRegion(env);
+  if (region === undefined || !(await verifyMac(env.CLUSTER_KEY, `${ADVANCE_PATH} ${to}`, mac))) {
+    return new Response("not from the launcher\n", { status: 401 });
+  }
+  const isBusy = fills() > 0 || [...calls.values()].some(({ count }) => count > 0);
+  if (isBusy && when === "quiet") return new Response(null, { status: 409 });
+  const isJump = Number(to) > advancedMillis;
+  advanceTo(Math.max(advancedMillis, Number(to)));
+  if (isJump) {
+    const [hub, meter] = [nodesOf(env).hub(region), nodesOf(env).meter(region)];
+    const ask = async (node: Node, path: string): Promise<string> => (await node.fetch(NODE_URL + path)).text();
+    // The hub hears the others now: a client's request would not wait long for that. A node with a full disk fails.
+    await Promise.allSettled([ask(hub, JUMPED_PATH).then(() => ask(hub, "/state?watch")), ask(meter, JUMPED_PATH)]);
+  }
+  return new Response(null, { status: 204 });
+}
+
+/** An object's bindings, which count its short calls. */
+function counting({ id }: DurableObjectState, env: Environment): Environment {
+  // The calls of an earlier instance have ended with it.
+  const own = { count: 0 };
+  calls.set(id.name, own);
+  const counted = (node: Node): Node => ({
+    fetch: (url, init) => {
+      if (!SHORT_CALL.test(url)) return node.fetch(url, init);
+      own.count += 1;
+      return node.fetch(url, init).finally(() => {
+        own.count -= 1;
+      });
+    },
+  });
+  const replaced: PropertyDescriptorMap = {};
+  for (const [name, binding] of Object.entries(env)) {
+    if (name.startsWith("PEER_")) replaced[name] = { value: counted(binding) };
+    if (["HUB", "SHARD", "METER"].includes(name))
+      replaced[name] = { value: { getByName: (...named: [string]) => counted(binding.getByName(...named)) } };
+  }
+  return Object.create(env, replaced);
+}
+
+/** The runtime starts alarms by its own clock. An object's work may run early, so one that is set fires now. */
+function fireAlarmAtJumps(object: LocalHub | LocalMeter, { storage }: DurableObjectState): void {
+  const respond = object.fetch.bind(object);
+  object.fetch = async (request) => {
+    if (request.url !== NODE_URL + JUMPED_PATH) return respond(request);
+    if ((await storage.getAlarm()) !== null) await storage.setAlarm(Date.now());
+    return new Response(null, { status: 204 });
+  };
+}
+
+export class Hub extends LocalHub {
+  constructor(ctx: DurableObjectState, env: Environment) {
+    super(ctx, counting(ctx, env));
+    fireAlarmAtJumps(this, ctx);
+  }
+}
+
+export class Meter extends LocalMeter {
+  constructor(ctx: DurableObjectState, env: Environment) {
+    super(ctx, counting(ctx, env));
+    fireAlarmAtJumps(this, ctx);
+  }
+}
+
+export class Shard extends LocalShard {
+  constructor(ctx: DurableObjectState, env: Environment) {
+    super(ctx, counting(ctx, env));
+  }
+}
+
+// An origin's clock does not jump. Meridian compares its dates with its `Date`, which is right for any clock, with two
+// exceptions: a response without `Date` gets one from the region, and a cookie's `Expires` is read by the region's clock.
+
+type OriginField = readonly [name: string, value: string];
+
+const { request: askOrigin } = OriginClient.prototype;
+OriginClient.prototype.request = async function (this: OriginClient<unknown>, asked) {
+  const outcome = await askOrigin.call(this, asked);
+  if (advancedMillis === 0 || !("fields" in outcome)) return outcome;
+  return { ...outcome, fields: datedAt(epochMillis(Date.now() - advancedMillis), outcome.fields) };
+};
+
+/** An origin's fields, in a form that means the same to a clock that has jumped. */
+function datedAt(originNow: EpochMillis, fields: readonly OriginField[]): OriginField[] {
+  const dated = fields.map(([name, value]): OriginField => {
+    const isDeletedAt = (now: number): boolean => cookieSetBy(value, epochMillis(now)).isDeleted;
+    if (name !== "set-cookie" || isDeletedAt(originNow) || !isDeletedAt(Date.now())) return [name, value];
+    const expires = Date.parse(/;\s*expires\s*=([^;]*)/i.exec(value)?.[1] ?? "");
+    return [name, `${value}; Max-Age=${Math.ceil((expires - originNow) / 1_000)}`];
+  });
+  return fields.some(([name]) => name === "date") ? dated : [...dated, ["date", new Date(originNow).toUTCString()]];
+}
