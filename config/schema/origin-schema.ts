@@ -33,7 +33,10 @@ const isHost = (text: string): boolean =>
 export const originSchema = z.strictObject({
   /** Scheme, host and optional port; a path is not allowed. */
   url: z.url({ protocol: /^https?$/, abort: true }).superRefine(rule(whyNoOrigin)),
-  /** Where the origin runs. This decides its shield and the emulated distances. */
+  /**
+   * Where the origin runs. This decides its shield and the emulated distances. By default it is assumed at its `shield`,
+   * or else in the first of your regions in the order wnam, enam, sam, weur, eeur, apac, oc, afr, me, apac-ne, apac-se.
+   */
   place: z.union([regionId, coordinates]).optional(),
   /**
    * The region that sends all origin requests for cached pages, and its fallbacks in order. The other regions follow,

@@ -19,7 +19,7 @@ import type { Link } from "./link/link.node.ts";
 import { Cables, type LinkEnd, linkName } from "./link/links.node.ts";
 import type { StartedFrom } from "./prepare/effective-config.ts";
 import type { LocalRegion } from "./region.node.ts";
-import type { RegionRecord } from "./state/state-files.ts";
+import type { RegionRecord, RunRecord } from "./state/state-files.ts";
 import type { StateFolder } from "./state/state-folder.node.ts";
 import { isAlive, limitWrites } from "./supervision/processes.node.ts";
 import type { SupervisionNews } from "./supervision/restart-policy.ts";
@@ -62,6 +62,7 @@ export class Cluster implements Controls {
   cables = new Cables(new Map());
   servers: Server[] = [];
   origin: ExampleOrigin | undefined;
+  distantOrigin: RunRecord["distantOrigin"];
   addresses: Addresses = { frontDoor: "", control: "", direct: "", admin: "" };
 
   constructor(parts: Parts) {
@@ -223,7 +224,7 @@ export class Cluster implements Controls {
   }
 
   async #record(): Promise<void> {
-    const { origin, addresses } = this;
+    const { origin, addresses, distantOrigin } = this;
     const regions = this.regions().map(({ region, edge, pid }): [RegionId, RegionRecord] => {
       const control = `http://127.0.0.1:${this.region(region).options.ports.control}`;
       const { sign } = this.region(region);
@@ -238,6 +239,7 @@ export class Cluster implements Controls {
       control: addresses.control,
       ...(addresses.direct === "" ? {} : { direct: addresses.direct }),
       ...(addresses.admin === "" ? {} : { admin: addresses.admin }),
+      ...(distantOrigin && { distantOrigin }),
       ...(startedFrom && { startedFrom }),
       ...(origin?.pid === undefined ? {} : { exampleOrigin: { url: origin.url, pid: origin.pid } }),
       regions: Object.fromEntries(regions),

@@ -8,6 +8,7 @@ import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { millis } from "../../../config/runtime/units.ts";
 import { countryPlace } from "../../../config/runtime/world/country-places.ts";
+import { regionPlace } from "../../../config/runtime/world/places.ts";
 import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
@@ -32,13 +33,12 @@ import { checkOrigins, recheckOrigins } from "./prepare/check-origins.node.ts";
 import {
   effectiveConfig,
   isExampleOrigin,
-  originPlace,
   type RunSettings,
-  regionPlace,
   type StartedFrom,
   startedFrom,
   unservableRoutes,
 } from "./prepare/effective-config.ts";
+import { type EmulatedOrigin, emulatedOrigin } from "./prepare/emulated-origin.ts";
 import { HeldPorts, holdFreePort } from "./prepare/free-ports.node.ts";
 import { DEFAULT_FRONT_DOOR, type PortPlan, portPlan } from "./prepare/ports.ts";
 import { settingsName } from "./prepare/settings-name.ts";
@@ -322,20 +322,24 @@ async function openDoors(
     noticePurge(request);
     recheck(handed);
   });
+  const origin = directOrigin(plan.config);
+  const { url, assumedIn } = origin;
+  if (plan.distances === "emulated")
+    cluster.distantOrigin = { hostname: url.hostname, ...(assumedIn && { assumedIn }) };
   cluster.addresses = {
     frontDoor: await open(frontDoor, plan.ports.frontDoor, "front door"),
     control: await open(createControlDoor(surroundings, cluster.hearControl), plan.ports.control, "control API"),
-    direct: await open(createDirectDoor(surroundings, directOrigin(plan.config)), 0, "way to the origin"),
+    direct: await open(createDirectDoor(surroundings, origin), 0, "way to the origin"),
     admin: await open(createAdmin(cluster.token, cluster), 0, "launcher"),
   };
 }
 
 /** The origin that the direct door leads to: that of the last route, which should match everything. */
-function directOrigin(config: Config): Parameters<typeof createDirectDoor>[1] {
+function directOrigin(config: Config): Parameters<typeof createDirectDoor>[1] & EmulatedOrigin {
   const origin = config.origins[config.routes.at(-1)?.origin ?? ""] ?? Object.values(config.origins)[0];
   if (origin === undefined) throw new CannotLaunch(2, "the configuration has no origin");
   const host = origin.host === "client" ? undefined : origin.host;
-  return { url: new URL(origin.url), host, place: originPlace(config, origin) };
+  return { url: new URL(origin.url), host, ...emulatedOrigin(config, origin) };
 }
 
 /** Reports each step with the time since the one before. */

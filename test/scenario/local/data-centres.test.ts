@@ -2,7 +2,9 @@
 // place. A busy machine only adds time, so real times are asserted only from below. That a request is spared a distance
 // shows in the waits that its edge reports, and in the way that it takes.
 
+import { readFile } from "node:fs/promises";
 import type { Socket } from "node:net";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { countryPlace } from "../../../config/runtime/world/country-places.ts";
@@ -106,6 +108,14 @@ test("the front door adds the way to the client's data centre, and not that to t
   onTestFinished(() => closeDoor(door));
   await cdn.ask(`http://127.0.0.1:${await openOn(door, 0)}/near`);
   expect(await handed.promise).toMatchObject({ target: { roundTrip: roundTrip(client, centreOf("BR").place) } });
+});
+
+test("the direct door adds the way to the origin, and the record of the run says that it does", async () => {
+  const sentAt = performance.now();
+  await cdn.ask(`${cdn.cluster.addresses.direct}/near`, { headers: { "meridian-from": "PT" } });
+  expect(performance.now() - sentAt).toBeGreaterThan(away("PT", ORIGIN_PLACE) / 2);
+  const run = JSON.parse(await readFile(join(cdn.cluster.stateFolder, "run.json"), "utf8"));
+  expect(run.distantOrigin).toEqual({ hostname: "127.0.0.1" });
 });
 
 test("only a hit at the edge is spared the way to the region", async () => {

@@ -8,7 +8,9 @@ const WIDTH = 120;
 
 /** The text of the configuration, which imports `defineConfig` from `entry`. */
 export function configurationText({ origin, originNotes, warnings, routes }: Advice, entry = "meridian"): string {
-  const place = "`place` is a region near the server: it selects the shield, through which all regions fetch.";
+  const place =
+    "`place` is a region near the server: it selects the shield, through which all regions fetch, and the distances of " +
+    "the local run. Without it, Meridian assumes wnam (Los Angeles).";
   const members = Object.entries(origin).map(([name, value]) => member(name, value, "      "));
   const written = routes.map(({ route, notes }) => `${comments(notes)}    ${spread(route, "    ")},\n`);
   return `// The configuration for ${origin.url}, from a look at its responses.

@@ -3,7 +3,8 @@
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
+import { isLoopback } from "../../../../config/runtime/spelling/loopback.ts";
+import { isRegionId, REGION_IDS, REGIONS } from "../../../../config/runtime/world/regions.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { processClock } from "../../latency/clock.node.ts";
 import { compareRuns } from "../../latency/compare/compare.ts";
@@ -70,7 +71,27 @@ export async function runLatency(request: LatencyRequest, client: ApiClient, ter
     },
     terminal,
   );
-  return conclude(report, request, terminal, refuse);
+  return conclude({ ...report, notes: [...report.notes, ...notesOnOrigin(run)] }, request, terminal, refuse);
+}
+
+/** What the times of a local run assume about its origin's distance. */
+function notesOnOrigin(run: RunRecord | undefined): string[] {
+  const { hostname, assumedIn } = run?.distantOrigin ?? {};
+  const notes: string[] = [];
+  if (assumedIn !== undefined && isRegionId(assumedIn)) {
+    const change =
+      run?.startedFrom?.originUrls === undefined
+        ? 'give the origin a place in the configuration, such as place: "weur", and start Meridian again'
+        : 'put its url and a place, such as place: "weur", into the configuration, and start Meridian without --origin';
+    notes.push(
+      `The origin has no place, so this run assumes it in ${REGIONS[assumedIn].city} (${assumedIn}), with its shield. ` +
+        `If it runs elsewhere, ${change}.`,
+    );
+  }
+  if (hostname !== undefined && !isLoopback(hostname)) {
+    notes.push(`Cold and direct times include this machine's real distance to ${hostname}, besides the emulated one.`);
+  }
+  return notes;
 }
 
 /** Writes and prints a report, and compares it with the earlier run. */

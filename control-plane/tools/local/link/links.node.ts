@@ -1,14 +1,15 @@
 // All links of a run: one for each ordered pair of regions, and one from each region to each origin. Decides the target
 // of each region's bindings. With distances off they delay nothing, but still signal a caller's abort to the far end
-// (link.node.ts), and can be cut. Origins over TLS are at their real distance, so their links add no delay.
+// (link.node.ts), and can be cut. An origin on another machine adds its real distance.
 
 import type { Destinations } from "../../../../config/runtime/node/emulated-edges.ts";
 import { millis } from "../../../../config/runtime/units.ts";
 import { roundTrip } from "../../../../config/runtime/world/distance.ts";
+import { regionPlace } from "../../../../config/runtime/world/places.ts";
 import { type Coordinates, isRegionId, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import { originGroup } from "../../../../config/schema/origin-group.ts";
 import type { Config } from "../../../../config/schema/schema.ts";
-import { originPlace, regionPlace } from "../prepare/effective-config.ts";
+import { emulatedOrigin } from "../prepare/emulated-origin.ts";
 import { type Cut, type Impairment, Link, type LinkOptions } from "./link.node.ts";
 import { originAddress } from "./origin-address.node.ts";
 
@@ -98,14 +99,13 @@ export async function layLinks(
     const here = regionPlace(config, from);
     const own: Record<string, number> = {};
     const leads = Object.fromEntries(["SHARD", "HUB", "METER"].map((binding) => [binding, { binding, place: here }]));
-    /** Without a place the link adds no delay, and edges are as far from its end as from this region. */
-    const lay = async (binding: string, to: LinkEnd, target: Omit<LinkOptions, "oneWay">, place?: Coordinates) => {
-      const isDelayed = distances === "emulated" && place !== undefined;
+    const lay = async (binding: string, to: LinkEnd, target: Omit<LinkOptions, "oneWay">, place: Coordinates) => {
+      const isDelayed = distances === "emulated";
       const link = new Link({ ...target, oneWay: millis(isDelayed ? roundTrip(here, place) / 2 : 0) });
       links.set(linkName(from, to), link);
       own[binding] = await link.listen();
       if (isDelayed) own[`SHORT_${binding}`] = await link.listen("short");
-      leads[binding] = isDelayed ? { binding: `SHORT_${binding}`, place } : { binding, place: here };
+      leads[binding] = { binding: `SHORT_${binding}`, place };
     };
     for (const to of regions) {
       const port = internalPorts[to];
@@ -114,7 +114,7 @@ export async function layLinks(
     }
     for (const [name, origin] of Object.entries(config.origins)) {
       const address = originAddress(origin);
-      const place = address.tls === undefined ? originPlace(config, origin) : undefined;
+      const { place } = emulatedOrigin(config, origin);
       const reportsRefusal = sites.some((origins) => origins.length > 1 && origins.includes(name));
       await lay(originBinding(name), `origin:${name}`, { ...address, reportsRefusal }, place);
     }

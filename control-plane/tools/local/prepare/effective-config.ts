@@ -4,7 +4,7 @@
 // starts.
 
 import { joinAliases } from "../../../../config/runtime/spelling/host-aliases.ts";
-import { type Coordinates, REGIONS, type RegionId } from "../../../../config/runtime/world/regions.ts";
+import type { RegionId } from "../../../../config/runtime/world/regions.ts";
 import { originSchema } from "../../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, regionSchema } from "../../../../config/schema/schema.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "./ports.ts";
@@ -132,12 +132,3 @@ export const unservableRoutes = (config: Config, regions: readonly RegionId[]): 
           `route "${name}" is restricted to ${residency.join(" ")}: at least one of them must be in the run (--regions)`,
         ],
   );
-
-/** A region's place: as configured, else its default. */
-export const regionPlace = (config: Config, region: RegionId): Coordinates =>
-  config.regions[region]?.place ?? REGIONS[region].place;
-
-/** An origin's place, if known. */
-export function originPlace(config: Config, origin: Origin): Coordinates | undefined {
-  return typeof origin.place === "string" ? regionPlace(config, origin.place) : origin.place;
-}

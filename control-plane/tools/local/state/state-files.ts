@@ -18,6 +18,8 @@ export interface RunRecord {
   readonly control: string;
   /** The way to the origin without the CDN, for measurements. Absent until the run is ready. */
   readonly direct?: string;
+  /** The origin behind `direct`, if distances are emulated, and the region in which it is assumed for lack of a `place`. */
+  readonly distantOrigin?: { readonly hostname: string; readonly assumedIn?: RegionId };
   /** The launcher's own endpoint (admin.node.ts), which requires the admin token. Absent until the run is ready. */
   readonly admin?: string;
   /** `meridian config` compares the configuration file with that. */

@@ -55,6 +55,25 @@ describe("a local run", () => {
     expect(deployment.askedDirectly).toHaveLength(6);
   });
 
+  const startedFrom = { file: "meridian.config.ts", regions: [], addresses: {}, originUrls: ["http://localhost"] };
+  it.each([
+    ["an assumed place", { hostname: "localhost", assumedIn: "wnam" }, {}, [/Los Angeles \(wnam\).*place: .*again/]],
+    [
+      "the place of --origin",
+      { hostname: "localhost", assumedIn: "enam" },
+      { startedFrom },
+      [/enam.*without --origin/],
+    ],
+    ["a real distance", { hostname: "my.site" }, {}, [/real distance to my\.site/]],
+    ["nothing for a placed origin on this machine", { hostname: "127.0.0.1" }, {}, []],
+  ])("notes %s", async (_, distantOrigin, more, expected) => {
+    const { cdn, origin } = await deployment.start({ places: true });
+    const run = { v: 1, frontDoor: cdn, direct: origin, regions: { enam: {} }, distantOrigin, ...more };
+    const { notes }: { notes: string[] } = JSON.parse((await latency(["--json"], folderOfRun(run))).out);
+    const found = notes.filter((note) => /no place|distance/.test(note));
+    expect(found).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
+  });
+
   it("gets the countries' coordinates for the map from the API", async () => {
     const { cdn, origin } = await deployment.start({ places: true });
     const control = await api.start(() => ({ status: 200, body: EXPLANATION }));
