@@ -24,6 +24,7 @@ let edition = "";
 const origin = createServer((request, response) => {
   const { pathname, searchParams } = new URL(request.url ?? "", "http://origin");
   if (pathname === "/keys") return void response.end(keySet);
+  if (pathname === "/held") return void origin.emit("held", response);
   response.sendDate = pathname !== "/undated";
   response.writeHead(200, { "content-type": "text/html", ...Object.fromEntries(searchParams) }).end(edition);
 });
@@ -140,6 +141,17 @@ test("a purge completes right after an advance, and its settle time passes with 
   expect(cacheStatusOf(await cdn.prime(path, GERMANY))).not.toMatch(HIT);
   await pass(600);
   await store(path);
+});
+
+test("an advance waits for a fill under way, which would otherwise time out", async () => {
+  const visit = cdn.visit("/held", GERMANY);
+  const [held] = await once(origin, "held");
+  const passing = pass(HOUR);
+  // Each of these takes about as long as a step of the advance.
+  for (let asked = 0; asked < 5; asked += 1) await cdn.api("/v1/health");
+  held.writeHead(200, { "cache-control": "private" }).end("late");
+  await passing;
+  expect(await visit).toMatchObject({ status: 200, text: "late" });
 });
 
 test("a rate limit knows its client, and admits it again after its time", async () => {
