@@ -4,6 +4,8 @@
 // affects all of them. Results are medians over blocks with the middle half, and ratios are calculated within a round.
 // It reports and never fails because of a time. Compare different machines and days only by the ratios.
 
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { Pool } from "undici";
@@ -18,6 +20,7 @@ const HELP = `Usage: npm run bench -- [options]
   --millis N        how long a turn lasts (default 400)
   --connections N   connections at once (default 16)
   --only PATTERN    only the kinds whose names match, such as '^miss$', and their floors
+  --beside FOLDER   also measure another checkout, such as the last release, in alternate blocks
   --json            print the numbers as JSON
   --help            show this`;
 
@@ -141,6 +144,7 @@ const { values } = parseArgs({
     millis: { type: "string", default: "400" },
     connections: { type: "string", default: "16" },
     only: { type: "string", default: "" },
+    beside: { type: "string" },
     json: { type: "boolean", default: false },
     help: { type: "boolean", short: "h", default: false },
   },
@@ -272,45 +276,68 @@ interface Row {
   readonly toWorker: Spread;
   readonly floor: string | undefined;
   readonly toFloor: Spread | undefined;
+  /** To the same kind in the checkout that `--beside` names. */
+  readonly toOther: Spread | undefined;
 }
 
-async function measure(): Promise<Row[]> {
+/** The measured blocks of one checkout, by the name of their kind. */
+type Blocks = ReadonlyMap<string, CountedBlock[]>;
+
+const noBlocks = (): Blocks => new Map(KINDS.map(({ name }) => [name, []]));
+
+/** Before the measurement, the objects of hits are stored and the edge has sent a request to the shard. */
+async function fill({ pool }: Target): Promise<void> {
+  for (const one of [...KINDS.filter(({ name }) => name.startsWith("page hit")), "/hit", "/watched", "/watched"]) {
+    const asking = toAsk(typeof one === "string" ? { name: one, path: () => one } : one);
+    await (await pool.request(asking)).body.dump();
+  }
+}
+
+async function measure(otherCheckout: string | undefined): Promise<Row[]> {
   const subject = await startSubject();
   const workerd = targetOf(subject, subject);
   let nginx: Target | undefined;
-  const blocks = new Map<string, CountedBlock[]>(KINDS.map(({ name }) => [name, []]));
+  let other: Target | undefined;
+  const [blocks, otherBlocks] = [noBlocks(), noBlocks()];
   try {
     if (NGINX !== undefined && KINDS.some(({ by }) => by === "nginx"))
       nginx = targetOf(await startNginx(NGINX, subject.originUrl), subject);
-    // Before the measurement, the object is stored and the edge has sent a request to the shard.
-    const filling = [...KINDS.filter(({ name }) => name.startsWith("page hit")), "/hit", "/watched", "/watched"];
-    for (const one of filling) {
-      const asking = toAsk(typeof one === "string" ? { name: one, path: () => one } : one);
-      await (await workerd.pool.request(asking)).body.dump();
+    await fill(workerd);
+    if (otherCheckout !== undefined) {
+      const otherSubject = await startSubject("usual", otherCheckout);
+      other = targetOf(otherSubject, otherSubject);
+      await fill(other);
     }
     for (let round = -1; round < settings.rounds; round += 1) {
       for (const kind of KINDS) {
-        const target = (kind.by && nginx) || workerd;
-        // The first round warms up connections and compilers: code is optimised after thousands of requests.
-        if (round < 0) await block(kind, target, 5 * settings.millis);
-        else blocks.get(kind.name)?.push(await provenBlock(kind, target));
+        const turns: [Target, Blocks][] = [[(kind.by && nginx) || workerd, blocks]];
+        if (other !== undefined && kind.by === undefined) turns.push([other, otherBlocks]);
+        // Neither checkout always goes first.
+        for (const [target, measured] of round % 2 === 0 ? turns : turns.toReversed()) {
+          // The first round warms up connections and compilers: code is optimised after thousands of requests.
+          if (round < 0) await block(kind, target, 5 * settings.millis);
+          else measured.get(kind.name)?.push(await provenBlock(kind, target));
+        }
       }
       if (!values.json) process.stderr.write(`\rround ${round + 1} of ${settings.rounds} `);
     }
     if (!values.json) process.stderr.write("\n");
   } finally {
-    for (const target of [nginx, workerd]) {
+    for (const target of [nginx, other, workerd]) {
       await target?.pool.close();
       await target?.server.stop();
     }
   }
-  return KINDS.map((kind) => rowOf(kind, blocks));
+  return KINDS.map((kind) => rowOf(kind, blocks, otherBlocks));
 }
 
 /** The cost is the server's processor time if it is known. Unlike wall-clock time, that excludes the client. */
-function rowOf({ name, floor }: Kind, blocks: ReadonlyMap<string, readonly CountedBlock[]>): Row {
+const costOf = (one: Block): number => one.cpuMicrosPerRequest ?? one.microsPerRequest;
+
+function rowOf({ name, floor }: Kind, blocks: Blocks, otherBlocks: Blocks): Row {
   const of = (kind: string): readonly CountedBlock[] => blocks.get(kind) ?? [];
-  const costs = (kind: string) => of(kind).map((one) => one.cpuMicrosPerRequest ?? one.microsPerRequest);
+  const costs = (kind: string) => of(kind).map(costOf);
+  const otherCosts = otherBlocks.get(name)?.map(costOf) ?? [];
   const cpu = of(name).flatMap(({ cpuMicrosPerRequest }) => cpuMicrosPerRequest ?? []);
   const total = (count: "requests" | "originRequests") => of(name).reduce((sum, one) => sum + one[count], 0);
   return {
@@ -323,6 +350,7 @@ function rowOf({ name, floor }: Kind, blocks: ReadonlyMap<string, readonly Count
     toWorker: ratiosTo(costs(WORKER.name), costs(name)),
     floor: floor?.name,
     toFloor: floor && ratiosTo(costs(floor.name), costs(name)),
+    toOther: otherCosts.length === 0 ? undefined : ratiosTo(otherCosts, costs(name)),
   };
 }
 
@@ -330,6 +358,7 @@ const range = ({ median, low, high }: Spread, digits: number): string =>
   `${median.toFixed(digits)} (${low.toFixed(digits)} to ${high.toFixed(digits)})`;
 
 function print(rows: readonly Row[]): void {
+  const ifCompared = (cell: string): string[] => (values.beside === undefined ? [] : [cell]);
   const table = new Table({
     head: [
       "",
@@ -341,6 +370,7 @@ function print(rows: readonly Row[]): void {
       "to bare Worker",
       "to its floor",
       "floor",
+      ...ifCompared("to the other checkout"),
     ],
     style: { head: [], border: [] },
     colAligns: ["left", "right", "right", "right", "right", "right", "right", "right", "left"],
@@ -356,6 +386,7 @@ function print(rows: readonly Row[]): void {
       range(row.toWorker, 2),
       row.toFloor === undefined ? "" : range(row.toFloor, 2),
       row.floor ?? "",
+      ...ifCompared(row.toOther === undefined ? "" : range(row.toOther, 2)),
     ]);
   }
   const { rounds, millis, connections } = settings;
@@ -364,9 +395,14 @@ function print(rows: readonly Row[]): void {
   console.log("Ratios are of server CPU per request, within each round. All sides share this machine's cores.");
 }
 
+const otherCheckout = values.beside === undefined ? undefined : resolve(values.beside);
+
 if (values.help) console.log(HELP);
-else {
-  const rows = await measure();
+else if (otherCheckout !== undefined && !existsSync(join(otherCheckout, "node_modules"))) {
+  console.error(`--beside: ${otherCheckout} has no node_modules. Name a checkout of Meridian after its \`npm ci\`.`);
+  process.exitCode = 2;
+} else {
+  const rows = await measure(otherCheckout);
   if (values.json) console.log(JSON.stringify({ settings, rows }, undefined, 2));
   else print(rows);
 }

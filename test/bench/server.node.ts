@@ -5,11 +5,12 @@
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { fileURLToPath } from "node:url";
+import { dirname, join, relative, resolve } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import type { Plugin } from "esbuild";
 import { convertV4MiniflareOptions, Miniflare, NoOpLog } from "miniflare";
-import { compiledText } from "../../config/version/compiled.ts";
-import { bundleWorker, COMPATIBILITY } from "../../control-plane/tools/local/prepare/bundle.node.ts";
+import type * as Compiled from "../../config/version/compiled.ts";
+import type * as Bundle from "../../control-plane/tools/local/prepare/bundle.node.ts";
 import { freePort } from "../../control-plane/tools/local/prepare/free-ports.node.ts";
 import { listProcesses } from "../../control-plane/tools/local/supervision/processes.node.ts";
 import { cpuMicrosOf } from "./processor.node.ts";
@@ -51,7 +52,28 @@ const withoutRecording: Plugin = {
   },
 };
 
-export async function startSubject(recording: Recording = "usual"): Promise<Subject> {
+const THIS_CHECKOUT = fileURLToPath(new URL("../..", import.meta.url));
+const SCRIPT = fileURLToPath(new URL("./bench.worker.ts", import.meta.url));
+
+/** Lets the bench script import the product from `checkout`. */
+const productOf = (checkout: string): Plugin => ({
+  name: "product",
+  setup({ onResolve }) {
+    onResolve({ filter: /^\.\.\/\.\.\// }, ({ path, resolveDir }) =>
+      resolveDir === dirname(SCRIPT)
+        ? { path: join(checkout, relative(THIS_CHECKOUT, resolve(resolveDir, path))) }
+        : undefined,
+    );
+  },
+});
+
+/** The code under test is that of `checkout`, an absolute path. The script around it and the origin are always these. */
+export async function startSubject(recording: Recording = "usual", checkout = THIS_CHECKOUT): Promise<Subject> {
+  const imported = <Module>(path: string): Promise<Module> => import(pathToFileURL(join(checkout, path)).href);
+  const { compiledText } = await imported<typeof Compiled>("config/version/compiled.ts");
+  const { bundleWorker, COMPATIBILITY } = await imported<typeof Bundle>(
+    "control-plane/tools/local/prepare/bundle.node.ts",
+  );
   let originRequests = 0;
   const origin = createServer((request, response) => {
     if (request.method === "POST") {
@@ -90,10 +112,10 @@ export async function startSubject(recording: Recording = "usual"): Promise<Subj
             {
               type: "ESModule",
               path: "worker.js",
-              contents: await bundleWorker(
-                fileURLToPath(new URL("./bench.worker.ts", import.meta.url)),
-                recording === "nothing" ? [withoutRecording] : [],
-              ),
+              contents: await bundleWorker(SCRIPT, [
+                productOf(checkout),
+                ...(recording === "nothing" ? [withoutRecording] : []),
+              ]),
             },
           ],
           compatibilityDate: COMPATIBILITY.date,
