@@ -8,7 +8,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
-import { Pool } from "undici";
+import { type Dispatcher, Pool } from "undici";
 import { navigationFields } from "../fixtures/browser-fields.ts";
 import { NGINX, startNginx } from "./nginx.node.ts";
 import { type Block, ratiosTo, type Spread, spreadOf } from "./ratios.ts";
@@ -20,7 +20,7 @@ const HELP = `Usage: npm run bench -- [options]
   --millis N        how long a turn lasts (default 400)
   --connections N   connections at once (default 16)
   --only PATTERN    only the kinds whose names match, such as '^miss$', and their floors
-  --beside FOLDER   also measure another checkout, such as the last release, in alternate blocks
+  --beside FOLDER   also measure another checkout, such as the last release, at the same time
   --json            print the numbers as JSON
   --help            show this`;
 
@@ -160,19 +160,20 @@ const settings = {
   connections: bounded(values.connections, 256),
 };
 
-let requestCount = 0;
-
 /** A server, and the connections to it. */
 interface Target {
   readonly server: Server;
   readonly pool: Pool;
   /** Requests that have reached the origin. */
   readonly originRequests: () => number;
+  /** Requests that it has got. Their number selects the next one's URL and fields. */
+  asked: number;
 }
 
 const targetOf = (server: Server, { originRequests }: Subject): Target => ({
   server,
   originRequests,
+  asked: 0,
   pool: new Pool(server.url, { connections: settings.connections }),
 });
 
@@ -192,7 +193,7 @@ async function provenBlock(kind: Kind, target: Target): Promise<CountedBlock> {
   const calls = async () =>
     (await (await target.pool.request({ path: "/store-calls", method: "GET" })).body.json()) as StoreCalls;
   for (let attempt = 1; ; attempt += 1) {
-    await becomesReady(kind, target.pool);
+    await becomesReady(kind, target);
     const before = await calls();
     const measured = await block(kind, target);
     const after = await calls();
@@ -209,8 +210,8 @@ async function provenBlock(kind: Kind, target: Target): Promise<CountedBlock> {
 
 /** One block: every connection sends its next request as soon as it has a response, until the time is up. */
 async function block(kind: Kind, target: Target, milliseconds = settings.millis): Promise<CountedBlock> {
-  const { server, pool } = target;
-  await becomesReady(kind, pool);
+  const { server } = target;
+  await becomesReady(kind, target);
   const originBefore = target.originRequests();
   const cpuBefore = server.cpuMicros();
   const startedAt = performance.now();
@@ -218,8 +219,7 @@ async function block(kind: Kind, target: Target, milliseconds = settings.millis)
   let stray: string | undefined;
   const ask = async () => {
     while (performance.now() - startedAt < milliseconds) {
-      requestCount += 1;
-      const { statusCode, headers, body } = await pool.request(toAsk(kind));
+      const { statusCode, headers, body } = await askNext(kind, target);
       await body.dump();
       if (statusCode !== 200) throw new Error(`${kind.name}: the answer is a ${statusCode}`);
       if (kind.store && !kind.answer?.test(`${headers["cache-status"]}`)) stray = `${headers["cache-status"]}`;
@@ -239,11 +239,11 @@ async function block(kind: Kind, target: Target, milliseconds = settings.millis)
   };
 }
 
-const toAsk = ({ path, accepts }: Kind) => ({
-  path: path(requestCount),
-  method: "GET" as const,
-  headers: { ...navigationFields(requestCount), ...(accepts !== undefined && { "accept-encoding": accepts }) },
-});
+function askNext({ path, accepts }: Kind, target: Target): Promise<Dispatcher.ResponseData> {
+  target.asked += 1;
+  const headers = { ...navigationFields(target.asked), ...(accepts !== undefined && { "accept-encoding": accepts }) };
+  return target.pool.request({ path: path(target.asked), method: "GET", headers });
+}
 
 /** The received length of each kind's body. */
 const bytesOf = new Map<string, number>();
@@ -252,11 +252,10 @@ const bytesOf = new Map<string, number>();
  * Requests until the response is of the measured kind. An edge's lease may have ended, and misses may have evicted the
  * object of a hit.
  */
-async function becomesReady(kind: Kind, pool: Pool): Promise<void> {
+async function becomesReady(kind: Kind, target: Target): Promise<void> {
   const giveUpAt = performance.now() + 30_000;
   for (let ready = 0; ready < (kind.urls ?? 1); ) {
-    requestCount += 1;
-    const { headers, statusCode, body } = await pool.request(toAsk(kind));
+    const { headers, statusCode, body } = await askNext(kind, target);
     bytesOf.set(kind.name, (await body.arrayBuffer()).byteLength);
     // A shard reports this in its facts, from which the edge creates the field.
     const said = String(headers["cache-status"] ?? headers["meridian-internal-facts"] ?? "");
@@ -276,8 +275,8 @@ interface Row {
   readonly toWorker: Spread;
   readonly floor: string | undefined;
   readonly toFloor: Spread | undefined;
-  /** To the same kind in the checkout that `--beside` names. */
-  readonly toOther: Spread | undefined;
+  /** The mean cost, divided by that of the same kind in the checkout that `--beside` names. */
+  readonly toOther: number | undefined;
 }
 
 /** The measured blocks of one checkout, by the name of their kind. */
@@ -286,10 +285,10 @@ type Blocks = ReadonlyMap<string, CountedBlock[]>;
 const noBlocks = (): Blocks => new Map(KINDS.map(({ name }) => [name, []]));
 
 /** Before the measurement, the objects of hits are stored and the edge has sent a request to the shard. */
-async function fill({ pool }: Target): Promise<void> {
+async function fill(target: Target): Promise<void> {
   for (const one of [...KINDS.filter(({ name }) => name.startsWith("page hit")), "/hit", "/watched", "/watched"]) {
-    const asking = toAsk(typeof one === "string" ? { name: one, path: () => one } : one);
-    await (await pool.request(asking)).body.dump();
+    const { body } = await askNext(typeof one === "string" ? { name: one, path: () => one } : one, target);
+    await body.dump();
   }
 }
 
@@ -310,14 +309,13 @@ async function measure(otherCheckout: string | undefined): Promise<Row[]> {
     }
     for (let round = -1; round < settings.rounds; round += 1) {
       for (const kind of KINDS) {
-        const turns: [Target, Blocks][] = [[(kind.by && nginx) || workerd, blocks]];
-        if (other !== undefined && kind.by === undefined) turns.push([other, otherBlocks]);
-        // Neither checkout always goes first.
-        for (const [target, measured] of round % 2 === 0 ? turns : turns.toReversed()) {
+        const turn = async (target: Target, measured: Blocks): Promise<void> => {
           // The first round warms up connections and compilers: code is optimised after thousands of requests.
           if (round < 0) await block(kind, target, 5 * settings.millis);
           else measured.get(kind.name)?.push(await provenBlock(kind, target));
-        }
+        };
+        // Two checkouts run at the same time, so that the machine is equally slow for both.
+        await Promise.all([turn((kind.by && nginx) || workerd, blocks), other && !kind.by && turn(other, otherBlocks)]);
       }
       if (!values.json) process.stderr.write(`\rround ${round + 1} of ${settings.rounds} `);
     }
@@ -334,10 +332,14 @@ async function measure(otherCheckout: string | undefined): Promise<Row[]> {
 /** The cost is the server's processor time if it is known. Unlike wall-clock time, that excludes the client. */
 const costOf = (one: Block): number => one.cpuMicrosPerRequest ?? one.microsPerRequest;
 
+/** Only some blocks contain a garbage collection. So medians can differ by a tenth where the whole costs do not. */
+const meanCost = (blocks: readonly Block[]): number =>
+  blocks.reduce((sum, one) => sum + costOf(one) * one.requests, 0) / blocks.reduce((sum, one) => sum + one.requests, 0);
+
 function rowOf({ name, floor }: Kind, blocks: Blocks, otherBlocks: Blocks): Row {
   const of = (kind: string): readonly CountedBlock[] => blocks.get(kind) ?? [];
   const costs = (kind: string) => of(kind).map(costOf);
-  const otherCosts = otherBlocks.get(name)?.map(costOf) ?? [];
+  const others = otherBlocks.get(name) ?? [];
   const cpu = of(name).flatMap(({ cpuMicrosPerRequest }) => cpuMicrosPerRequest ?? []);
   const total = (count: "requests" | "originRequests") => of(name).reduce((sum, one) => sum + one[count], 0);
   return {
@@ -350,7 +352,7 @@ function rowOf({ name, floor }: Kind, blocks: Blocks, otherBlocks: Blocks): Row 
     toWorker: ratiosTo(costs(WORKER.name), costs(name)),
     floor: floor?.name,
     toFloor: floor && ratiosTo(costs(floor.name), costs(name)),
-    toOther: otherCosts.length === 0 ? undefined : ratiosTo(otherCosts, costs(name)),
+    toOther: others.length === 0 ? undefined : meanCost(of(name)) / meanCost(others),
   };
 }
 
@@ -386,7 +388,7 @@ function print(rows: readonly Row[]): void {
       range(row.toWorker, 2),
       row.toFloor === undefined ? "" : range(row.toFloor, 2),
       row.floor ?? "",
-      ...ifCompared(row.toOther === undefined ? "" : range(row.toOther, 2)),
+      ...ifCompared(row.toOther?.toFixed(2) ?? ""),
     ]);
   }
   const { rounds, millis, connections } = settings;
