@@ -2,9 +2,10 @@
 // wait.
 
 declare module "node:crypto" {
-  interface Hash {
+  export interface Hash {
     update(chunk: Uint8Array): Hash;
     digest(encoding: "base64url"): string;
   }
   export function createHash(algorithm: "sha256"): Hash;
+  export function hash(algorithm: "sha256", bytes: Uint8Array, encoding: "base64url"): string;
 }

@@ -7,8 +7,8 @@ import type { Fields } from "../http/fields.ts";
 /** Takes a body in one coding, chunk by chunk. It never throws. */
 export interface Digester {
   write(chunk: Uint8Array): void;
-  /** Undefined if the body is too large or cannot be decoded. */
-  end(): string | undefined;
+  /** `last`: a chunk to write first. Undefined if the body is too large or cannot be decoded. */
+  end(last?: Uint8Array): string | undefined;
   /** Frees its memory without a digest. */
   cancel(): void;
 }
@@ -21,11 +21,7 @@ const digests = new WeakMap<Uint8Array, string | undefined>();
 
 /** The digest of a whole body with these fields. */
 export function digestOf(begin: BeginDigest, fields: Fields, bytes: Uint8Array): string | undefined {
-  if (!digests.has(bytes)) {
-    const digester = begin(fields.get("content-encoding"));
-    digester.write(bytes);
-    digests.set(bytes, digester.end());
-  }
+  if (!digests.has(bytes)) digests.set(bytes, begin(fields.get("content-encoding")).end(bytes));
   return digests.get(bytes);
 }
 

@@ -2,7 +2,7 @@
 // until their end, and decoded in one piece. **Decided: no streaming decoder.** Each would hold the origin's window, up
 // to 16 MiB, for as long as its body lasts. Encoded pages are small, and this way one decoder exists at a time.
 
-import { createHash } from "node:crypto";
+import { createHash, type Hash, hash } from "node:crypto";
 import { brotliDecompressSync, unzipSync, zstdDecompressSync } from "node:zlib";
 import { MiB } from "../../config/runtime/units.ts";
 import { flightMemory, type Hold } from "../body/flight-memory.ts";
@@ -38,10 +38,16 @@ export const digesterWith =
 
 /** In a coding without a decoder, only equal bytes are known to be equal content. */
 function hashing(coding: string): Digester {
-  const hash = createHash("sha256");
+  // The runtime's incremental hash is a stream, which costs more than hashing a small body in one call.
+  let incremental: Hash | undefined;
   return {
-    write: (chunk) => void hash.update(chunk),
-    end: () => `${hash.digest("base64url").slice(0, DIGEST_CHARACTERS)}${coding.slice(0, 16)}`,
+    write(chunk) {
+      incremental = (incremental ?? createHash("sha256")).update(chunk);
+    },
+    end(last = new Uint8Array()) {
+      const digest = incremental?.update(last).digest("base64url") ?? hash("sha256", last, "base64url");
+      return `${digest.slice(0, DIGEST_CHARACTERS)}${coding.slice(0, 16)}`;
+    },
     cancel: () => undefined,
   };
 }
@@ -68,14 +74,12 @@ function decoding(decode: Decoder, hold: Hold): Digester {
       bytes.set(chunk, length);
       length = end;
     },
-    end() {
+    end(last) {
+      if (last !== undefined) this.write(last);
       const encoded = bytes?.subarray(0, length);
       keep(undefined);
       const plain = encoded && decoded(decode, encoded);
-      if (plain === undefined) return undefined;
-      const digester = hashing("");
-      digester.write(plain);
-      return digester.end();
+      return plain && hashing("").end(plain);
     },
     cancel: () => keep(undefined),
   };

@@ -10,7 +10,7 @@ import { type EpochMillis, MiB } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import type { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
-import type { Vector } from "../../control-plane/purge/vector.ts";
+import { coversAll, type Vector } from "../../control-plane/purge/vector.ts";
 import { ownNames, variantKey } from "../http/vary.ts";
 import { contentFields } from "../request/withheld.ts";
 import type { CacheKey, TierRequest } from "../tier/tier.ts";
@@ -169,7 +169,7 @@ const variantOf = ({ selecting }: Pick<Item, "selecting">, { route, request }: P
   hash32(variantKey([...ownNames(route), ...selecting], request.fields));
 
 const isPurged = ({ seen, tags }: Kept<unknown>, { url }: Predicted, { purges }: Present): boolean =>
-  purges.verdict(purgeTarget(url, tags), seen) !== "alive";
+  !coversAll(seen, purges.heard) && purges.verdict(purgeTarget(url, tags), seen) !== "alive";
 
 function withVary(earlier: Item | undefined, route: Route, named?: readonly string[]): Item {
   const item: Item = earlier ?? { ...NO_FIELDS, records: new Map() };

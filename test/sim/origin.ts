@@ -341,7 +341,8 @@ export const digester: BeginDigest = (coding = "identity") => {
     write(chunk) {
       first ??= chunk;
     },
-    end() {
+    end(last) {
+      first ??= last;
       const said = first && codingOf(first) === coding ? saidIn(first) : undefined;
       return said === undefined || said.is === "opaque" ? undefined : nameOf(said);
     },

@@ -31,6 +31,22 @@ test.each([
   expect(digest(coding, encode(PAGE.subarray(1)))).not.toBe(digest(undefined, PAGE));
 });
 
+test.each([
+  [undefined, PAGE],
+  ["gzip", gzipSync(PAGE)],
+  ["dcb", PAGE],
+])(
+  "a body in %j has the same digest whether it comes whole, in chunks, or with its last chunk at the end",
+  (coding, bytes) => {
+    const begin = () => digesterWith(() => undefined)(coding);
+    const begun = begin();
+    begun.write(bytes.subarray(0, 9));
+    const chunked = digest(coding, bytes);
+    expect(chunked).toBeDefined();
+    expect([begin().end(bytes), begun.end(bytes.subarray(9))]).toEqual([chunked, chunked]);
+  },
+);
+
 test("equal bytes in an unknown coding are not taken for plain content", () => {
   expect(digest("dcb", PAGE)).not.toBe(digest(undefined, PAGE));
 });
