@@ -168,6 +168,7 @@ function pathIdOf({ url, route, visitor }: Predicted, { shard }: Present): strin
 const variantOf = ({ selecting }: Pick<Item, "selecting">, { route, request }: Predicted): number =>
   hash32(variantKey([...ownNames(route), ...selecting], request.fields));
 
+/** A record that has seen every known event needs no look-up, whose target is costly to build. */
 const isPurged = ({ seen, tags }: Kept<unknown>, { url }: Predicted, { purges }: Present): boolean =>
   !coversAll(seen, purges.heard) && purges.verdict(purgeTarget(url, tags), seen) !== "alive";
 
