@@ -395,6 +395,7 @@ function print(rows: readonly Row[]): void {
   console.log(table.toString());
   console.log(`Medians (middle half) of ${rounds} blocks of ${millis} ms, ${connections} connections, one workerd.`);
   console.log("Ratios are of server CPU per request, within each round. All sides share this machine's cores.");
+  if (values.beside !== undefined) console.log("The last column is a ratio of means over all rounds.");
 }
 
 const otherCheckout = values.beside === undefined ? undefined : resolve(values.beside);
