@@ -70,7 +70,7 @@ interface Busy {
 const wholeSeconds = (wait: Millis): Seconds => seconds(Math.max(1, Math.ceil(wait / 1000)));
 
 /** A path or URL without its query. */
-export const pageOf = (path: string): string => path.split("?", 1)[0] ?? path;
+const pageOf = (path: string): string => path.split("?", 1)[0] ?? path;
 
 export class OriginClient<Body, Socket = never> {
   readonly name: string;
@@ -187,16 +187,24 @@ export class OriginClient<Body, Socket = never> {
     if (begun.kind === "failed")
       return this.#fail(begun.error, begun.error === "uploads-full" ? millis(1000) : undefined);
     const { request } = begun;
-    const { signal, rank, path } = request;
+    const { signal, rank, urgency } = request;
     const slot = this.#slots.take(signal, rank, this.#sharesOf(request));
     this.#updateLimit();
     const admission = await slot;
     if (admission.kind !== "admitted") return this.#refuse(admission.kind);
 
     let holder: Promise<unknown> | undefined;
-    const wanted = { to: `origin ${this.name}`, page: pageOf(path), rank, signal };
+    const wanted = { to: `origin ${this.name}`, urgency, rank, signal };
     const connection = await this.#connections?.take(wanted);
     try {
+      if (connection?.kind === "none-free") {
+        // The breaker may have opened while the request waited.
+        if (this.#breaker.state !== "closed") return this.#fail("breaker-open", millis(1000));
+        const lent = urgency?.().lendsSlot ? this.#connections?.lent.lend() : undefined;
+        // mutant: lent-slots-uncounted
+        if (lent !== undefined) holder = lent.returned;
+        return { ...originFailure("no-free-connection"), slot: lent };
+      }
       if (connection !== undefined && connection.kind !== "admitted") return this.#refuse(connection.kind);
       if (request.until !== undefined && this.#ports.now() >= request.until)
         return this.#fail("connection_limit_reached", millis(1000));

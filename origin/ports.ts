@@ -3,7 +3,7 @@
 // that the origin should get.
 
 import type { After } from "../config/runtime/timers.ts";
-import type { EpochMillis } from "../config/runtime/units.ts";
+import type { EpochMillis, Millis } from "../config/runtime/units.ts";
 import type { OriginError, OriginFailure } from "./failure.ts";
 
 /** The part of the platform's `AbortSignal` that is used here. */
@@ -17,6 +17,26 @@ export interface CancelSignal {
 export interface OriginCheck {
   readonly fields: readonly (readonly [string, string])[];
   readonly clientHost?: string | undefined;
+}
+
+/** How a request competes for the connections of a Durable Object (connections.ts). */
+export interface Urgency {
+  readonly priority: "low" | "normal" | "high";
+  /** How long it waits for a connection. Absent: for as long as a request may take. */
+  readonly patience?: Millis;
+  /** How many visitors want its response. */
+  readonly visitors?: number;
+  /** If it gets no connection, an edge sends it, and needs its slot for that (lent-slots.ts). */
+  readonly lendsSlot?: boolean;
+}
+
+export type ResponseHeader = Pick<OriginResponse<never>, "status" | "fields">;
+
+/** A slot at the gate that an edge uses. */
+export interface LentSlot {
+  readonly id: string;
+  /** Resolves to the header that the edge got, or to undefined if it got none or the slot has lapsed. */
+  readonly returned: Promise<ResponseHeader | undefined>;
 }
 
 export interface OriginRequest<Body> {
@@ -61,6 +81,8 @@ export interface OriginRequest<Body> {
   readonly until?: EpochMillis | undefined;
   /** Requests that wait for a slot are admitted by rank, highest first; 0 if absent. */
   readonly rank?: number | undefined;
+  /** It is a function because more visitors may come while the request waits. Absent: `normal`. */
+  readonly urgency?: (() => Urgency) | undefined;
 }
 
 /** The body of a response. `read` returns the next chunk, or undefined at the end; it rejects if the body fails. */
@@ -143,4 +165,4 @@ export interface OriginResponse<Socket> {
   readonly retried: boolean;
 }
 
-export type OriginOutcome<Socket> = OriginResponse<Socket> | OriginFailure;
+export type OriginOutcome<Socket> = OriginResponse<Socket> | (OriginFailure & { readonly slot?: LentSlot | undefined });

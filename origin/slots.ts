@@ -10,6 +10,15 @@ export type SlotOutcome =
   | { readonly kind: "admitted"; readonly leave: () => void }
   | { readonly kind: "cancelled" | "queue-full" | "queue-timeout" };
 
+/** A request that has asked for a slot. */
+interface Place {
+  readonly outcome: Promise<SlotOutcome>;
+  /** Whether the gate has not decided at once. */
+  readonly isWaiting: boolean;
+  /** Cancels the request, unless the gate has decided. */
+  readonly withdraw: () => void;
+}
+
 export class Slots {
   readonly #gate: Gate;
   readonly #ports: Pick<OriginPorts<never, never>, "now" | "after" | "count">;
@@ -40,27 +49,33 @@ export class Slots {
    * `leave` once.
    */
   take(signal: CancelSignal | undefined, rank = 0, shares: readonly Share[] = []): Promise<SlotOutcome> {
-    if (signal?.aborted) return Promise.resolve({ kind: "cancelled" });
-    this.#lastId += 1;
-    const id = this.#lastId;
-    return new Promise((resolve) => {
-      const onAbort = () => {
-        // The gate decides first: if this waiter has timed out as well, the gate reports that, and the next line finds
-        // no waiter.
-        this.#step({ kind: "cancel", id });
-        this.#waiters.get(id)?.("cancelled");
-      };
-      this.#waiters.set(id, (decided) => {
-        this.#waiters.delete(id);
-        signal?.removeEventListener("abort", onAbort);
-        const leave = () => this.#step({ kind: "leave", id });
-        resolve(decided === "admitted" ? { kind: decided, leave } : { kind: decided });
-      });
-      this.#step({ kind: "arrive", id, rank, shares });
-      if (!this.#waiters.has(id)) return;
-      this.#ports.count("queued");
-      signal?.addEventListener("abort", onAbort);
+    return this.queue(signal, rank, shares).outcome;
+  }
+
+  /** The same as `take`, for a request that may stop waiting for reasons of its own. */
+  queue(signal: CancelSignal | undefined, rank: number, shares: readonly Share[]): Place {
+    const id = ++this.#lastId;
+    const { promise: outcome, resolve } = Promise.withResolvers<SlotOutcome>();
+    const withdraw = (): void => {
+      // The gate decides first: if this waiter has timed out as well, the gate reports that, and the next line finds
+      // no waiter.
+      this.#step({ kind: "cancel", id });
+      this.#waiters.get(id)?.("cancelled");
+    };
+    this.#waiters.set(id, (decided) => {
+      this.#waiters.delete(id);
+      signal?.removeEventListener("abort", withdraw);
+      const leave = () => this.#step({ kind: "leave", id });
+      resolve(decided === "admitted" ? { kind: decided, leave } : { kind: decided });
     });
+    if (signal?.aborted) withdraw();
+    else this.#step({ kind: "arrive", id, rank, shares });
+    const isWaiting = this.#waiters.has(id);
+    if (isWaiting) {
+      this.#ports.count("queued");
+      signal?.addEventListener("abort", withdraw);
+    }
+    return { outcome, isWaiting, withdraw };
   }
 
   #step(event: GateEvent): void {

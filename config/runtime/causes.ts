@@ -4,6 +4,7 @@
 // use these tables, and docs/errors.md is generated from them. errors.ts has the causes that are errors.
 
 import { errorText } from "./errors.ts";
+import type { LABEL_VALUES } from "./metrics/metric-catalogue.ts";
 
 interface CauseText {
   readonly text: string;
@@ -152,6 +153,24 @@ export const OUTDATED_CAUSES: CauseTexts = {
   },
 };
 
+/** Why an edge has asked the origin in place of a shard (edge/serve/fallback.ts). */
+export type FallbackCause = (typeof LABEL_VALUES.reason)[number];
+
+const FALLBACK_CAUSES: Readonly<Record<FallbackCause, CauseText>> = {
+  "shards-unavailable": {
+    text: "no shard could answer, so the edge asked the origin",
+    advice: "npx meridian status shows the regions.",
+  },
+  "shard-overloaded": {
+    text: "the shard is overloaded, so the edge sent a private request to the origin",
+    advice: "If it lasts, add shards with npx meridian region shards.",
+  },
+  "no-free-connection": {
+    text: "the shield had no free connection, so the edge asked the origin",
+    advice: "If it is frequent, add shards to the shield with npx meridian region shards.",
+  },
+};
+
 /** No cache took part. */
 export const BYPASS_CAUSES: CauseTexts = {
   redirect: { text: "the route redirects it" },
@@ -172,6 +191,7 @@ export const BYPASS_CAUSES: CauseTexts = {
     advice: "Expected for GraphQL mutations. A persisted query needs its document, or has to be a GET.",
   },
   "selecting-value-too-long": { text: "a header in the key has a very long value" },
+  ...FALLBACK_CAUSES,
   error: { text: "there was no response", advice: "Search the log for errors of the origin." },
   other: { text: "several other causes" },
 };

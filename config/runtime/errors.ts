@@ -197,6 +197,11 @@ export const LOAD_ERRORS: ErrorTexts = {
     "too many WebSockets are being opened at once",
     "Let clients reconnect after a random pause.",
   ],
+  "origin-no-free-connection": [
+    503,
+    "a shard had no free connection",
+    "Nothing: the edge sends such a request itself.",
+  ],
   "origin-uploads-full": [503, "too many uploads are beginning at once", AGAIN],
 };
 

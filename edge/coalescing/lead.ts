@@ -93,6 +93,11 @@ export class Lead {
     return followers >= UNREFUSED_FOLLOWERS && leaders === 1;
   }
 
+  /** The requests that wait for it, and its own. */
+  get visitors(): number {
+    return 1 + this.#crowd.line.followers;
+  }
+
   /** Must be called right before each request to a shard. */
   sending(): void {
     this.#sentAfter = this.#memory.requests;
@@ -238,8 +243,9 @@ export class Lead {
     else setLatest(widths, crowd.hash, width, CROWD_HINTS);
   }
 
-  /** Whether a response is one client's own only because its request was whole, so that a fill follows. */
+  /** Whether a response is one client's own only because its request was whole or got no connection, so that a fill follows. */
   #isScouts({ kind, isOwn, answer }: Replied): boolean {
+    if (answer.facts?.handover !== undefined) return true;
     const isPlain = isOwn && kind !== "referral" && answer.facts?.withheld === undefined;
     return isPlain && reportOf(this.#member.request.serving, answer, this.#memory.now()) !== undefined;
   }

@@ -3,6 +3,7 @@
 // the client are arguments, and a refusal is returned as a problem document.
 
 import { LIMITS } from "../../config/limits.ts";
+import type { FallbackCause } from "../../config/runtime/causes.ts";
 import { hasControl } from "../../config/runtime/field-value.ts";
 import { isPurgeMethod, PURGE_NOT_HERE, PURGE_REFUSAL } from "../../config/runtime/purge-methods.ts";
 import { withoutAlias } from "../../config/runtime/spelling/host-aliases.ts";
@@ -60,6 +61,8 @@ export interface Admitted {
   readonly content?: KeyedContent;
   readonly unkeyed?: string;
   readonly privateBy?: string;
+  /** Set if it goes to the origin only because no shard can help. */
+  readonly fallback?: FallbackCause;
 }
 
 /** One admitted request, with everything that is sent to a region or an origin with it. */

@@ -115,7 +115,7 @@ export class RegionOrder {
   end<Answer>({ region, sentAt }: Attempt, reply: RegionReply<Answer>): InOrder<Answer> | undefined {
     const { health, now } = this.#observer;
     if (reply.kind === "lost") health.failed(region, now());
-    else if (reply.kind !== "late") {
+    else if (reply.kind !== "late" && !("unsent" in reply)) {
       const onTheWay = reply.kind === "answer" ? reply.onTheWay : undefined;
       health.answered(region, { sentAt, at: now(), onTheWay });
     }

@@ -46,7 +46,7 @@ export async function askDirectly(
     return { ...releaseFailure(request, passed, { ...releasing, outcome, timings: { origin: took } }), ...common };
   }
   const { status, fields, body, timings } = passed.answer;
-  const outcome = delay === undefined ? passed.outcome : { ...passed.outcome, detail: delay };
+  const outcome = { ...passed.outcome, detail: delay ?? passed.outcome.detail ?? admitted.fallback };
   return {
     status,
     fields,
@@ -60,10 +60,11 @@ export async function askDirectly(
  * A request in which no cache takes part after all, so the origin gets the whole of it. Undefined if it is bound to a
  * region: only shards may handle it then.
  */
-export const withoutShards = (serving: AdmittedRequest): AdmittedRequest | undefined =>
-  serving.admitted.route.residency === undefined
-    ? { ...serving, admitted: { ...serving.admitted, handling: "pass-at-edge" } }
-    : undefined;
+export function withoutShards(serving: AdmittedRequest): AdmittedRequest | undefined {
+  // mutant: residency-falls-back
+  if (serving.admitted.route.residency !== undefined) return undefined;
+  return { ...serving, admitted: { ...serving.admitted, handling: "pass-at-edge" } };
+}
 
 /** The same as `askDirectly`, with `part` in place of the client's own range and conditions. */
 export async function askForPart(

@@ -15,6 +15,7 @@ import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { readingRoutes } from "../request/cache-key.ts";
 import { Handshakes } from "../request/handshakes.ts";
 import { KnownLogins } from "../sharing/logins.ts";
+import { PrivateRequests } from "../sharing/private-requests.ts";
 import type { Change } from "../tier/wire.ts";
 import { EdgeVersion } from "../version/edge-version.ts";
 import type { EdgePorts } from "./edge-ports.ts";
@@ -32,6 +33,7 @@ export class EdgeIsolate {
   readonly handshakes: Handshakes;
   readonly crowds: Crowds;
   readonly logins = new KnownLogins();
+  readonly privateRequests = new PrivateRequests();
   /** Copies under the latest version of the configuration: another one may have other keys, and may forbid some. */
   #copies: { readonly version: VersionId | undefined; readonly cache: EdgeCache };
 

@@ -3,6 +3,7 @@
 
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { SlotReport } from "../../origin/lent-slots.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { BeforePorts } from "../action/before.ts";
 import type { ReportPorts } from "../changes/edge-change.ts";
@@ -47,6 +48,8 @@ export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPo
   renewLease(to: ShardId, request: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined>;
   /** Sends a request straight to the route's origin, and counts it in a region. */
   askOrigin(request: UpstreamRequest, admitted: Admitted, countedIn: RegionId): Promise<UpstreamResult>;
+  /** Renews or returns a slot that this shard has lent. A report may be lost. */
+  reportSlot(to: ShardId, report: SlotReport): Promise<void>;
   /** Now and then compares a hit with what its origin sends, in the background. */
   checkOrigin(serving: AdmittedRequest, reply: { readonly answer: UpstreamAnswer; readonly region: RegionId }): void;
   /** Counts and logs an answered request. */

@@ -6,6 +6,8 @@
 //                └── no cache takes part ──────> origin <────────┘         │
 //                                                  └───────────────────────┘
 //
+// If no shard can help, `reply` leads to `origin` too (`#fallBack`).
+//
 // A refusal or a redirect goes from any state to `deliver`. These arrows lead back, bounded by `MOST` and `regionSends`:
 //
 //     any ─────> admit    the configuration has another version, or a handshake is an ordinary request
@@ -15,6 +17,8 @@
 //     region ──> region   the response has outlived its lease, so it is requested again
 //     reply ───> copy     a large object was replaced, or the data centre lacks its bytes
 //     reply ───> region   a referral on a route with residency, whose private requests pass a shard
+//     reply ───> region   the shard has no free connection to its shield, so the shield's region is asked, once
+//     origin ──> region   the origin has failed a request that a shard handed over, and that shard has a stale response
 //
 // A hit in memory runs from `admit` to `deliver` without a wait. Nothing is awaited between the last check of a lease
 // and `deliver`, except another version, under which the request begins again.
@@ -33,11 +37,12 @@ import type { Joined } from "../coalescing/crowds.ts";
 import type { Lead } from "../coalescing/lead.ts";
 import { mayUseCopies } from "../copies/copy.ts";
 import { CopyLookup } from "../copies/copy-lookup.ts";
-import { VERSION_CHANGED_AT_EDGE } from "../http/cache-status.ts";
+import { failureIn, VERSION_CHANGED_AT_EDGE } from "../http/cache-status.ts";
 import type { Fields } from "../http/fields.ts";
 import { countForward, forNextNode } from "../http/forwardable.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
+import { isAnyAlive, wereAllLost } from "../regions/outage.ts";
 import { failureOf, REGION_FAILURES, type RegionFailure, type RegionsReply } from "../regions/region-failures.ts";
 import { type Admitted, type AdmittedRequest, admit, type SettledRequest } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
@@ -45,10 +50,11 @@ import { contextOf } from "../request/context.ts";
 import { type Attempt, mustArriveOnce, RegionOrder, UNSENT } from "../route/ask-in-order.ts";
 import { joinSegments } from "../segments/join.ts";
 import { withOwnParameters } from "../sharing/redirects.ts";
-import { referred, reportOf } from "../sharing/referral.ts";
-import { visitorOf } from "../sharing/visitor.ts";
+import { referred, reportOf, sharingOf } from "../sharing/referral.ts";
+import { type VisitorFacts, visitorOf } from "../sharing/visitor.ts";
 import { type Content, contentOf, type Referral, replyOf } from "../tier/reply.ts";
 import { type CacheKey, type RegionReply, timeOnTheWay } from "../tier/tier.ts";
+import type { Handover } from "../tier/wire.ts";
 import { connect, withoutHandshake } from "./connection.ts";
 import {
   type Admission,
@@ -63,6 +69,8 @@ import {
 import { askDirectly, askForPart, withoutShards } from "./direct.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
 import type { ArrivedRequest, EdgePorts } from "./edge-ports.ts";
+import { fallbackOf, type ShardTrouble, troubleOf } from "./fallback.ts";
+import { underLentSlot } from "./lent-slot.ts";
 
 /** How often a request may pass each part of its way. */
 const MOST = {
@@ -74,6 +82,9 @@ const MOST = {
   /** Of a large object. A head that lacks its bytes is asked for once more, because no copy answers the second time. */
   objectVersions: SHARD_LIMITS.fetchAttempts,
 } as const;
+
+/** A request that has waited longer was kept by a slow origin, and not by a shard that failed. */
+const FALLBACK_WITHIN_MILLIS = 0.9 * LIMITS.requestBudgetMillis;
 
 type State =
   | { readonly at: "admit" }
@@ -105,15 +116,19 @@ interface Query {
   readonly asMember?: () => Member | undefined;
   member?: Member | undefined;
   leads: number;
+  /** Absent unless it is a client's request that a cache may answer. */
+  readonly visitor?: VisitorFacts;
+  /** A shard without a free connection hands the request back. Otherwise the request waits for one. */
+  readonly takesOver?: boolean;
+  /** The query to the client's own region, if its shard has sent the edge on to the shield. */
+  readonly home?: { readonly query: Query; readonly hasStale: Handover["hasStale"] };
 }
 
 type Next = State | Promise<State>;
 
-/** The failures after which a request goes to the origin without a shard. */
-const WITHOUT_SHARDS = new Set([REGION_FAILURES["other-release"].code, REGION_FAILURES.storageFailed.code]);
-
 const ADMIT: State = { at: "admit" };
 const ending = (outcome: Outcome): State => ({ at: "deliver", outcome });
+const GONE = ending({ kind: "gone" });
 
 export class EdgeRequest {
   readonly #edge: EdgeIsolate;
@@ -306,7 +321,8 @@ export class EdgeRequest {
     const copies = mayUseCopies(admitted) ? { store: this.#ports.store(admitted), waitUntil, mustConfirm } : undefined;
     const lookup = copies && new CopyLookup(this.#edge.copiesUnder(admitted.config), request, copies, this.#edge.now);
     const asMember = () => this.#edge.crowds.memberOf(request, lookup !== undefined);
-    return { at: "copy", query: { serving, keyed, regions, lookup, asMember, leads: 0 } };
+    const takesOver = admitted.route.residency === undefined;
+    return { at: "copy", query: { serving, keyed, regions, lookup, asMember, leads: 0, visitor, takesOver } };
   }
 
   /** Looks for a copy in the isolate's memory. */
@@ -371,6 +387,12 @@ export class EdgeRequest {
     const { config } = serving.admitted;
     const { region, patience } = attempt;
     const { regions, now } = this.#edge;
+    const isFirst = region === query.regions[0] && query.visitor !== undefined;
+    if (isFirst && wereAllLost(regions.health, query.regions, now())) {
+      const owners = query.regions.slice(0, MOST.regions).map((one) => regions.rings.ownerOf(config, one, keyed.key));
+      const isOutage = fallbackOf(serving, "unreached") !== undefined && !(await isAnyAlive(owners, this.#ports));
+      if (isOutage) return { at: "reply", query, reply: REGION_FAILURES.allLost };
+    }
     const mustProbe = order.once && sends === 0;
     const isLost =
       mustProbe && !(await this.#ports.isAlive(regions.rings.ownerOf(config, region, keyed.key), patience));
@@ -400,7 +422,15 @@ export class EdgeRequest {
     const to = regions.shardFor(serving, attempt.region, keyed.key);
     const budget = millis(Math.max(0, LIMITS.requestBudgetMillis - (now() - arrivedAt)));
     const exchange = lookup?.exchangeWith(to.region, sends > 0);
-    const context = { ...contextOf(serving, to.ring.version, budget), askedAs: to.askedAs, ...exchange?.context };
+    const takesOver = query.takesOver
+      ? ({ from: "shard", visitors: lead?.visitors ?? 1, takesSlot: true } as const)
+      : undefined;
+    const context = {
+      ...contextOf(serving, to.ring.version, budget),
+      askedAs: to.askedAs,
+      takesOver,
+      ...exchange?.context,
+    };
     lead?.sending();
     const call = { patience: attempt.patience, signal: lead?.signal ?? this.#signal(method), isForAll: lead?.isForAll };
     const sent = await this.#ports.askShard(to, { method, fields, context, content, upload }, call);
@@ -413,6 +443,8 @@ export class EdgeRequest {
     const reply = exchange ? await exchange.take(decoded) : decoded;
     // Its body failed while it was being copied, or it confirms a copy that was not named.
     if (reply === undefined || reply.kind === "confirmation") return { kind: "refused" };
+    const sharing = query.visitor && sharingOf(serving, reply, now());
+    if (query.visitor && sharing) this.#edge.privateRequests.learn(keyed.key, query.visitor, sharing);
     // An upload takes time on the way, however near the region is.
     const onTheWay = upload === undefined ? timeOnTheWay(reply.answer) : undefined;
     return { kind: "answer", answer: lead ? await lead.gather(reply) : reply, onTheWay };
@@ -428,7 +460,7 @@ export class EdgeRequest {
     if (lead !== undefined && ++query.leads < MOST.leads && lead.shouldWait(reply)) return { at: "wait", query };
     switch (reply.kind) {
       case "refused":
-        return this.#failed(serving, reply);
+        return this.#fallBack(query, troubleOf(reply.code), reply);
       case "head":
         return this.#join(query, reply);
       case "referral":
@@ -436,7 +468,7 @@ export class EdgeRequest {
         const { drained, version } = reply.answer.facts ?? {};
         this.#edge.regions.learnDrained(drained);
         const mayRepeat = version !== undefined && serving.admitted.handling === "lookup";
-        return mayRepeat ? this.#underVersion(version, serving, reply) : this.#accept(serving, reply);
+        return mayRepeat ? this.#underVersion(version, query, reply) : this.#accept(query, reply);
       }
     }
   }
@@ -456,10 +488,11 @@ export class EdgeRequest {
   }
 
   /** A shard has named another version. The first client after it must not get what the version before says. */
-  async #underVersion(version: string, serving: AdmittedRequest, reply: Accepted): Promise<State> {
+  async #underVersion(version: string, query: Query, reply: Accepted): Promise<State> {
+    const { serving } = query;
     // mutant: served-under-the-old-version
     const isSuperseded = await this.#edge.version.isSuperseded(serving.admitted.config, version, this.#ports);
-    if (!isSuperseded) return this.#accept(serving, reply);
+    if (!isSuperseded) return this.#accept(query, reply);
     // The new version decides whether the client gets its own response. A second request would spoil a one-time link.
     const isOwn = reply.isOwn && reply.answer.facts?.answered.by === "origin";
     // mutant: own-response-fetched-again
@@ -469,7 +502,14 @@ export class EdgeRequest {
     return ADMIT;
   }
 
-  #accept(serving: AdmittedRequest, reply: Accepted): State {
+  #accept(query: Query, reply: Accepted): Next {
+    const { serving } = query;
+    const { facts } = reply.answer;
+    if (facts?.handover !== undefined) return this.#takeOver(query, facts.handover);
+    const failure = facts?.answered.by === "none" ? failureIn(facts.cacheStatus) : undefined;
+    // mutant: any-error-falls-back, with "broken"
+    const trouble = failure === undefined ? undefined : troubleOf(failure);
+    if (failure !== undefined && trouble !== undefined) return this.#fallBack(query, trouble, forClient(reply));
     // mutant: referrals-not-followed
     if (reply.kind === "referral") return this.#refer(serving, reply);
     this.#ports.checkOrigin(serving, reply);
@@ -482,16 +522,52 @@ export class EdgeRequest {
     return this.#toRegions(referred({ ...serving, arrivedAt: this.#edge.now() }, reason));
   }
 
-  /** No region has replied. */
-  async #failed(serving: AdmittedRequest, failure: RegionFailure): Promise<State> {
-    // The shard must not answer under this version, or does not have it. Or it does not have the route of a new host
-    // yet, because a deployment is under way. Or its disk is full, which must cost only hits.
-    if (WITHOUT_SHARDS.has(failure.code) && serving.upload === undefined) {
-      if (await this.#edge.version.renew(this.#ports)) return ADMIT;
-      const direct = withoutShards(serving);
-      if (direct !== undefined) return { at: "origin", serving: direct };
+  /** A shard has no free connection. The edge has its own, to the origin if a slot is lent, or else to the shield. */
+  async #takeOver(query: Query, handover: Handover): Promise<State> {
+    const { home = { query, hasStale: handover.hasStale } } = query;
+    if (handover.slot === undefined) {
+      const regions = [...new Set([handover.region, ...query.regions])];
+      return this.#firstRegion({ ...query, regions, lookup: undefined, takesOver: query.home === undefined, home });
     }
-    return ending(this.#signal(serving.method)?.aborted ? { kind: "gone" } : failure);
+    const next = await this.#fallBack(query, "no-free-connection", REGION_FAILURES.late);
+    if (next.at !== "origin") return next;
+    const answer = await underLentSlot(
+      this.#askOrigin(next.serving),
+      { ...handover, hasStale: home.hasStale },
+      this.#ports,
+    );
+    if (this.#isGone(next.serving)) return GONE;
+    return answer ? ending(answer) : this.#firstRegion({ ...home.query, lookup: undefined, takesOver: false });
+  }
+
+  /** If no shard can help, the edge asks the origin. Where it must not (fallback.ts), the client gets `error`. */
+  async #fallBack(
+    query: Query,
+    trouble: ShardTrouble | undefined,
+    error: RegionFailure | ClientAnswer,
+  ): Promise<State> {
+    const { serving, keyed, visitor } = query;
+    const { config } = serving.admitted;
+    const { version, privateRequests, now } = this.#edge;
+    const instead = (next: State): State => {
+      if (error.kind === "response") discard(error.body);
+      return next;
+    };
+    if (this.#isGone(serving)) return instead(GONE);
+    if (trouble === undefined || now() - serving.arrivedAt >= FALLBACK_WITHIN_MILLIS) return ending(error);
+    // mutant: overload-falls-back
+    if (trouble === "overloaded" && visitor && !privateRequests.has(keyed.key, visitor)) return ending(error);
+    // mutant: no-fallback, with undefined
+    const direct = fallbackOf(serving, trouble);
+    // A shard may have declined the version, so the next one may need no fallback.
+    if (direct === undefined && (trouble !== "declined" || serving.upload !== undefined)) return ending(error);
+    if (trouble === "unreached") version.expectSilence();
+    const mustAsk = trouble === "declined" || !version.isInForce(config);
+    if (mustAsk) await version.renew(this.#ports);
+    if (await version.isOutdated(config, this.#ports)) return instead(ADMIT);
+    // mutant: falls-back-under-any-version, with direct === undefined
+    if (direct === undefined || !version.isInForce(config)) return ending(error);
+    return instead({ at: "origin", serving: direct });
   }
 
   /** Sends the request straight to the origin: no cache takes part, and a shard in between would only add its distance. */
@@ -503,11 +579,14 @@ export class EdgeRequest {
       this.#arrived = { ...this.#arrived, received: { ...received, fields: withoutHandshake(received.fields) } };
       return ADMIT;
     }
+    const answer = await this.#askOrigin(serving);
+    return this.#isGone(serving) ? GONE : ending(answer);
+  }
+
+  #askOrigin(serving: AdmittedRequest): Promise<ClientAnswer> {
     // Neither a slot at the gate nor a change must be lost with a client that disconnects.
     this.#keepRunning();
-    const signal = this.#signal(serving.method);
-    const answer = await askDirectly(serving, signal, this.#edge, this.#ports);
-    return ending(signal?.aborted ? { kind: "gone" } : answer);
+    return askDirectly(serving, this.#signal(serving.method), this.#edge, this.#ports);
   }
 
   /** A cacheable response is reported to the shard that referred its request. If the report is lost, the next follows. */
@@ -529,6 +608,10 @@ export class EdgeRequest {
   /** The client's signal. Unsafe requests continue after their client has disconnected. */
   #signal(method: string) {
     return this.#own === undefined && isSafe(method) ? this.#ports.signal() : undefined;
+  }
+
+  #isGone({ method }: AdmittedRequest): boolean {
+    return this.#signal(method)?.aborted === true;
   }
 
   #keepRunning(): void {

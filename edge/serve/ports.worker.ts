@@ -6,10 +6,12 @@ import { askNode } from "../../config/runtime/node/ask-node.worker.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { configOf, nodesOf, ownRegion } from "../../config/runtime/node/nodes.worker.ts";
 import { after } from "../../config/runtime/node/timers.worker.ts";
+import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { Millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import type { VersionContent, VersionId } from "../../config/version/version.ts";
+import type { SlotReport } from "../../origin/lent-slots.ts";
 import type { BeforePorts } from "../action/before.ts";
 import { actionPorts } from "../action/ports.worker.ts";
 import type { ChangeReply, ChangeReport } from "../changes/invalidation.ts";
@@ -34,6 +36,7 @@ import { askShard } from "../upstream/ask-shard.worker.ts";
 import { isAlive, reach } from "../upstream/reach.worker.ts";
 import type { EdgeConfig } from "../version/edge-version.ts";
 import { isUnusable, readVersion } from "../version/fetch-version.worker.ts";
+import type { HostStore } from "../version/version-record.ts";
 import { clientFor } from "./direct.worker.ts";
 import type { EdgePorts, ShardCall } from "./edge-ports.ts";
 import { edgeOf, type WorkerEdge } from "./isolate.worker.ts";
@@ -110,6 +113,18 @@ export class WorkerPorts implements EdgePorts {
     return this.#ask({ region, shard: 0 }, "/version", message, SHARD_LIMITS.syncTimeoutMillis);
   }
 
+  async reportSlot(to: ShardId, report: SlotReport): Promise<void> {
+    await this.#ask(to, "/slot", report, SHARD_LIMITS.syncTimeoutMillis);
+  }
+
+  /** A local region's emulated data centres share their version, and so its record. */
+  versionStore(): HostStore | undefined {
+    if (this.#client === undefined) return undefined;
+    const { host } = partsOfUrl(this.#client.url);
+    const store = dataCentreStore(this.#env, { host });
+    return store && { host, store };
+  }
+
   /** A shard that cannot be reached is an expected state. */
   async #ask<Answer>({ region, shard }: ShardId, path: string, message: object, timeoutMillis: number) {
     try {
@@ -135,8 +150,16 @@ export class WorkerPorts implements EdgePorts {
     return reached.response.json<ChangeReply>().catch(() => "failed" as const);
   }
 
-  askOrigin(request: UpstreamRequest, { config, route }: Admitted, countedIn: RegionId): Promise<UpstreamResult> {
+  askOrigin(
+    request: UpstreamRequest,
+    { config, route, fallback }: Admitted,
+    countedIn: RegionId,
+  ): Promise<UpstreamResult> {
     const tally = edgeTally(countedIn);
+    if (fallback !== undefined) tally.count("meridian_fallbacks_total", { reason: fallback });
+    // While all regions are lost, so are their meters.
+    if (fallback === "shards-unavailable")
+      log("warn", "no shard could answer, so the edge asks the origin", { requestId: request.context.requestId });
     const clientOf = (name: string) => clientFor(this.#env, this.edge.clients, name, config.origins[name], tally);
     return askOrigin(request, route, { env: this.#env, config, tally, clientOf, waitUntil: this.waitUntil });
   }

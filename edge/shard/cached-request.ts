@@ -37,13 +37,20 @@ import { standsForWhole } from "../sharing/suitability.ts";
 import type { Entry } from "../store/entry.ts";
 import { FAILURES } from "../tier/failures.ts";
 import type { TierResponse, UpstreamAnswer, UpstreamFailure } from "../tier/tier.ts";
-import type { Clearance } from "../tier/wire.ts";
+import type { Clearance, Handover } from "../tier/wire.ts";
 import { withDemand } from "../upstream/demand.ts";
 import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./answer/copy-grant.ts";
 import type { Relayed, Releaser } from "./answer/releaser.ts";
 import { withShare } from "./answer/share-grant.ts";
 import { COMPARED_FILE_BYTES } from "./fetch/compared-bodies.ts";
-import { type ErrorMadeFor, type FetchResult, type Flight, isCurrent, withWholeBody } from "./fetch/flight.ts";
+import {
+  type ErrorMadeFor,
+  type FetchResult,
+  type Flight,
+  handoverOf,
+  isCurrent,
+  withWholeBody,
+} from "./fetch/flight.ts";
 import { type FlightKind, type Flights, hasLooped, type JoinedFlight, joinFailure } from "./fetch/flights.ts";
 import { applyHead } from "./fetch/freshen-by-head.ts";
 import { lessonOfAnswer } from "./fetch/observations.ts";
@@ -60,6 +67,8 @@ import type { Hit } from "./store/shard-store.ts";
  * made for long polls.
  */
 export const STALE_AFTER_MILLIS = 10_000;
+/** After so many fills that got no connection, a visitor who has waited for them goes alone. */
+const MOST_UNSENT_FILLS = 2;
 
 type RequestState =
   /** `needs`: the kind of flight that an earlier result calls for, unless the lookup finds a better way. */
@@ -129,6 +138,7 @@ export class CachedRequest {
   /** How often a large object was replaced during this request. */
   readonly #replaced: number;
   #attemptsLeft: number = SHARD_LIMITS.fetchAttempts;
+  #unsentFills = 0;
   /** Where the lookup before the lease found the response, which has been in memory since. */
   #foundIn: Hit["from"] | undefined;
   /** The client whose own input may have caused the last error that this request did not take. */
@@ -329,12 +339,25 @@ export class CachedRequest {
     // 2. The lease expires, and a purge completes without this shard.
     // 3. The fetch returns: without a new lease its response could be older than that purge.
     this.#request = await judge.withLease(shardRequest);
+    const handover = judge.trust(this.#request) === "refuse" ? undefined : handoverOf(waitedFor);
+    if (handover !== undefined) return this.#handOver(state, joined, handover);
     // 1. A fetch has its response's header.
     // 2. While this request renews its lease, the body ends and the spool releases the bytes.
     // 3. The result still has them, even if the store has evicted the entry.
     const result = waitedFor && withWholeBody(waitedFor);
     // Must run in this task of the event loop: a body that has ended may no longer be readable in the next.
     return this.#conclude({ ...state, joined, result });
+  }
+
+  /** The flight got no connection (fetch/handover.ts). Its first request goes back to its edge, and the others begin again. */
+  #handOver({ found, needs }: FetchState, { flight, isLeader }: JoinedFlight, handover: Handover): RequestState {
+    if (isLeader) {
+      const hasStale = this.#mayServeStale(this.#fallback ?? found) || undefined;
+      return done(this.#parts.releaser.referral(this.#request, "no-free-connection", { ...handover, hasStale }));
+    }
+    if (flight.isWhole) return this.#lookAfter("scout");
+    const goesAlone = ++this.#unsentFills >= MOST_UNSENT_FILLS && !this.#request.visitor.isFill;
+    return { at: "look", needs: goesAlone ? "own-request" : needs };
   }
 
   #howToFetch({ found, flightKind }: FetchState): HowToFetch {

@@ -4,7 +4,8 @@
 // /held (which of these segments are stored), /version (the configuration for an edge),
 // /turns (of waiting rooms), /dry-run, /inspect (what is stored for a request), /add (an edge's counts), /counts (the
 // meter collects them), /watch (somebody listens to the region's requests), /trace (responses by request id), /alive.
-// /connections is for the shard's calls to itself (origin/connections.worker.ts). Clients cannot reach any of them.
+// /slot renews or returns a lent slot. /connections is for the shard's calls to itself (origin/connections.worker.ts).
+// Clients cannot reach any of them.
 
 import { LIMITS } from "../../config/limits.ts";
 import { log } from "../../config/runtime/log.worker.ts";
@@ -14,7 +15,7 @@ import { NODE_URL } from "../../config/runtime/node/ask-node.worker.ts";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
 import { answerFacts, isolateName } from "../../config/runtime/node/node-facts.worker.ts";
 import { NodeObject } from "../../config/runtime/node/node-object.worker.ts";
-import { configOf, nodesOf, parseObjectName } from "../../config/runtime/node/nodes.worker.ts";
+import { configOf, nodesOf, ownRegion, parseObjectName } from "../../config/runtime/node/nodes.worker.ts";
 import { now } from "../../config/runtime/node/timers.worker.ts";
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import { SHARD_DATABASE } from "../../config/runtime/stored/databases.ts";
@@ -87,6 +88,12 @@ export class Shard extends NodeObject {
     () => nodesOf(this.env).shard(this.#region, this.#index).fetch(`${NODE_URL}/connections`),
     this.after,
   );
+  readonly #connections = new Connections({
+    now,
+    after: this.after,
+    // The local runtime has no such limit, and a busy laptop would fail the measurement.
+    measure: async () => (ownRegion(this.env) === undefined ? this.#probe.measure() : "ample"),
+  });
 
   constructor(ctx: DurableObjectState, bindings: Environment) {
     super(ctx, bindings, LIMITS.callDepth.shard);
@@ -128,7 +135,7 @@ export class Shard extends NodeObject {
       hold,
       holdCoder,
       origins: new Map(),
-      connections: new Connections({ now, after, measure: () => this.#probe.measure() }),
+      connections: this.#connections,
       ask: (...asked) => this.#askOther(...asked),
       notify: (...to) => this.#notify(...to),
       touchStorage: () => void ctx.storage.kv.get("any"),
@@ -190,6 +197,9 @@ export class Shard extends NodeObject {
       }
       case "/trace":
         return Response.json(this.#isolate.observed.find(await request.json()));
+      case "/slot":
+        this.#connections.lent.take(await request.json());
+        return Response.json({ v: 1 });
       case "/connections":
         return this.#probe.answer();
       case "/alive":

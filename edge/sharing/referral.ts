@@ -5,6 +5,7 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { policyOf, type StoredResponse } from "../http/terms.ts";
 import { type AdmittedRequest, handlingWithoutCache } from "../request/admit.ts";
+import type { Content, Referral } from "../tier/reply.ts";
 import { outlineOf } from "./outline.ts";
 import { lessonOf } from "./suitability.ts";
 import { visitorOf } from "./visitor.ts";
@@ -29,4 +30,14 @@ export function reportOf(
   // mutant: no-reports
   if (method !== "GET" || lesson.kind !== "shareable") return undefined;
   return { ...serving, arrivedAt: now, sharing: { cacheable: outlineOf(response, visitor.parameters) } };
+}
+
+/** Whether a shard's reply shows that the request is private; undefined if it shows nothing, as an error does. */
+export function sharingOf(
+  serving: AdmittedRequest,
+  { kind, isOwn, answer }: Content | Referral,
+  now: EpochMillis,
+): "private" | "shared" | undefined {
+  if (serving.method !== "GET" || answer.status >= 400 || answer.facts?.handover !== undefined) return undefined;
+  return kind === "referral" || (isOwn && reportOf(serving, answer, now) === undefined) ? "private" : "shared";
 }

@@ -2,8 +2,9 @@
 // and those of missing parts of large objects.
 
 import { LIMITS } from "../../config/limits.ts";
-import type { OriginFailure } from "../../origin/failure.ts";
-import type { UpstreamFailure } from "./tier.ts";
+import { type OriginFailure, originFailure } from "../../origin/failure.ts";
+import type { OriginOutcome } from "../../origin/ports.ts";
+import type { UpstreamFailure, UpstreamResult } from "./tier.ts";
 
 const failure = (
   status: UpstreamFailure["status"],
@@ -197,6 +198,7 @@ export const ORIGIN_FAILURES = {
 const DETAILS: Partial<Record<OriginFailure["error"], string>> = {
   tls_certificate_error:
     "The origin's certificate has expired, is for another name, or has an unknown issuer. A local run trusts your own issuer with NODE_EXTRA_CA_CERTS=FILE.",
+  "no-free-connection": "A shard has no free connection. The origin was not asked.",
   "upload-too-slow": `The first ${LIMITS.uploadHeadBytes / 1024} KiB of the upload, or all of it, must arrive within ${LIMITS.uploadHeadMillis / 1000} seconds. The origin was not asked.`,
   "upload-broken": "The upload broke off at its beginning. The origin was not asked.",
   "upload-below-rate": `Once an upload has begun, ${LIMITS.leastRateBytes / 1024} KiB of it must arrive in every ${LIMITS.leastRateMillis / 1000} seconds. The origin has received a part of it.`,
@@ -213,11 +215,19 @@ function detailOf({ error, bucketRegion }: OriginFailure, origin: string): strin
 }
 
 /** Why the origin gave no answer. It is named as in the configuration, so that its address is not disclosed. */
-export const originFailed = (outcome: OriginFailure, origin: string): UpstreamFailure =>
-  failure(
+export const originFailed = (outcome: OriginOutcome<never> & OriginFailure, origin: string): UpstreamFailure => ({
+  ...failure(
     outcome.status,
     `origin-${outcome.error.replaceAll("_", "-")}`,
     outcome.proxyError,
     detailOf(outcome, origin),
     outcome.retryAfterSeconds,
-  );
+  ),
+  slot: outcome.slot,
+});
+
+/** A fetch has found no free connection, to the origin or to its shield. */
+export const NO_FREE_CONNECTION: UpstreamFailure = originFailed(originFailure("no-free-connection"), "");
+
+export const lacksConnection = (result: UpstreamResult): boolean =>
+  result.kind === "failure" && result.code === NO_FREE_CONNECTION.code;

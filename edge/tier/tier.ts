@@ -3,10 +3,10 @@
 
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
-import type { CancelSignal } from "../../origin/ports.ts";
+import type { CancelSignal, LentSlot, Urgency } from "../../origin/ports.ts";
 import type { Body } from "../body/source.ts";
 import type { Fields } from "../http/fields.ts";
-import { type RequestContext, type ResponseFacts, timeSpent } from "./wire.ts";
+import { type Handover, type RequestContext, type ResponseFacts, timeSpent } from "./wire.ts";
 
 /** A request that a tier receives. */
 export interface TierRequest {
@@ -56,6 +56,8 @@ export interface UpstreamRequest extends KeyedRequest {
   readonly selecting?: readonly string[];
   /** The response is for one client alone, so the origin is sent all of the client's fields. */
   readonly isOwn?: boolean;
+  /** See `OriginRequest`. */
+  readonly urgency?: (() => Urgency) | undefined;
 }
 
 export interface UpstreamAnswer {
@@ -67,9 +69,10 @@ export interface UpstreamAnswer {
   readonly facts?: ResponseFacts;
   /**
    * Set if the next tier was not asked for it: it was made from what is stored in another coding or in another shard,
-   * or from another request's fetch. `dropped`: it is a stored file that the next tier no longer has.
+   * or from another request's fetch. `dropped`: it is a stored file that the next tier no longer has. `header`: an edge
+   * has got the response under a lent slot, and reported only its header.
    */
-  readonly madeOf?: "stored" | "under-way" | "dropped";
+  readonly madeOf?: "stored" | "under-way" | "dropped" | "header";
   /** Its length is unknown, and the last response for its key was too large to be stored. */
   readonly wasTooLarge?: true;
   /** When the request was sent, and when the response's header arrived. */
@@ -100,13 +103,17 @@ export interface UpstreamFailure {
   /** RFC 9209 error type. */
   readonly proxyError: string;
   readonly retryAfterSeconds?: number;
+  /** There was no free connection, and this is how the request goes on. No client gets such a failure. */
+  readonly handover?: Handover;
+  /** The handover's slot, at the shard that has lent it. */
+  readonly slot?: LentSlot | undefined;
 }
 
 export type UpstreamResult = UpstreamAnswer | UpstreamFailure;
 
-/** The reply of one region. `onTheWay`: see `timeOnTheWay`. */
+/** The reply of one region. `onTheWay`: see `timeOnTheWay`. An `unsent` answer is the sender's own. */
 export type RegionReply<Answer> =
-  | { readonly kind: "answer"; readonly answer: Answer; readonly onTheWay?: Millis | undefined }
+  | { readonly kind: "answer"; readonly answer: Answer; readonly onTheWay?: Millis | undefined; readonly unsent?: true }
   /** It did not answer within the request's time, or the client disconnected before. */
   | { readonly kind: "late" }
   /** It refused the request because it is overloaded. */

@@ -65,6 +65,26 @@ export interface ResponseOutline {
   readonly vary: readonly string[];
 }
 
+/** The sender takes its request back if the receiver has no free connection for it (shard/fetch/handover.ts). */
+export interface HandoverOffer {
+  /** The receiver's role. Shards of earlier releases copy the context, but the role then differs. */
+  readonly from: "shard" | "shield";
+  /** How many visitors want the response. */
+  readonly visitors: number;
+  /** An edge would send the request to the origin. Otherwise it is a fetch in the background, which is dropped. */
+  readonly takesSlot: boolean;
+}
+
+/** How a request goes on for which a shard has no free connection. */
+export interface Handover {
+  /** The region that may contact the origin. Without `slot`, the edge asks that region. */
+  readonly region: RegionId;
+  /** A shard of that region has lent this slot of the origin's gate, so the edge asks the origin. */
+  readonly slot?: { readonly shard: number; readonly id: string } | undefined;
+  /** The edge's own shard has a response that may be served if the origin fails. */
+  readonly hasStale?: true | undefined;
+}
+
 export interface RequestContext {
   readonly v: 1;
   readonly tier: Tier;
@@ -101,6 +121,7 @@ export interface RequestContext {
   readonly isPrefetch?: true;
   /** The edge sends a private request to the origin itself, if the shard refers it there. */
   readonly referable?: true;
+  readonly takesOver?: HandoverOffer | undefined;
   /** The edge needs no response. It reports that the origin's response to this referred request was cacheable. */
   readonly cacheable?: ResponseOutline;
   /**
@@ -301,6 +322,8 @@ export interface ResponseFacts {
   readonly refused?: "fill-differs" | "fill-fails";
   /** This is no response: the request is private for this reason, and the edge should send it to the origin. */
   readonly referred?: string;
+  /** It is referred only because the shard has no free connection. */
+  readonly handover?: Handover | undefined;
   /** Somebody listens to the region's requests (config/runtime/metrics/tail.ts). */
   readonly watch?: TailWatch;
   /** The regions that have stored this response to a POST, after they invalidated its URL. */

@@ -14,7 +14,7 @@ import { countFailure, countReply, countTransition } from "../../origin/count.ts
 import { askWithFailover, type Tried } from "../../origin/failover.ts";
 import { FAILURES } from "../../origin/failure.ts";
 import { asReached, type WorkerOriginClient } from "../../origin/fetch.worker.ts";
-import type { OriginCheck, OriginMetric, OriginRequest, OriginResponse } from "../../origin/ports.ts";
+import type { OriginCheck, OriginMetric, OriginRequest, OriginResponse, Urgency } from "../../origin/ports.ts";
 import { resendable } from "../../origin/resend.worker.ts";
 import { hostOf } from "../../origin/resolve-origin.ts";
 import { type Body, discard, NO_BODY } from "../body/source.ts";
@@ -26,7 +26,7 @@ import { withoutPlatformCookies } from "../request/cookies.ts";
 import { configuredFields, type ForwardInput, forwardedFields } from "../request/forwarded.ts";
 import { originPath } from "../request/rewrite.ts";
 import { nameSite, presentAsSameOrigin } from "../request/site-names.ts";
-import { originFailed } from "../tier/failures.ts";
+import { lacksConnection, originFailed } from "../tier/failures.ts";
 import type { UpstreamRequest, UpstreamResult } from "../tier/tier.ts";
 import { clientToCharge, rankOf } from "./demand.ts";
 import { orderKey, originOrder } from "./origin-order.ts";
@@ -69,9 +69,16 @@ function sendShadow(
   const isSafe = (method === "GET" || method === "HEAD") && !fields.has("upgrade");
   if (!isSafe || !isShadowed(shadow, context.requestId)) return;
   if (!hasRoomFor(access.clientOf(origin).state, context.tier)) return;
-  const mirrored = { ...request, signal: undefined, context: { ...context, demand: { uses: 0, waits: false } } };
+  const urgency = (): Urgency => ({ priority: "low", patience: millis(0) });
+  const mirrored = {
+    ...request,
+    urgency,
+    signal: undefined,
+    context: { ...context, demand: { uses: 0, waits: false } },
+  };
   const compare = async (): Promise<void> => {
     const { answer } = await attempt(origin, mirrored, route, access);
+    if (lacksConnection(answer)) return;
     access.tally.count("meridian_shadow_requests_total", { origin, compared: compareStatus(status, answer) });
     discardAnswer(answer);
   };
@@ -107,7 +114,8 @@ async function askSite(
     {
       kind: isSafe ? "safe" : upload === undefined || reopen !== undefined ? "resendable" : "upload",
       hasTime: () => Date.now() < until && signal?.aborted !== true,
-      isResponse: ({ kind }) => kind === "answer",
+      // An edge that takes the request over may get a better response than an earlier origin's error page.
+      isResponse: (answer) => answer.kind === "answer" || lacksConnection(answer),
       discard: discardAnswer,
       waitUntil,
     },
@@ -162,6 +170,7 @@ async function attempt(
     signal: request.signal,
     client: clientToCharge(context),
     rank: rankOf(context.demand),
+    urgency: request.urgency,
     until: epochMillis(sentAt + context.budgetMillis),
     check,
   });

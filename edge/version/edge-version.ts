@@ -2,10 +2,11 @@
 // object in memory, which is replaced as a whole, and each request keeps the one with which it began. Every shard that
 // answers confirms it or names another one, so the edge needs no messages to learn of a new one. What no shard
 // checks, such as a redirect or an upload, needs a confirmation of the last seconds. If there is none, the edge first
-// asks a shard. So a hub knows when no edge uses an earlier version any more.
+// asks a shard. So a hub knows when no edge uses an earlier version any more. While no shard answers, the edge uses
+// the newest version that it or its data centre has seen (version-record.ts).
 
 import { LIMITS } from "../../config/limits.ts";
-import type { EpochMillis } from "../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import { dataCentre } from "../../config/runtime/world/data-centres.ts";
 import { nearestRegion } from "../../config/runtime/world/expected-trip.ts";
 import { regionsOf } from "../../config/runtime/world/places.ts";
@@ -14,9 +15,15 @@ import type { Config } from "../../config/schema/schema.ts";
 import { COMPILED, type HandledUnder, type VersionContent, type VersionId } from "../../config/version/version.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { VersionAsked, VersionTold } from "../tier/wire.ts";
+import { type HostStore, RecordWriter, readRecord, type VersionRecord } from "./version-record.ts";
 
 /** The pause between two questions for a version that an answer has announced. */
 const VERSION_ASKED_MILLIS = 1_000;
+/**
+ * For how long after its last check a version counts as the one in force, if no shard can say. A data centre with a
+ * visitor in each such time stays up through an outage of any length. A quieter one may have missed a version.
+ */
+export const VERSION_RECENT_MILLIS = 900_000;
 
 export type EdgeConfig = Config & { readonly handledUnder: HandledUnder };
 
@@ -32,11 +39,20 @@ export interface VersionPorts {
   /** Validates a version. Undefined if this release cannot use it, which `isUnusable` says from then on. */
   readVersion(id: VersionId, content: VersionContent): Promise<Config | undefined>;
   isUnusable(id: VersionId): boolean;
+  /** Undefined where there is no store. */
+  versionStore(): HostStore | undefined;
 }
 
 export class EdgeVersion {
   readonly #now: () => EpochMillis;
+  readonly #writer = new RecordWriter();
   #current: { readonly compiled: Config; readonly config: EdgeConfig } | undefined;
+  /** The versions as they were written. */
+  readonly #contents = new WeakMap<EdgeConfig, VersionContent>();
+  /** The newest version that the edge has heard of. It may not have been able to get that version. */
+  #newest: VersionRecord | undefined;
+  /** Whether no region has answered the last question. */
+  #isAlone = false;
   /** When the latest request was sent to which a shard has answered without naming another version. */
   #confirmedAt = 0;
   #askedAt = 0;
@@ -54,8 +70,14 @@ export class EdgeVersion {
       const region = ownRegion ?? nearestRegion(regionsOf(compiled), dataCentre(colo ?? ""));
       this.#current = { compiled, config: { ...compiled, handledUnder: { region, version: COMPILED } } };
       this.#confirmedAt = 0;
+      this.#newest = undefined;
     }
     return this.#current.config;
+  }
+
+  /** Whether the edge has recent word that `config` is in force. If not, its routes may lack access rules. */
+  isInForce({ handledUnder }: Config): boolean {
+    return this.#newest?.version === handledUnder?.version && this.#isRecent(this.#newest);
   }
 
   /**
@@ -79,6 +101,7 @@ export class EdgeVersion {
       named === undefined || named === this.#current?.config.handledUnder.version || ports.isUnusable(named);
     // Until the edge has taken over another one, what no shard checks must not be answered under the present one.
     if (isSame) this.#confirm(sentAt);
+    this.#note(isSame ? this.config(ports).handledUnder.version : named, sentAt, ports);
     return isSame;
   }
 
@@ -99,18 +122,75 @@ export class EdgeVersion {
     const { handledUnder } = before;
     const sentAt = this.#now();
     this.#askedAt = sentAt;
-    const regions = new Set([handledUnder.region, ...regionsOf(ports.compiled)]);
-    for (const region of [...regions].slice(0, EDGE_LIMITS.regionAttempts)) {
-      const question = ++this.#questions;
-      const told = await ports.askVersion(region, { v: 1, handledUnder });
+    const regions = [...new Set([handledUnder.region, ...regionsOf(ports.compiled)])].slice(
+      0,
+      EDGE_LIMITS.regionAttempts,
+    );
+    const ask = (region: RegionId) => ({
+      question: ++this.#questions,
+      answer: ports.askVersion(region, { v: 1, handledUnder }),
+    });
+    // During an outage the regions are asked together, so that a request waits for only one timeout.
+    const together = this.#isAlone ? regions.map(ask) : [];
+    for (const [index, region] of regions.entries()) {
+      const { question, answer } = together[index] ?? ask(region);
+      const told = await answer;
       if (told === undefined) continue;
       this.#confirm(sentAt);
       await this.#use(told, question, before, ports);
+      this.heard(sentAt, told.version, ports);
       return this.#differsFrom(before, ports);
     }
-    // While no region answers, the edge keeps its version, and only one request in a while waits for that.
+    this.#isAlone = true;
+    await this.#recall(before, ports);
+    // While no region answers, only one request in a while waits for that.
     this.#confirm(this.#now());
-    return false;
+    return this.#differsFrom(before, ports);
+  }
+
+  /** A request has reached no region, so the next question will hardly be answered either. */
+  expectSilence(): void {
+    this.#isAlone = true;
+  }
+
+  /** Remembers the version that a shard has confirmed or named, and tells the data centre once the edge has it. */
+  #note(version: VersionId, sentAt: EpochMillis, ports: VersionPorts): void {
+    this.#isAlone = false;
+    const confirmedAt = epochMillis(Math.max(sentAt, this.#newest?.confirmedAt ?? 0));
+    // A slow answer that confirms the present version does not undo the news of another.
+    if (sentAt < confirmedAt && this.#uses(version) && this.#newest?.version !== version) return;
+    this.#newest = { version, confirmedAt, checkedAt: this.#now() };
+    if (this.#uses(version)) this.#write({ ...this.#newest, content: this.#contents.get(this.config(ports)) }, ports);
+  }
+
+  /** No region answers. The edge takes over its data centre's version if that is newer, and keeps recent word alive. */
+  async #recall(before: EdgeConfig, ports: VersionPorts): Promise<void> {
+    const store = ports.versionStore();
+    // mutant: data-centres-version-ignored, with undefined
+    const record = store && (await readRecord(store));
+    const own = this.#newest;
+    if (record !== undefined && isAtLeast(record, own)) {
+      const confirmedAt = epochMillis(Math.max(record.confirmedAt, own?.confirmedAt ?? 0));
+      const isRecent = this.#isRecent(record) || this.#isRecent(own);
+      this.#newest = { ...record, confirmedAt, checkedAt: isRecent ? this.#now() : record.checkedAt };
+      if (isRecent) this.#write(this.#newest, ports);
+      // A shard's answer to any later question outranks the record.
+      await this.#use({ v: 1, ...record }, this.#answered, before, ports);
+    } else if (own !== undefined && this.#isRecent(own)) this.#newest = { ...own, checkedAt: this.#now() };
+  }
+
+  #write(record: VersionRecord, ports: VersionPorts): void {
+    const store = ports.versionStore();
+    const writing = store && this.#writer.write(store, record);
+    if (writing !== undefined) ports.waitUntil(writing);
+  }
+
+  #isRecent(record: VersionRecord | undefined): boolean {
+    return record !== undefined && Math.abs(this.#now() - record.checkedAt) <= VERSION_RECENT_MILLIS;
+  }
+
+  #uses(version: VersionId): boolean {
+    return this.#current?.config.handledUnder.version === version;
   }
 
   /** Takes over the version that a shard has named, unless a later question has been answered already. */
@@ -129,6 +209,7 @@ export class EdgeVersion {
     if (config === undefined || question < this.#answered) return;
     this.#answered = question;
     this.#current = { compiled, config: known ?? { ...config, handledUnder: { region, version } } };
+    if (content !== undefined) this.#contents.set(this.#current.config, content);
   }
 
   #differsFrom({ handledUnder }: Config, ports: VersionPorts): boolean {
@@ -140,3 +221,9 @@ export class EdgeVersion {
     this.#confirmedAt = Math.min(this.#now(), Math.max(this.#confirmedAt, sentAt));
   }
 }
+
+/** Whether a record has the edge's own version or a later one, even if its writer's clock is ahead. */
+const isAtLeast = (record: VersionRecord, own: VersionRecord | undefined): boolean =>
+  own === undefined ||
+  record.version === own.version ||
+  record.confirmedAt > own.confirmedAt + LIMITS.dataCentreSkewMillis;

@@ -46,6 +46,7 @@ import type {
   RequestContext,
   ResponseFacts,
 } from "../../edge/tier/wire.ts";
+import type { SlotReport } from "../../origin/lent-slots.ts";
 import { ACCESS_FORMATS, type AccessMessages, grant, request, requested } from "./access-formats.ts";
 import type { Format } from "./format.ts";
 import { measurements, popularUrl, position, sample, tailFilter, tailLine, tops, watch } from "./meter-formats.ts";
@@ -66,6 +67,7 @@ interface Messages extends AccessMessages, rollout.RolloutMessages {
   "/request answer 409": BehindResponse;
   "/forget": ChangeReport;
   "/forget answer": ChangeReply;
+  "/slot": SlotReport;
   "/lease": EdgeLeaseRequest;
   "/lease answer": EdgeLeaseResponse;
   "/inspect answer": Inspection;
@@ -279,6 +281,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "logins?": [{ name: text, "since?": "instant", "isGuess?": true }],
     "isPrefetch?": true,
     "referable?": true,
+    "takesOver?": { from: { shard: "", shield: "" }, visitors: "number", takesSlot: "boolean" },
     "cacheable?": outline,
     ring: text,
     vector: numbers,
@@ -361,6 +364,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "differs?": true,
     "refused?": { "fill-differs": "", "fill-fails": "" },
     "referred?": text,
+    "handover?": { region: "region", "slot?": { shard: "number", id: text }, "hasStale?": true },
     "watch?": watch,
     "keptIn?": ["region"],
   },
@@ -372,6 +376,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "drained?": ["region"],
     "edges?": { copied: "boolean", leasedFor: "milliseconds", "isRead?": true },
   },
+  "/slot": { v: 1, id: text, state: { waiting: "", ended: "" }, "header?": { status: "number", fields: [[text]] } },
   "/lease": { v: 1, "known?": copyStamp, "handledUnder?": rollout.handledUnder },
   "/lease answer": { v: 1, "lease?": leaseGrant, "drained?": ["region"], "version?": text, "watch?": watch },
   "/inspect answer": {

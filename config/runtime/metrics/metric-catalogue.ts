@@ -44,6 +44,8 @@ export const LABEL_VALUES = {
   delivery: ["sent", "dropped"],
   /** How a call of a data centre's store ended. `skipped`: it is failing, or memory is short. `invalid`: rubbish. */
   result: ["found", "absent", "written", "skipped", "late", "invalid", "failed"],
+  /** Why an edge has asked the origin in place of a shard. */
+  reason: ["shards-unavailable", "shard-overloaded", "no-free-connection"],
   /** The state that a breaker went to. */
   to: ["closed", "open", "half-open"],
 } as const;
@@ -196,6 +198,12 @@ export const METRICS = {
     kind: "counter",
     labels: ["node"],
     help: "Requests from this region's edges and shards that an overloaded Durable Object refused, or that were not sent to it.",
+    fromZero: true,
+  },
+  meridian_fallbacks_total: {
+    kind: "counter",
+    labels: ["reason"],
+    help: "Requests that an edge sent to the origin because no shard could help. Their responses are not cached.",
     fromZero: true,
   },
   meridian_purge_scopes_total: {

@@ -13,7 +13,7 @@ import { isDisagreement } from "../../sharing/reasons.ts";
 import { type Entry, isHead } from "../../store/entry.ts";
 import { factsOf, type ReleaseFacts, releaseEntry, releaseFailure } from "../../store/release.ts";
 import type { TierRequest, TierResponse, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
-import { lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
+import { type Handover, lastOf, type Timings, timeSpent } from "../../tier/wire.ts";
 import type { FetchResult } from "../fetch/flight.ts";
 import { bodyOf } from "../fetch/part-wanted.ts";
 import { selectionFacts } from "../fetch/selection.ts";
@@ -95,11 +95,11 @@ export class Releaser {
     return { status: answer.status, fields, body, facts: { ...facts, ...marks } };
   }
 
-  /** Refers a private request to the origin: the edge sends it there itself. */
-  referral(arrival: ArrivedRequest, reason: string): TierResponse {
+  /** Refers a private request to the origin, where the edge sends it, or hands over one that got no connection. */
+  referral(arrival: ArrivedRequest, reason: string, handover?: Handover): TierResponse {
     const outcome = { kind: "forwarded", reason: "bypass", stored: false, detail: reason } as const;
     const facts = factsOf(arrival.request.context.tier, this.releasing(arrival, outcome));
-    return { status: 204, fields: new Fields(), body: NO_BODY, facts: { ...facts, referred: reason } };
+    return { status: 204, fields: new Fields(), body: NO_BODY, facts: { ...facts, referred: reason, handover } };
   }
 
   /** An error of this shard or of the next tier. */

@@ -25,7 +25,7 @@ const GATHERED_BYTES = 2 * MiB;
 
 /** A visitor's own cacheable response with the promise of its digest, if anything is compared with that. */
 export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): FetchResult {
-  if (result.kind !== "relay" || result.reason !== "scout") return result;
+  if (result.kind !== "relay" || result.reason !== "scout" || result.answer.madeOf === "header") return result;
   const { answer } = result;
   const { status, fields, body } = answer;
   const { visitor } = fetch;

@@ -10,7 +10,7 @@ import type { Spool } from "../../body/spool.ts";
 import type { MadeFor } from "../../sharing/recipient.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
-import type { Change } from "../../tier/wire.ts";
+import type { Change, Handover } from "../../tier/wire.ts";
 
 /** The request that got an error which others may share. */
 export interface ErrorMadeFor extends MadeFor {
@@ -73,6 +73,8 @@ export interface Flight {
   readonly head: Promise<FetchResult>;
   /** Requests that wait for its head. */
   waiting: number;
+  /** The visitors who have joined it, including those who wait at edges. */
+  visitors: number;
   /** No request waited for it, so it was cancelled: no request joins any more. */
   abandoned: boolean;
   /** An unsafe method changed the resource meanwhile, or may do so unreported: no request joins and nothing is stored. */
@@ -92,6 +94,10 @@ export interface Flight {
   /** Its body, once there is one. */
   spool: Spool | undefined;
 }
+
+/** How the request of a fetch goes on that got no connection; undefined after any other result. */
+export const handoverOf = (result: FetchResult | undefined): Handover | undefined =>
+  result?.kind === "failed" ? result.failure.handover : undefined;
 
 /** A result whose body has arrived whole meanwhile, with that body: the store may have evicted it already. */
 export function withWholeBody(result: FetchResult): FetchResult {

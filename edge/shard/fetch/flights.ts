@@ -11,7 +11,7 @@ import { LIMITS } from "../../../config/limits.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
-import type { CancelSignal } from "../../../origin/ports.ts";
+import type { CancelSignal, Urgency } from "../../../origin/ports.ts";
 import { flightMemory } from "../../body/flight-memory.ts";
 import { Cancellation, InFlight, waitFor } from "../../body/in-flight.ts";
 import { discard } from "../../body/source.ts";
@@ -29,12 +29,13 @@ import { outlineOf } from "../../sharing/outline.ts";
 import { standsForWhole } from "../../sharing/suitability.ts";
 import type { Entry } from "../../store/entry.ts";
 import { FAILURES } from "../../tier/failures.ts";
-import type { UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
+import type { Upstream, UpstreamAnswer, UpstreamFailure } from "../../tier/tier.ts";
 import type { Change } from "../../tier/wire.ts";
 import { inForm, siblingOf } from "../coding/siblings.ts";
 import type { Judge } from "../judge.ts";
 import { flightKeyOf, type ShardRequest, timeLeft, withBudget } from "../request/shard-request.ts";
 import { type FetchResult, type Flight, mayAffect, mayJoin } from "./flight.ts";
+import { answerUnder, type FetchPurpose, offerOf, RecentHandovers, urgencyOf } from "./handover.ts";
 import { type Expectation, type Fetch, type FetchPorts, keep } from "./keep.ts";
 import { Observer } from "./observer.ts";
 import type { HowToFetch } from "./part-wanted.ts";
@@ -70,6 +71,8 @@ export interface JoinOptions {
   readonly how?: HowToFetch;
   /** The decision that has led to it. */
   readonly sharing?: SharingDecision;
+  /** No request waits for it. */
+  readonly isBackground?: true;
 }
 
 type FlightPorts = Omit<FetchPorts, "finished" | "learned" | "comparing">;
@@ -98,6 +101,7 @@ export class Flights {
   readonly #ports: FlightPorts;
   readonly #judge: Judge;
   readonly #spare: SpareFills;
+  readonly #handovers = new RecentHandovers();
   readonly #inFlight: InFlight<string, Flight>;
   /**
    * The flights under way by cache key, and what its answers vary by as far as the flights know: the store learns it
@@ -122,7 +126,7 @@ export class Flights {
   /** Joins a flight, or begins one. Undefined if a limit is reached, or a spare fill is declined. */
   joinOrBegin(
     asked: ShardRequest,
-    { confirm, flightKind, learned = [], how = {}, sharing }: JoinOptions,
+    { confirm, flightKind, learned = [], how = {}, sharing, isBackground }: JoinOptions,
   ): JoinedFlight | undefined {
     const shardRequest = flightKind === "shared-fill" ? withoutUnsent(asked) : asked;
     const stored = this.#ports.store.varyOf(shardRequest.key) ?? [];
@@ -130,19 +134,44 @@ export class Flights {
     const key = keyToJoin(shardRequest, { flightKind, sharing }, names);
     const arriving = flightKind === "shared-fill" ? this.#inAnyCoding(shardRequest, names) : undefined;
     const known = (key === undefined ? undefined : this.#inFlight.find(key)) ?? arriving;
+    const offered = offerOf(asked.request.context);
+    const offer = offered && isBackground ? { ...offered, visitors: 0, takesSlot: false } : offered;
+    const visitors = offer?.visitors ?? 0;
     if (known !== undefined) {
       // 1. A request begins this flight, which asks the origin.
       // 2. The origin asks for the same URL, through here again.
       // 3. That request would wait for the flight, and the flight for it.
       if (known.waiting >= MOST_FOLLOWERS || flightMemory.isFull || hasLooped(shardRequest)) return undefined;
       known.waiting += 1;
+      known.visitors += visitors;
       return { flight: known, isLeader: false };
     }
     if (this.#inFlight.isFull || (isSpare(shardRequest) && !this.#takeSpareFill(shardRequest))) return undefined;
     const sent: SentFor =
       flightKind === "own-request" || flightKind === "scout" ? { own: "whole" } : sentFor(shardRequest, names);
     const expects = sent.own === undefined ? this.#expectation(shardRequest, confirm) : undefined;
-    const flight = this.#begin(shardRequest, { key, names }, { confirm, expects, ...how, ...sent });
+    const fetch = { confirm, expects, ...how, ...sent };
+    const purpose = purposeOf(shardRequest, { flightKind, sharing });
+    const earlier = visitors > 0 && this.#handovers.has(shardRequest.key, this.#ports.now()) ? 1 : 0;
+    let flight: Flight | undefined;
+    const urgency = (): Urgency => urgencyOf(purpose, earlier + visitors + (flight?.visitors ?? 0), offer);
+    flight = this.#begin(shardRequest, { key, names }, fetch, (request) =>
+      this.#ports.upstream({ ...request, urgency }),
+    );
+    void flight.head.then((result) => {
+      if (result.kind !== "failed" || result.failure.handover === undefined) return;
+      this.#handovers.add(shardRequest.key, this.#ports.now());
+      const { slot, handover } = result.failure;
+      // The edge's request takes the place of this scout, so the other visitors wait for what it shows.
+      // mutant: scouts-of-edges-unobserved, with true
+      if (slot === undefined || sent.own === undefined) return;
+      const reported = answerUnder(slot, handover.region, this.#ports.now);
+      this.observer.ofOwn(
+        shardRequest,
+        this.#begin(shardRequest, { key, names }, fetch, () => reported),
+        sharing,
+      );
+    });
     if (flight.isWhole || shardRequest.personal) this.observer.ofOwn(shardRequest, flight, sharing);
     else this.observer.ofFill(shardRequest, flight.head, !isSpare(shardRequest));
     return { flight, isLeader: true };
@@ -198,7 +227,7 @@ export class Flights {
   refresh(shardRequest: ShardRequest, options: Pick<JoinOptions, "confirm" | "learned">): void {
     if (this.#mayChangeUnreported(shardRequest)) return;
     const flightKind = shardRequest.personal ? "own-fill" : "shared-fill";
-    const joined = this.joinOrBegin(shardRequest, { ...options, flightKind });
+    const joined = this.joinOrBegin(shardRequest, { ...options, flightKind, isBackground: true });
     // A new flight keeps counting one waiting request, so that it is never abandoned.
     if (joined?.isLeader === false) joined.flight.waiting -= 1;
     if (joined?.isLeader === true) discardUnread(joined.flight);
@@ -240,6 +269,7 @@ export class Flights {
       vector,
       head: head.promise,
       waiting: 0,
+      visitors: 0,
       abandoned: false,
       invalidated: this.#mayChangeUnreported(shardRequest),
       shared: false,
@@ -269,6 +299,7 @@ export class Flights {
     shardRequest: ShardRequest,
     { key, names }: { readonly key: string | undefined; readonly names: readonly string[] },
     how: HowToFetch & SentFor & Pick<Fetch, "confirm" | "expects">,
+    send: Upstream,
   ): Flight {
     const state: Pick<Flight, "invalidated" | "abandoned" | "spool"> = {
       invalidated: this.#mayChangeUnreported(shardRequest),
@@ -280,7 +311,7 @@ export class Flights {
     const shared = key !== undefined;
     const timed = shared ? { request: withBudget(shardRequest.request, FULL_TIME), arrivedAt: now() } : shardRequest;
     const upstream: FetchPorts["upstream"] = (request) =>
-      this.#ports.upstream({ ...withBudget(request, timeLeft(timed, now())), signal });
+      send({ ...withBudget(request, timeLeft(timed, now())), signal });
     const vector = this.#ports.knowledge.joined(shardRequest.request.context.vector);
     const finished = () => this.#end(shardRequest.key, flight);
     const learned = (vary: readonly string[]) =>
@@ -305,7 +336,16 @@ export class Flights {
     };
     const { url } = shardRequest;
     const isWhole = how.own !== undefined;
-    const flight: Flight = Object.assign(state, { url, vector, waiting: 1, head, shared, isWhole, abandon });
+    const flight: Flight = Object.assign(state, {
+      url,
+      vector,
+      waiting: 1,
+      visitors: 0,
+      head,
+      shared,
+      isWhole,
+      abandon,
+    });
     if (key === undefined) this.#inFlight.add(flight);
     else this.#inFlight.list(flight, key);
     // A flight may outlast all requests that wait for it.
@@ -352,6 +392,14 @@ export class Flights {
     members?.delete(flight);
     if (members?.size === 0) this.#byKey.delete(cacheKey);
   }
+}
+
+function purposeOf(
+  asked: ShardRequest,
+  { flightKind, sharing }: Pick<JoinOptions, "flightKind" | "sharing">,
+): FetchPurpose {
+  if (flightKind === "shared-fill") return isSpare(asked) ? "spare" : "fill";
+  return sharing?.kind === "compare" || flightKind === "own-fill" ? "for-later" : "own";
 }
 
 /** The key under which others find a flight; undefined if it is for one request. */

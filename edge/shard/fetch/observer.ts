@@ -23,7 +23,7 @@ import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { FetchResult, Flight } from "./flight.ts";
+import { type FetchResult, type Flight, handoverOf } from "./flight.ts";
 import type { FetchPorts } from "./keep.ts";
 import { cacheable, isHeld, ofOwnAnswer, ofUnstoredFill } from "./observations.ts";
 import { needsOtherVariant } from "./selection.ts";
@@ -94,6 +94,7 @@ export class Observer {
     if (request.request.method !== "GET") return;
     const ended = head.then((result) => {
       if (result.kind === "kept") return this.#kept(request, result, isWanted);
+      if (handoverOf(result) !== undefined) return undefined;
       if (result.kind === "failed") return isWanted || this.observe(request, { kind: "fill-fails" });
       const observation = ofUnstoredFill(request, result);
       return observation && this.observe(request, observation, evidenceOf(result.seen, result.answer));
@@ -149,7 +150,7 @@ export class Observer {
 
   /** All that the header shows is observed before the first `await`, and so before any request that waited continues. */
   async #ownEnded(request: ShardRequest, result: FetchResult, { sentAt, isWhole }: Sent): Promise<Ending> {
-    if (result.kind === "failed") return "failed";
+    if (result.kind === "failed") return handoverOf(result) === undefined ? "failed" : "unknown";
     if (result.kind === "kept") return this.#clearedAbove(request, result);
     const { answer, seen, content } = result;
     const evidence = evidenceOf(seen, answer);

@@ -8,13 +8,14 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
+import type { Connections } from "../../../origin/connections.ts";
 import { routeOfRequest } from "../../request/cache-key.ts";
 import { KnownRings, type ShardId } from "../../ring/known-rings.ts";
 import { askInOrder, mustArriveOnce } from "../../route/ask-in-order.ts";
 import { RegionHealth } from "../../route/region-health.ts";
 import { shieldsByHealth, shieldsToTry } from "../../route/shields.ts";
 import { ownedKey } from "../../segments/segments.ts";
-import { SHIELD_FAILURES } from "../../tier/failures.ts";
+import { lacksConnection, NO_FREE_CONNECTION, SHIELD_FAILURES } from "../../tier/failures.ts";
 import {
   type RegionReply,
   type ShardReply,
@@ -22,7 +23,8 @@ import {
   type UpstreamRequest,
   type UpstreamResult,
 } from "../../tier/tier.ts";
-import type { RequestContext } from "../../tier/wire.ts";
+import type { HandoverOffer, RequestContext } from "../../tier/wire.ts";
+import { rankOf } from "../../upstream/demand.ts";
 import { withBudget } from "../request/shard-request.ts";
 
 /** Regions that one fill tries. The last is its own, which then contacts the origin itself. */
@@ -32,6 +34,9 @@ export interface ShieldPorts {
   readonly config: Config;
   /** Where the asking shard is. */
   readonly region: RegionId;
+  readonly shard: number;
+  /** Absent if nothing limits them. */
+  readonly connections?: Connections | undefined;
   readonly now: () => EpochMillis;
   /** The purges that a node at `vector` lacks. */
   readonly newsSince: (vector: Vector) => PurgeNews;
@@ -60,11 +65,11 @@ export class ShieldAsker {
 
   /** See `Upstream`. Throws for a route or origin that is not configured, which no admitted request has. */
   async ask(request: UpstreamRequest): Promise<UpstreamResult> {
-    const { config, region, now, origin } = this.#ports;
+    const { config, region, now } = this.#ports;
     const route = routeOfRequest(config, request.context);
     const ours = route && config.origins[route.origin];
     if (route === undefined || ours === undefined) throw new Error(`no origin for route ${request.context.route}`);
-    if (request.context.tier === "shield") return origin(request, route);
+    if (request.context.tier === "shield") return this.#askOrigin(request, route);
     const allowed = request.context.residency ?? route.residency;
     const inOrder = shieldsByHealth(region, ours, config, this.#health.unhealthy(now()), allowed);
     const until = addMillis(now(), request.context.budgetMillis);
@@ -77,15 +82,39 @@ export class ShieldAsker {
           shield === region || this.#ports.isAlive(this.#ownerIn(shield, request), patience),
         ask: async (shield, patience) =>
           shield === region
-            ? { kind: "answer", answer: await origin(inTime(), route) }
-            : this.#askShield(this.#ownerIn(shield, request), inTime(), patience),
+            ? { kind: "answer", answer: await this.#askOrigin(inTime(), route) }
+            : this.#connect(this.#ownerIn(shield, request), inTime(), patience),
       },
       { health: this.#health, now },
     );
     if (outcome.kind === "answer") return outcome.answer;
     // A shield of another release: until it is updated, each region asks the origin itself.
-    if (outcome.kind === "other-release" && request.upload === undefined) return origin(inTime(), route);
+    if (outcome.kind === "other-release" && request.upload === undefined) return this.#askOrigin(inTime(), route);
     return SHIELD_FAILURES[outcome.kind];
+  }
+
+  async #askOrigin(request: UpstreamRequest, route: Route): Promise<UpstreamResult> {
+    const { region, shard, origin } = this.#ports;
+    const result = await origin(request, route);
+    if (result.kind === "answer" || !lacksConnection(result)) return result;
+    return { ...result, handover: { region, slot: result.slot && { shard, id: result.slot.id } } };
+  }
+
+  /**
+   * Asks a shield once a connection is free. If none is, the edge asks the shield's region, and not the origin: the
+   * connections may all be waiting at the shield's full gate.
+   */
+  async #connect(to: ShardId, request: UpstreamRequest, patience: Millis): Promise<RegionReply<UpstreamResult>> {
+    const { connections, now } = this.#ports;
+    if (connections === undefined) return this.#askShield(to, request, patience);
+    const { signal, context, urgency } = request;
+    const until = now() + context.budgetMillis;
+    const connection = await connections.take({ to: "shields", rank: rankOf(context.demand), urgency, signal });
+    if (connection.kind === "none-free")
+      return { kind: "answer", answer: { ...NO_FREE_CONNECTION, handover: { region: to.region } }, unsent: true };
+    if (connection.kind !== "admitted") return { kind: connection.kind === "queue-full" ? "overloaded" : "late" };
+    const inTime = withBudget(request, millis(Math.max(0, until - now())));
+    return this.#askShield(to, inTime, patience).finally(connection.leave);
   }
 
   #ownerIn(shield: RegionId, { keyed, context }: UpstreamRequest): ShardId {
@@ -99,11 +128,13 @@ export class ShieldAsker {
     const { askedAs: _here, ...own } = request.context;
     const visited = [...own.visited, region];
     const ring = this.#rings.of(config, to.region).version;
-    const context: RequestContext = { ...own, tier: "shield", vector, ring, visited };
+    const context: RequestContext = { ...own, tier: "shield", vector, ring, visited, takesOver: offerFor(request) };
     for (let attempt = 0; attempt < 2; attempt += 1) {
       const reply = await this.#ports.request(to, { ...request, context }, patience);
       if (reply.kind === "answer") {
         this.#rings.learn(to.region, reply.answer.facts?.ring);
+        const handover = reply.answer.facts?.handover;
+        if (handover !== undefined) return { kind: "answer", answer: { ...NO_FREE_CONNECTION, handover } };
         return { ...reply, onTheWay: request.upload === undefined ? timeOnTheWay(reply.answer) : undefined };
       }
       if (reply.kind !== "behind") return reply;
@@ -115,4 +146,10 @@ export class ShieldAsker {
     }
     return { kind: "answer", answer: SHIELD_FAILURES.behind };
   }
+}
+
+/** A fetch that would not wait for one of its own shard's connections does not wait for one of the shield's either. */
+function offerFor({ urgency }: UpstreamRequest): HandoverOffer | undefined {
+  const { patience, visitors = 0, lendsSlot: takesSlot = false } = urgency?.() ?? {};
+  return patience === undefined ? undefined : { from: "shield", visitors, takesSlot };
 }

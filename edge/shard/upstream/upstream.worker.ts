@@ -10,7 +10,7 @@ import type { Environment } from "../../../config/runtime/node/environment.worke
 import { nodesOf, ownRegion } from "../../../config/runtime/node/nodes.worker.ts";
 import { now } from "../../../config/runtime/node/timers.worker.ts";
 import type { After } from "../../../config/runtime/timers.ts";
-import { type Millis, millis } from "../../../config/runtime/units.ts";
+import type { Millis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import { originGroup } from "../../../config/schema/origin-group.ts";
 import type { Config, Origin, Route } from "../../../config/schema/schema.ts";
@@ -18,7 +18,6 @@ import type { PurgeNews } from "../../../control-plane/purge/wire.ts";
 import type { Connections } from "../../../origin/connections.ts";
 import { showOrigin } from "../../../origin/count.ts";
 import { createOriginClient, type WorkerOriginClient } from "../../../origin/fetch.worker.ts";
-import { pageOf } from "../../../origin/origin.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import type { Fields } from "../../http/fields.ts";
 import { tagsOf } from "../../http/tags.ts";
@@ -29,13 +28,11 @@ import type { ShardReply, UpstreamRequest, UpstreamResult } from "../../tier/tie
 import type { Change } from "../../tier/wire.ts";
 import { askOrigin, isForWhole, noteTransition } from "../../upstream/ask-origin.worker.ts";
 import { askShard } from "../../upstream/ask-shard.worker.ts";
-import { rankOf } from "../../upstream/demand.ts";
 import { knownNodes } from "../../upstream/known-nodes.worker.ts";
 import { isAlive, reach } from "../../upstream/reach.worker.ts";
 import { codersWith } from "../coding/encode.worker.ts";
 import { Negotiation } from "../coding/negotiation.ts";
 import type { Knowledge } from "../purges/purge-knowledge.ts";
-import { withBudget } from "../request/shard-request.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import { ShieldAsker } from "./ask-shield.ts";
 
@@ -97,6 +94,8 @@ export class UpstreamShell {
       {
         config,
         region,
+        shard: parts.index,
+        connections: parts.connections,
         now,
         newsSince: (vector) => knowledge.purges.newsSince(vector),
         isAlive: ({ region, shard }, patience) => isAlive(nodesOf(env).shard(region, shard), after, patience),
@@ -126,19 +125,8 @@ export class UpstreamShell {
   }
 
   async #askShield(to: ShardId, request: UpstreamRequest, patience: Millis): Promise<ShardReply> {
-    const { connections, tally, after } = this.#parts;
-    const { signal, context } = request;
-    const until = now() + context.budgetMillis;
-    const connection = await connections.take({
-      to: "shields",
-      page: pageOf(context.url),
-      rank: rankOf(context.demand),
-      signal,
-    });
-    if (connection.kind !== "admitted") return { kind: connection.kind === "queue-full" ? "overloaded" : "late" };
-    const inTime = withBudget(request, millis(Math.max(0, until - now())));
-    const call = { tally, patience, signal, after };
-    const reply = await askShard(this.#env, to, inTime, call).finally(connection.leave);
+    const { tally, after } = this.#parts;
+    const reply = await askShard(this.#env, to, request, { tally, patience, signal: request.signal, after });
     if (reply.kind !== "answer" || reply.answer.status !== 200 || !isForWhole(request)) return reply;
     return { ...reply, answer: { ...reply.answer, body: await arriving(reply.answer.body, after) } };
   }

@@ -1,0 +1,26 @@
+// Whether an outage of all regions still lasts. Asking silent regions in turn takes seconds, which every visitor would
+// wait before the edge asks the origin. So once all are lost, a request probes them together. It does not skip them: one
+// failed probe would then send a living shard's crowd to the origin.
+
+import { LIMITS } from "../../config/limits.ts";
+import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
+import type { RegionId } from "../../config/runtime/world/regions.ts";
+import type { ShardId } from "../ring/known-rings.ts";
+import type { RegionHealth } from "../route/region-health.ts";
+
+/** Whether each of these regions has failed its last request. */
+export const wereAllLost = (health: RegionHealth, regions: readonly RegionId[], now: EpochMillis): boolean =>
+  regions.every((region) => health.avoided(region, now)?.because === "lost");
+
+/** Resolves to true with the first shard that answers a probe. */
+export function isAnyAlive(
+  shards: readonly ShardId[],
+  ports: { isAlive(to: ShardId, patience: Millis): Promise<boolean> },
+): Promise<boolean> {
+  return new Promise((resolve) => {
+    const probes = shards.map(async (shard) => {
+      if (await ports.isAlive(shard, millis(LIMITS.aliveProbeTimeoutMillis))) resolve(true);
+    });
+    void Promise.all(probes).then(() => resolve(false));
+  });
+}

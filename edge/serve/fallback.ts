@@ -1,0 +1,51 @@
+// When an edge asks the origin itself, because no shard can help. The origin then gets the visitor's whole request, and
+// its response is stored nowhere. The route's actions have run before, so access rules and waiting rooms hold.
+// **Decided: only a failure of Meridian itself is a reason.** A full `maxConcurrent` or an open breaker protects the
+// origin, and an overloaded shard keeps a crowd away from it. docs/origins.md lists the requests that are refused.
+
+import type { FallbackCause } from "../../config/runtime/causes.ts";
+import { isSafe } from "../http/invalidate.ts";
+import { onlyIfCached } from "../http/reuse.ts";
+import { policyOf } from "../http/terms.ts";
+import { REGION_FAILURES } from "../regions/region-failures.ts";
+import type { AdmittedRequest } from "../request/admit.ts";
+import { FAILURES, SHIELD_FAILURES } from "../tier/failures.ts";
+import { withoutShards } from "./direct.ts";
+
+/**
+ * Why no shard has helped. `unreached`: none was there. `declined`: one runs, but lacks the version, the route or disk
+ * space. `broken`: one has taken the request, and may have sent it to the origin.
+ */
+export type ShardTrouble = "unreached" | "declined" | "broken" | "overloaded" | "no-free-connection";
+
+const FAILURES_BY_TROUBLE: readonly (readonly [ShardTrouble, ...{ readonly code: string }[]])[] = [
+  ["unreached", REGION_FAILURES.allLost, REGION_FAILURES.noRegion],
+  ["declined", REGION_FAILURES["other-release"], REGION_FAILURES.storageFailed, FAILURES.unknownRoute],
+  ["broken", REGION_FAILURES["broke-off"], REGION_FAILURES.late, FAILURES.crashed, FAILURES.alwaysPurged],
+  ["broken", SHIELD_FAILURES.lost, SHIELD_FAILURES["broke-off"], SHIELD_FAILURES.behind],
+  ["overloaded", REGION_FAILURES.overloaded, SHIELD_FAILURES.overloaded],
+];
+
+const CAUSES: Readonly<Record<ShardTrouble, FallbackCause>> = {
+  unreached: "shards-unavailable",
+  declined: "shards-unavailable",
+  broken: "shards-unavailable",
+  overloaded: "shard-overloaded",
+  "no-free-connection": "no-free-connection",
+};
+
+/** The trouble that an error's code stands for; undefined if the error is no reason to ask the origin. */
+export const troubleOf = (code: string): ShardTrouble | undefined =>
+  FAILURES_BY_TROUBLE.find(([, ...failures]) => failures.some((failure) => failure.code === code))?.[0];
+
+/** The request as the edge sends it to the origin after this trouble; undefined if the request or its route forbids that. */
+export function fallbackOf(serving: AdmittedRequest, trouble: ShardTrouble): AdmittedRequest | undefined {
+  const { admitted, method, fields, upload } = serving;
+  const { route, config } = admitted;
+  // mutant: refusing-route-falls-back
+  if (route.whenCutOff === "refuse" && (trouble === "unreached" || trouble === "broken")) return undefined;
+  if (onlyIfCached(fields, policyOf(route, config.maxRetentionSeconds))) return undefined;
+  // An upload can be read only once, and a POST must not arrive twice.
+  const isSpent = upload === undefined ? trouble === "broken" && !isSafe(method) : trouble !== "unreached";
+  return isSpent ? undefined : withoutShards({ ...serving, admitted: { ...admitted, fallback: CAUSES[trouble] } });
+}

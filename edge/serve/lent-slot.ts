@@ -1,0 +1,49 @@
+// An edge's origin request under a slot that a shard has lent to it (origin/lent-slots.ts). The edge renews the slot while
+// it waits, and returns it with the response's header. From that the shard learns what a scout would have shown, so the
+// visitors who wait there share one fill.
+
+import { millis } from "../../config/runtime/units.ts";
+import type { SlotReport } from "../../origin/lent-slots.ts";
+import { ORIGIN_LIMITS } from "../../origin/limits.ts";
+import { waitFor } from "../body/in-flight.ts";
+import { discard } from "../body/source.ts";
+import { isOriginError } from "../http/store.ts";
+import { STALE_AFTER_MILLIS } from "../shard/cached-request.ts";
+import type { Handover } from "../tier/wire.ts";
+import type { ClientAnswer } from "./deliver.ts";
+import type { EdgePorts } from "./edge-ports.ts";
+
+type SlotPorts = Pick<EdgePorts, "after" | "waitUntil" | "reportSlot">;
+
+/** Holds the slot until `asking` has ended. Undefined if the origin fails or hangs, and the shard has a stale response. */
+export async function underLentSlot(
+  asking: Promise<ClientAnswer>,
+  { region, slot, hasStale }: Handover,
+  ports: SlotPorts,
+): Promise<ClientAnswer | undefined> {
+  if (slot !== undefined) {
+    const to = { region, shard: slot.shard };
+    ports.waitUntil(hold(asking, (news) => ports.reportSlot(to, { v: 1, id: slot.id, ...news }), ports));
+  }
+  if (!hasStale) return asking;
+  const answer = await waitFor(asking, millis(STALE_AFTER_MILLIS), ports.after);
+  if (answer !== undefined && !isOriginError(answer.status)) return answer;
+  void asking.then(({ body }) => discard(body));
+  return undefined;
+}
+
+async function hold(
+  asking: Promise<ClientAnswer>,
+  report: (news: Pick<SlotReport, "state" | "header">) => Promise<void>,
+  { after, waitUntil }: SlotPorts,
+): Promise<void> {
+  for (;;) {
+    const answer = await waitFor(asking, millis(ORIGIN_LIMITS.lentSlotRenewedMillis), after);
+    if (answer !== undefined) {
+      const { status, fields, facts } = answer;
+      const header = facts?.answered.by === "origin" ? { status, fields: [...fields] } : undefined;
+      return report({ state: "ended", header });
+    }
+    waitUntil(report({ state: "waiting" }));
+  }
+}

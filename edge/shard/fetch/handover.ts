@@ -1,0 +1,92 @@
+// Which fetches get a shard's few connections (origin/connections.ts), and how long they wait for one. A fetch that
+// gets none is handed over to its visitor's edge, and nothing is stored. That costs a scout nothing, because its response
+// is not stored anyway. It would cost a crowd an origin request for each visitor.
+//
+// | the fetch                                             | priority | waits                     |
+// |-------------------------------------------------------|----------|---------------------------|
+// | a scout, a private request, a fill without a visitor  | low      | no                        |
+// | a fill for one visitor, a comparison, a refresh       | normal   | a moment                  |
+// | a fill for several visitors                           | high     | longer with each visitor  |
+//
+// A fetch that no edge can take over, as on a route with `residency`, waits for as long as its request lasts.
+
+import { hash32 } from "../../../config/runtime/hash.ts";
+import { setLatest } from "../../../config/runtime/set-latest.ts";
+import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
+import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { LentSlot, Urgency } from "../../../origin/ports.ts";
+import { NO_BODY } from "../../body/source.ts";
+import { Fields } from "../../http/fields.ts";
+import { NO_FREE_CONNECTION } from "../../tier/failures.ts";
+import type { UpstreamResult } from "../../tier/tier.ts";
+import type { HandoverOffer, RequestContext } from "../../tier/wire.ts";
+
+/** Long enough for a fast origin to answer a page's files in turn, and short beside a slow origin's own time. */
+const LONE_PATIENCE_MILLIS = 200;
+/** How long a crowd's fill waits for each of its visitors, and at most. */
+const VISITOR_PATIENCE_MILLIS = 400;
+const CROWD_PATIENCE_MILLIS = 8_000;
+/** For so long after a handover, the next visitor of its URL counts as the second. */
+const RECENT_MILLIS = 10_000;
+/** The keys of that time, at 200 handovers a second. */
+const RECENT_KEYS = 2_048;
+
+/**
+ * What a fetch is for. `own`: a response for one visitor. `for-later`: the same, but it may give later visitors hits, as a
+ * comparison does. `spare`: a fill that follows a scout in the background.
+ */
+export type FetchPurpose = "own" | "for-later" | "fill" | "spare";
+
+/** The offer of a request's sender, if it is meant for this tier. */
+export const offerOf = ({ takesOver, tier }: RequestContext): HandoverOffer | undefined =>
+  takesOver?.from === tier ? takesOver : undefined;
+
+/** The urgency of a fetch that `visitors` want. `offer`: that of its first request. */
+export function urgencyOf(purpose: FetchPurpose, visitors: number, offer: HandoverOffer | undefined): Urgency {
+  const isFill = purpose === "fill" || purpose === "spare";
+  if (offer === undefined) return { priority: isFill ? "high" : "normal" };
+  const common = { visitors, lendsSlot: offer.takesSlot };
+  // mutant: crowds-handed-over, with false
+  const isForCrowd = isFill && visitors > 1;
+  if (isForCrowd) {
+    const patience = millis(Math.min(visitors * VISITOR_PATIENCE_MILLIS, CROWD_PATIENCE_MILLIS));
+    return { ...common, priority: "high", patience };
+  }
+  return purpose === "own" || (purpose === "spare" && visitors === 0)
+    ? { ...common, priority: "low", patience: millis(0) }
+    : { ...common, priority: "normal", patience: millis(LONE_PATIENCE_MILLIS) };
+}
+
+/** What the edge got under a lent slot, without its body. If it got nothing, the requests that wait look up again. */
+export async function answerUnder(slot: LentSlot, region: RegionId, now: () => EpochMillis): Promise<UpstreamResult> {
+  const requestAt = now();
+  const header = await slot.returned;
+  if (header === undefined) return { ...NO_FREE_CONNECTION, handover: { region } };
+  const responseAt = now();
+  const times = { requestAt, responseAt, timings: { origin: millis(responseAt - requestAt) } };
+  return {
+    kind: "answer",
+    madeOf: "header",
+    status: header.status,
+    fields: Fields.from(header.fields),
+    body: NO_BODY,
+    ...times,
+  };
+}
+
+/**
+ * The cache keys whose requests a shard has just handed over. The visitors of a fast page rarely overlap, so without this
+ * each would be handed over as the only one, and the page would never be stored.
+ */
+export class RecentHandovers {
+  readonly #times = new Map<number, EpochMillis>();
+
+  add(key: string, now: EpochMillis): void {
+    setLatest(this.#times, hash32(key), now, RECENT_KEYS);
+  }
+
+  has(key: string, now: EpochMillis): boolean {
+    const at = this.#times.get(hash32(key));
+    return at !== undefined && now - at < RECENT_MILLIS;
+  }
+}

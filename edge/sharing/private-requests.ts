@@ -1,0 +1,36 @@
+// Which requests an edge expects to be private, such as those for a login form or a cart. A shard would only refer them to
+// the origin, so they need not fail while it is overloaded. A request with credentials counts as private, and any other as
+// shared, unless the last reply for its URL and its cohort has shown the opposite. It is a hint: a wrong one costs an
+// origin request or a 503, and never shares a response.
+
+import { hash32 } from "../../config/runtime/hash.ts";
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import { cohortOf } from "./private-marks.ts";
+import type { VisitorFacts } from "./visitor.ts";
+
+/** The exceptions that an isolate remembers, as hashes. */
+const MOST_EXCEPTIONS = 4_096;
+
+type Sharing = "private" | "shared";
+
+const usualFor = ({ unkeyed, wants }: VisitorFacts): Sharing =>
+  wants === "events" || (wants !== "asset" && (unkeyed === "session" || unkeyed === "credentials"))
+    ? "private"
+    : "shared";
+
+const nameOf = (key: string, visitor: VisitorFacts): number => hash32(`${key}\n${cohortOf(visitor)}`);
+
+/** What one isolate has seen of private requests. */
+export class PrivateRequests {
+  readonly #exceptions = new Map<number, Sharing>();
+
+  /** Notes what a shard's reply for a cache key was. */
+  learn(key: string, visitor: VisitorFacts, sharing: Sharing): void {
+    if (sharing !== usualFor(visitor)) setLatest(this.#exceptions, nameOf(key, visitor), sharing, MOST_EXCEPTIONS);
+    else if (this.#exceptions.size > 0) this.#exceptions.delete(nameOf(key, visitor));
+  }
+
+  has(key: string, visitor: VisitorFacts): boolean {
+    return (this.#exceptions.get(nameOf(key, visitor)) ?? usualFor(visitor)) === "private";
+  }
+}

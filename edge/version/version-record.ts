@@ -1,0 +1,63 @@
+// The newest version of the configuration that a data centre has seen, as a record in its store. An isolate that reaches
+// no region reads it. Otherwise a new one would know only the deployed configuration, and open what `config apply` has
+// closed since. The store may lose a record or return an earlier one, so edges write it again from time to time.
+
+import { setLatest } from "../../config/runtime/set-latest.ts";
+import { type EpochMillis, millis } from "../../config/runtime/units.ts";
+import type { VersionContent, VersionId } from "../../config/version/version.ts";
+import type { DataCentreStore } from "../store/data-centre-store.ts";
+
+const NAME = "version";
+/** An old record permits no fallback, but its rules are still newer than the deployed ones. */
+const KEPT_MILLIS = millis(30 * 86_400_000);
+/** The pause between an isolate's writes. The first is short, because another isolate may be writing the version before. */
+const FIRST_PAUSE_MILLIS = 10_000;
+const PAUSE_MILLIS = 60_000;
+/** The hosts whose last write an isolate remembers. One that is forgotten costs a write. */
+const MOST_HOSTS = 1_024;
+
+export interface VersionRecord {
+  readonly version: VersionId;
+  /** Absent for the compiled version, and for one that the store has not taken. */
+  readonly content?: VersionContent | undefined;
+  /** When a shard last confirmed the version. */
+  readonly confirmedAt: EpochMillis;
+  /** The same, or when an edge last found that still no region answers. */
+  readonly checkedAt: EpochMillis;
+}
+
+/** A data centre's store for the host of a request. The platform keeps the records of each host apart. */
+export interface HostStore {
+  readonly host: string;
+  readonly store: DataCentreStore;
+}
+
+/** Undefined if the store has no record. Never rejects. */
+export async function readRecord({ store }: HostStore): Promise<VersionRecord | undefined> {
+  const found = await store.get(NAME);
+  if (found === undefined) return undefined;
+  const content = found.body.byteLength === 0 ? undefined : JSON.parse(new TextDecoder().decode(found.body));
+  return { ...JSON.parse(found.head), content };
+}
+
+/** The writes of one isolate. */
+export class RecordWriter {
+  readonly #written = new Map<string, { readonly version: VersionId; readonly dueAt: number }>();
+
+  /** Writes the record, unless this isolate has just written its version. Never rejects. */
+  write({ host, store }: HostStore, record: VersionRecord): Promise<unknown> | undefined {
+    const { version, checkedAt } = record;
+    const last = this.#written.get(host);
+    if (last?.version === version && checkedAt < last.dueAt) return undefined;
+    const pause = last?.version === version ? PAUSE_MILLIS : FIRST_PAUSE_MILLIS;
+    setLatest(this.#written, host, { version, dueAt: checkedAt + pause }, MOST_HOSTS);
+    return put(store, record);
+  }
+}
+
+async function put(store: DataCentreStore, { content, ...head }: VersionRecord): Promise<void> {
+  const body = new TextEncoder().encode(content && JSON.stringify(content));
+  const isWritten = await store.put(NAME, { head: JSON.stringify(head), body }, KEPT_MILLIS);
+  // A version that is too large for the store must still replace the one before.
+  if (!isWritten && content !== undefined) await put(store, head);
+}

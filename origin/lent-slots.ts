@@ -1,0 +1,57 @@
+// Slots of an origin's gate that a shard has lent to edges. A shard without a free connection lets the visitor's edge
+// send the request. That request keeps its slot, so `maxConcurrent` still limits what the origin gets. The platform may
+// end an edge's request at any time, so a slot lapses unless the edge renews it. Invariant: each slot is returned once.
+
+import { millis } from "../config/runtime/units.ts";
+import { ORIGIN_LIMITS } from "./limits.ts";
+import type { LentSlot, OriginPorts, ResponseHeader } from "./ports.ts";
+
+/** One renewal may be lost, and the next may be late. */
+export const LENT_SLOT_LAPSES_MILLIS = 2.5 * ORIGIN_LIMITS.lentSlotRenewedMillis;
+
+/** Edge -> the lending shard, `POST /slot`. */
+export interface SlotReport {
+  readonly v: 1;
+  readonly id: string;
+  readonly state: "waiting" | "ended";
+  /** Present if the request has ended with the origin's response. */
+  readonly header?: ResponseHeader | undefined;
+}
+
+type Clock = Pick<OriginPorts<never, never>, "now" | "after">;
+
+/** The lent slots of one shard. Its origins' gates limit their number. */
+export class LentSlots {
+  readonly #clock: Clock;
+  readonly #listeners = new Map<string, (report: Pick<SlotReport, "state" | "header">) => void>();
+  #count = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Begins a loan. The caller leaves the gate once the slot is `returned`. */
+  lend(): LentSlot {
+    const { now, after } = this.#clock;
+    // The time keeps a restarted shard from taking reports that are meant for its predecessor.
+    const id = `${now()}.${++this.#count}`;
+    const { promise: returned, resolve } = Promise.withResolvers<ResponseHeader | undefined>();
+    const end = (header?: ResponseHeader): void => {
+      this.#listeners.delete(id);
+      resolve(header);
+    };
+    const lapseLater = (): (() => void) => after(millis(LENT_SLOT_LAPSES_MILLIS), () => end());
+    let stopTimer = lapseLater();
+    this.#listeners.set(id, ({ state, header }) => {
+      stopTimer();
+      if (state === "ended") end(header);
+      else stopTimer = lapseLater();
+    });
+    return { id, returned };
+  }
+
+  /** Renews or returns a slot. A report on one that has lapsed changes nothing. */
+  take(report: SlotReport): void {
+    this.#listeners.get(report.id)?.(report);
+  }
+}
