@@ -37,6 +37,8 @@ import { type SlotOutcome, Slots } from "./slots.ts";
 export const ALIVE_MILLIS = 10_000;
 /** Without `queueTimeoutSeconds`, waiting requests are refused once none has got a slot for this long. */
 const QUEUE_STALLED_MILLIS = 10_000;
+/** The part of the slots that scouts and private requests leave to fills. A long poll may have a new URL each time. */
+const FILLS_RESERVE = 1 / 32;
 /** The most retries that can accumulate: enough for a pool of stale connections, too few to add load. */
 export const ORIGIN_RETRIES_IN_STORE = 10;
 /**
@@ -237,7 +239,7 @@ export class OriginClient<Body, Socket = never> {
    * No page, client or group of uploads can take all slots: a quarter of the slots and of the queue always remains for
    * others. That is impossible for an origin with a single slot.
    */
-  #sharesOf({ path, client, body }: OriginRequest<Body>): Share[] {
+  #sharesOf({ path, client, body, urgency }: OriginRequest<Body>): Share[] {
     const { maxConcurrent, maxQueued } = this.#origin;
     if (maxConcurrent === 1) return [];
     const [most, mostWaiting] = [maxConcurrent, maxQueued].map((all) =>
@@ -245,7 +247,10 @@ export class OriginClient<Body, Socket = never> {
     ) as [number, number];
     const names = [`page ${pageOf(path)}`, ...(client === undefined ? [] : [`client ${client}`])];
     if (body !== undefined && body !== null) names.push("uploads");
-    return names.map((name) => ({ name, most, mostWaiting }));
+    const shares = names.map((name) => ({ name, most, mostWaiting }));
+    if (urgency?.().priority !== "low") return shares;
+    const reserved = Math.floor(maxConcurrent * FILLS_RESERVE);
+    return [...shares, { name: "low priority", most: maxConcurrent - reserved, mostWaiting: Number.POSITIVE_INFINITY }];
   }
 
   async #attemptTwice(asked: OriginRequest<Body>): Promise<Attempt<Socket>> {

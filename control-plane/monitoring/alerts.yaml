@@ -81,6 +81,22 @@ groups:
           summary: "A {{ $labels.node }} refuses requests from {{ $labels.region }} because it is overloaded"
           runbook_url: control-plane/monitoring/ALERTS.md#meridianoverloaded
 
+      - alert: MeridianShardsUnavailable
+        expr: sum by (region) (increase(meridian_fallbacks_total{reason="shards-unavailable"}[5m])) > 10
+        labels: { severity: ticket }
+        annotations:
+          summary: "Requests for {{ $labels.region }} went to the origin uncached, because no shard could answer"
+          runbook_url: control-plane/monitoring/ALERTS.md#meridianshardsunavailable
+
+      # A few belong to every burst of new URLs.
+      - alert: MeridianShardsBusy
+        expr: sum by (reason) (rate(meridian_fallbacks_total{reason!="shards-unavailable"}[5m])) > 1
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: "Requests go to the origin uncached, because shards are busy ({{ $labels.reason }})"
+          runbook_url: control-plane/monitoring/ALERTS.md#meridianshardsbusy
+
       # A lost region delays a purge by up to 85 s (docs/consistency.md), so two minutes mean that most hubs lack it.
       - alert: MeridianPurgeUnapplied
         expr: meridian_purge_unapplied_oldest_seconds > 120

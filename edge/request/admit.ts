@@ -75,7 +75,7 @@ export interface AdmittedRequest {
   /** See `TierRequest`. */
   readonly content?: Uint8Array;
   /** See `RequestContext`. */
-  readonly sharing?: Pick<RequestContext, "fill" | "referable" | "cacheable" | "logins" | "isPrefetch">;
+  readonly sharing?: Pick<RequestContext, "fill" | "referable" | "cacheable" | "logins" | "isPrefetch" | "takesStale">;
   /** See `RequestContext`. */
   readonly replaced?: number;
   readonly requestId: string;

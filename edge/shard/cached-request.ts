@@ -17,7 +17,7 @@
 
 import type { After } from "../../config/runtime/timers.ts";
 import { type EpochMillis, epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
-import type { CancelSignal } from "../../origin/ports.ts";
+import type { CancelSignal, LentSlot } from "../../origin/ports.ts";
 import { lengthOf } from "../body/body-parts.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { waitFor } from "../body/in-flight.ts";
@@ -314,6 +314,8 @@ export class CachedRequest {
     }
     const left = timeLeft(shardRequest, ports.now());
     const stored = this.#fallback ?? found;
+    if (context.takesStale && this.#mayServeStale(stored))
+      return this.#staleOrFail(stored, FAILURES.tooLate, "origin-error");
     // After several lookups the client may have given up, so nothing new is begun for it.
     if (left === 0) return this.#staleOrFail(stored, FAILURES.tooLate, "late");
     const joined = flights.joinOrBegin(withDemand(shardRequest, { uses: usesOf(found), waits: true }), {
@@ -339,8 +341,9 @@ export class CachedRequest {
     // 2. The lease expires, and a purge completes without this shard.
     // 3. The fetch returns: without a new lease its response could be older than that purge.
     this.#request = await judge.withLease(shardRequest);
-    const handover = judge.trust(this.#request) === "refuse" ? undefined : handoverOf(waitedFor);
-    if (handover !== undefined) return this.#handOver(state, joined, handover);
+    const { handover, slot } = waitedFor?.kind === "failed" ? waitedFor.failure : {};
+    if (handover !== undefined && judge.trust(this.#request) !== "refuse")
+      return this.#handOver(state, joined, handover, slot);
     // 1. A fetch has its response's header.
     // 2. While this request renews its lease, the body ends and the spool releases the bytes.
     // 3. The result still has them, even if the store has evicted the entry.
@@ -350,12 +353,19 @@ export class CachedRequest {
   }
 
   /** The flight got no connection (fetch/handover.ts). Its first request goes back to its edge, and the others begin again. */
-  #handOver({ found, needs }: FetchState, { flight, isLeader }: JoinedFlight, handover: Handover): RequestState {
+  #handOver(
+    { found, needs }: FetchState,
+    { flight, isLeader }: JoinedFlight,
+    handover: Handover,
+    lentHere: LentSlot | undefined,
+  ): RequestState {
     if (isLeader) {
       const hasStale = this.#mayServeStale(this.#fallback ?? found) || undefined;
       return done(this.#parts.releaser.referral(this.#request, "no-free-connection", { ...handover, hasStale }));
     }
-    if (flight.isWhole) return this.#lookAfter("scout");
+    // Only the shard that has lent the slot hears what the scout shows. If that is the shield, the others wait there.
+    const isLentAbove = handover.slot !== undefined && lentHere === undefined;
+    if (flight.isWhole) return isLentAbove ? { at: "look", needs: "own-request" } : this.#lookAfter("scout");
     const goesAlone = ++this.#unsentFills >= MOST_UNSENT_FILLS && !this.#request.visitor.isFill;
     return { at: "look", needs: goesAlone ? "own-request" : needs };
   }

@@ -122,6 +122,8 @@ export interface RequestContext {
   /** The edge sends a private request to the origin itself, if the shard refers it there. */
   readonly referable?: true;
   readonly takesOver?: HandoverOffer | undefined;
+  /** The edge has taken this request over, and the origin has failed it. */
+  readonly takesStale?: true;
   /** The edge needs no response. It reports that the origin's response to this referred request was cacheable. */
   readonly cacheable?: ResponseOutline;
   /**

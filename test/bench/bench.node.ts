@@ -21,6 +21,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
   crowd       ten thousand clients on one cold page in one region: answers, origin requests, memory
   healthy-origin  cold pages, cold images and a private page, as multiples of the time without Meridian
   slow-origin how many requests an origin gets at a time while it is slow, in virtual time
+  new-urls    how long visitors wait for a slow origin under the limit of six connections, in virtual time
   locality    the share of requests that are answered in their data centre, in virtual time
   cookies     origin requests for visitors with cookies that no list knows, in virtual time
   traces      hit ratios of the store on request traces, beside LRU and the best possible
@@ -54,6 +55,7 @@ const PARTS: Readonly<Record<string, readonly [script: string, ...options: strin
   recording: ["./recording.node.ts"],
   uncached: ["./uncached.node.ts"],
   memory: ["./memory.node.ts"],
+  "new-urls": ["./new-urls.node.ts"],
   overload: ["./overload.node.ts"],
   refill: ["./refill.node.ts"],
   "slow-origin": ["./slow-origin.node.ts"],

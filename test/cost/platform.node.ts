@@ -33,7 +33,9 @@ export interface PlatformParts {
   readonly usage: Usage;
   readonly config: object;
   /** Answers like an origin. */
-  readonly origin: (request: Request) => Response;
+  readonly origin: (request: Request) => Response | Promise<Response>;
+  /** The response headers that an object may wait for at once. Further requests queue in order. Absent: any number. */
+  readonly connections?: number;
 }
 
 /** Where a region or a data centre is. */
@@ -60,6 +62,23 @@ type Waits = (change: 1 | -1) => void;
 /** Time costs a stateless Worker nothing. */
 export const FREE: Waits = () => undefined;
 
+/** Sends a request once a connection is free. */
+type Connect = (send: () => Promise<Response>) => Promise<Response>;
+
+const UNLIMITED: Connect = (send) => send();
+
+function limitedTo(connections: number): Connect {
+  let free = connections;
+  const queue: (() => void)[] = [];
+  return async (send) => {
+    if (--free < 0) await new Promise<void>((resolve) => queue.push(resolve));
+    return send().finally(() => {
+      free += 1;
+      queue.shift()?.();
+    });
+  };
+}
+
 /** Requests to shards that are not for a client's response. */
 const KIND_OF_PATH: Readonly<Record<string, Kind>> = { "/counts": "meter", "/lease": "lease" };
 
@@ -67,6 +86,8 @@ const CLASSES = { shard: "Shard", hub: "Hub", meter: "Meter" } as const;
 
 export class Platform {
   readonly parts: PlatformParts;
+  /** How all calls to objects fail. */
+  fault: "refused" | "silent" | "overloaded" | undefined;
   readonly #configuration: string;
   readonly #objects = new Map<string, EmulatedObject>();
   readonly #stores = new Map<string, DataCentreStore>();
@@ -77,10 +98,11 @@ export class Platform {
   }
 
   /** The bindings of a Worker or an object in `region`; `waits` is told when a request begins and ends. */
-  env(region: string, waits: Waits, by: "edge" | "object"): object {
+  env(region: string, waits: Waits, by: "edge" | "object", connect = UNLIMITED): object {
     const namespace = {
       getByName: (name: string) => ({
-        fetch: (url: string, init: RequestInit = {}) => this.#ask(region, by, name, new Request(url, init), waits),
+        fetch: (url: string, init: RequestInit = {}) =>
+          connect(() => this.#ask(region, by, name, new Request(url, init), waits)),
       }),
     };
     return {
@@ -94,18 +116,19 @@ export class Platform {
   }
 
   /** Global `fetch`, for requests to origins. */
-  fetching(waits: Waits): typeof fetch {
-    return async (url, init) => {
+  fetching(waits: Waits, connect = UNLIMITED): typeof fetch {
+    const send: typeof fetch = async (url, init) => {
       const { time, usage, origin } = this.parts;
       usage.subrequests += 1;
       waits(1);
       try {
         await waited(time, ORIGIN_MILLIS);
-        return origin(new Request(url as string, init));
+        return await origin(new Request(url as string, init));
       } finally {
         waits(-1);
       }
     };
+    return (url, init) => connect(() => send(url, init));
   }
 
   /** Whether a client's response has come from a copy, in its edge's memory or in the data centre's store. */
@@ -174,6 +197,9 @@ export class Platform {
     waits(1);
     try {
       await unlessAborted(request.signal, waited(time, oneWay(from, region)));
+      if (this.fault === "silent") await unlessAborted(request.signal, new Promise(() => undefined));
+      if (this.fault !== undefined)
+        throw Object.assign(new Error(this.fault), { overloaded: this.fault === "overloaded" });
       const answer = await unlessAborted(request.signal, this.#object(name).handle(request));
       if (answer.status === 204 && request.url.includes("/request")) usage.confirmations += 1;
       await unlessAborted(request.signal, waited(time, oneWay(region, from)));
@@ -209,12 +235,13 @@ class EmulatedObject {
     const [kind, region = ""] = name.split(":");
     this.#kind = kind as keyof typeof CLASSES;
     this.#platform = platform;
-    const { time, chances, start, usage } = platform.parts;
+    const { time, chances, start, usage, connections } = platform.parts;
+    const connect = connections === undefined ? UNLIMITED : limitedTo(connections);
     const waits = (change: 1 | -1): void => this.#count(change);
-    const script = start({ time, chance: chances.of(name), fetch: platform.fetching(waits), timers: waits });
+    const script = start({ time, chance: chances.of(name), fetch: platform.fetching(waits, connect), timers: waits });
     this.#storage = new EmulatedStorage(time, usage, { ring: () => this.#ring(), waits });
     const ctx = { id: { name }, storage: this.#storage, waitUntil: (work: Promise<unknown>) => void work };
-    const env = platform.env(region, waits, "object");
+    const env = platform.env(region, waits, "object", connect);
     this.#create = () => new script[CLASSES[this.#kind]](ctx, env);
   }
 
@@ -355,10 +382,10 @@ class EmulatedStorage {
 
 const rowsOf = (rows: unknown[]) => ({ toArray: () => rows, [Symbol.iterator]: () => rows[Symbol.iterator]() });
 
-const waited = (time: VirtualTime, delay: number): Promise<void> =>
+export const waited = (time: VirtualTime, delay: number): Promise<void> =>
   new Promise((resolve) => void time.at(delay, resolve));
 
-function unlessAborted<Result>(signal: AbortSignal, result: Promise<Result>): Promise<Result> {
+export function unlessAborted<Result>(signal: AbortSignal, result: Promise<Result>): Promise<Result> {
   if (signal.aborted) return Promise.reject(signal.reason);
   const aborted = new Promise<never>((_, reject) =>
     signal.addEventListener("abort", () => reject(signal.reason), { once: true }),

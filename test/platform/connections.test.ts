@@ -23,7 +23,7 @@ test.each([
   const paths = Array.from({ length: 12 }, (_, index) => `/slow/${callsAreConnections}/${index}`);
   for (const path of paths) site.serve(path, (_, response) => waiting.push(response));
   const slow = Promise.all(paths.map((path) => platform.fetch(path)));
-  await expect.poll(() => waiting.length).toBeGreaterThanOrEqual(callsAreConnections ? 4 : 6);
+  await expect.poll(() => waiting.length).toBeGreaterThanOrEqual(callsAreConnections ? 12 : 6);
 
   await platform.calls();
   // A shard asks for one lease at a time, so the third request shows that two were granted.
@@ -32,7 +32,7 @@ test.each([
     renewals += (await platform.calls()).all.filter(({ path }) => path === "/sync").length;
   }
 
-  expect(waiting.length).toBeLessThanOrEqual(6);
+  expect(waiting).toHaveLength(callsAreConnections ? 12 : 6);
   for (const path of paths) site.serve(path, (_, response) => answer(response));
   waiting.forEach(answer);
   expect((await slow).map(({ text }) => text)).toEqual(paths.map(() => "late"));

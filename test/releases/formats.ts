@@ -281,6 +281,7 @@ export const FORMATS: { readonly [Name in keyof Messages]: Format<Messages[Name]
     "logins?": [{ name: text, "since?": "instant", "isGuess?": true }],
     "isPrefetch?": true,
     "referable?": true,
+    "takesStale?": true,
     "takesOver?": { from: { shard: "", shield: "" }, visitors: "number", takesSlot: "boolean" },
     "cacheable?": outline,
     ring: text,

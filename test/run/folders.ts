@@ -71,10 +71,20 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/ring/": ["scenario/region-shards", "platform/hot-keys"],
   "edge/route/": scenarios("places guides residency"),
   "edge/segments/": ["scenario/large-objects", "platform/downloads", "cost/round-trips"],
-  "edge/serve/": [...scenarios("direct overload own-host one-cdn"), ...platform("loop scenarios"), "sites/socket-io"],
+  "edge/serve/": [
+    ...scenarios("direct overload own-host one-cdn"),
+    ...platform("loop outage scenarios"),
+    "cost/fallback",
+    "sites/socket-io",
+  ],
   "edge/serve/explain/": scenarios("one-cdn"),
   "edge/serve/self-check/": scenarios("self-check"),
-  "edge/shard/": [...scenarios("compression deploys sharing"), ...platform("connections objects"), "sim/exhaustive"],
+  "edge/shard/": [
+    ...scenarios("compression deploys sharing"),
+    ...platform("connections objects"),
+    "cost/fallback",
+    "sim/exhaustive",
+  ],
   "edge/shard/coding/": ["scenario/compression", "platform/compression"],
   "edge/shard/segments/": ["scenario/large-objects", "platform/downloads"],
   "edge/shard/shelf/": scenarios("restart upgrade"),
@@ -84,7 +94,11 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/upstream/": [...scenarios("direct failover origin-failures"), "platform/purges"],
   "edge/version/": scenarios("rollout long-lease"),
 
-  "origin/": [...scenarios("failover healthy-origin host-names origin-failures"), ...platform("connections loop")],
+  "origin/": [
+    ...scenarios("failover healthy-origin host-names origin-failures"),
+    ...platform("connections loop"),
+    "cost/fallback",
+  ],
   "origin/object-path.ts": sites("seaweedfs"),
   "origin/s3.worker.ts": sites("seaweedfs"),
 

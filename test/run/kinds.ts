@@ -19,7 +19,10 @@ const PATTERNS = {
   sites: ["test/sites/*.test.ts"],
   package: ["test/package/*.test.ts"],
   /** The simulator with all its seeds, mutants and orders, and the script on virtual time. They only compute. */
-  proof: ["test/sim/{simulate,mutants,exhaustive,gossip-scale}.test.ts", "test/cost/{current,round-trips}.test.ts"],
+  proof: [
+    "test/sim/{simulate,mutants,exhaustive,gossip-scale}.test.ts",
+    "test/cost/{current,fallback,round-trips}.test.ts",
+  ],
   /** Units that need a process of their own: they replace globals and leave timers behind, or measure the heap. */
   isolated: ["test/**/*.worker.test.ts", "test/**/{held-bytes,spool}.test.ts"],
   unit: ["test/**/*.test.ts"],

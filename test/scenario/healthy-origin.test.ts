@@ -96,11 +96,11 @@ test("with six connections for each object, shard and shield renew their leases,
 
   holding = "/gallery/";
   const statuses = statusesOf(100, (client) => visit(`/gallery/${client}.jpg`, client));
-  await expect.poll(() => held.length).toBeGreaterThanOrEqual(4);
+  await expect.poll(() => held.length).toBeGreaterThan(50);
   const before = await leasesAfterHits();
   const renewals = async () => (await leasesAfterHits()).map((count, shard) => count - (before[shard] ?? 0) >= 3);
   await expect.poll(renewals).toEqual([true, true]);
-  expect(held).toHaveLength(4);
+  expect(held.length).toBeLessThanOrEqual(96);
   release();
   expect(await statuses).toEqual([200]);
 });

@@ -325,7 +325,7 @@ describe("requests that gain nothing from waiting", () => {
   test("each find out at once that the regions are lost", async () => {
     const world = new EdgeWorld();
     world.isLost = true;
-    expect(await tally(await arrive(world, 20))).toEqual({ "regions-lost": 20 });
+    expect(await tally(await arrive(world, 20))).toEqual({ referred: 20 });
   });
 });
 

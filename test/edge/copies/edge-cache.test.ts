@@ -44,11 +44,11 @@ describe("a shard's hit", () => {
     expect(await world.visit()).toBe("shard 200 old");
   });
 
-  test("is not copied if its body failed, and the client does not get one either", async () => {
+  test("is not copied if its body failed, and the client gets the response of the origin", async () => {
     const world = new EdgeWorld();
     await world.fetched("old");
     world.breaksOff = true;
-    expect(await world.visit()).toBe("refused: region-broke-off");
+    expect(await world.visit()).toBe("origin 200 referred");
     world.breaksOff = false;
     expect(await world.visit()).toBe("shard 200 old");
   });
@@ -125,7 +125,7 @@ describe("a copy", () => {
     await world.pass(LEASE - 1);
     expect(await world.visit()).toBe("edge 200 old");
     await world.pass(1);
-    expect(await world.visit()).toBe("refused: regions-lost");
+    expect(await world.visit()).toBe("origin 200 referred");
   });
 
   test("is not used by a clock that was set back to before the lease", async () => {
@@ -133,7 +133,7 @@ describe("a copy", () => {
     await world.copied();
     world.isLost = true;
     world.now = epochMillis(world.now - 10_000);
-    expect(await world.visit()).toBe("refused: regions-lost");
+    expect(await world.visit()).toBe("origin 200 referred");
   });
 
   test("does not answer a client again that has reloaded the page and got a newer one", async () => {

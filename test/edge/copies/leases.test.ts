@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
 import { EdgeWorld, PAGE } from "../../fixtures/edge-world.ts";
 
-const LOST = "refused: regions-lost";
+const LOST = "origin 200 referred";
 const OLD = "edge 200 old";
 const NEW = "origin 200 new";
 

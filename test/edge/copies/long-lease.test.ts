@@ -6,7 +6,7 @@ import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { EdgeWorld } from "../../fixtures/edge-world.ts";
 
-const LOST = "refused: regions-lost";
+const LOST = "origin 200 referred";
 
 /** An edge with a copy, of a route that asks for `asked` seconds, in a region whose hub permits `permitted`. */
 async function copied(asked: number, permitted: number | undefined, fields = {}): Promise<EdgeWorld> {

@@ -55,6 +55,32 @@ tests:
               runbook_url: control-plane/monitoring/ALERTS.md#meridianoverloaded
       - { eval_time: 30m, alertname: MeridianOverloaded, exp_alerts: [] }
 
+  - name: edges ask the origin during an outage, and while the shield lacks connections
+    interval: 1m
+    input_series:
+      - series: 'meridian_fallbacks_total{region="weur",reason="shards-unavailable"}'
+        values: "0x5 100x55"
+      - series: 'meridian_fallbacks_total{region="weur",reason="no-free-connection"}'
+        values: "0+120x30 3600+6x30"
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: MeridianShardsUnavailable
+        exp_alerts:
+          - exp_labels: { severity: ticket, region: weur }
+            exp_annotations:
+              summary: Requests for weur went to the origin uncached, because no shard could answer
+              runbook_url: control-plane/monitoring/ALERTS.md#meridianshardsunavailable
+      - { eval_time: 20m, alertname: MeridianShardsUnavailable, exp_alerts: [] }
+      - { eval_time: 8m, alertname: MeridianShardsBusy, exp_alerts: [] }
+      - eval_time: 25m
+        alertname: MeridianShardsBusy
+        exp_alerts:
+          - exp_labels: { severity: ticket, reason: no-free-connection }
+            exp_annotations:
+              summary: Requests go to the origin uncached, because shards are busy (no-free-connection)
+              runbook_url: control-plane/monitoring/ALERTS.md#meridianshardsbusy
+      - { eval_time: 55m, alertname: MeridianShardsBusy, exp_alerts: [] }
+
   - name: URLs are folded into hosts for longer than a quarter of an hour
     interval: 1m
     input_series:

@@ -1,0 +1,198 @@
+// A site stays up while its shards lack connections, are lost or are overloaded, and its origin stays protected. The
+// deployed script runs on virtual time.
+
+import { beforeAll, describe, expect, test } from "vitest";
+import { VERSION_RECENT_MILLIS } from "../../edge/version/edge-version.ts";
+import { scriptOf } from "./isolate.node.ts";
+import { DATA_CENTRES, SlowSite } from "./slow-site.node.ts";
+
+let start;
+beforeAll(async () => {
+  start = await scriptOf();
+});
+
+const PRIVATE = "private, no-store";
+const SECTIONS = {
+  jobs: { takes: 60_000, cacheControl: PRIVATE },
+  reports: { takes: 60_000 },
+  slow: { takes: 1_500 },
+  slower: { takes: 7_000 },
+  cart: { takes: 300, cacheControl: PRIVATE },
+};
+const pageAt = (path) => SECTIONS[path.split("/")[1]] ?? {};
+const siteWith = (options = {}) => SlowSite.start(start, { pageAt, ...options });
+const many = (count, visit) => Promise.all(Array.from({ length: count }, (_, index) => visit(index)));
+const anywhere = (index) => ({ from: DATA_CENTRES[index % 3], isolate: index % 4 });
+const statuses = (visits) => [...new Set(visits.map(({ status }) => status))];
+const slowest = (visits) => Math.max(...visits.map(({ took }) => took));
+const askedFor = (site, prefix) => site.asked.filter((path) => path.startsWith(prefix)).length;
+
+/** Eight users of each region wait a minute for the origin. */
+async function occupy(site, section = "jobs") {
+  void many(24, (user) => site.visit(`/${section}/${user}`, anywhere(user)));
+  await site.pass(2_000);
+}
+
+async function purge(site) {
+  await site.until(site.platform.purge("enam", { kind: "everything" }));
+  await site.pass(12_000);
+}
+
+describe("behind slow requests for other URLs", () => {
+  test.each(DATA_CENTRES)("a guest in %s gets a page at once, which is not stored, and then hits", async (from) => {
+    const site = await siteWith();
+    await occupy(site);
+    expect(askedFor(site, "/jobs/")).toBe(24);
+    const first = await site.until(site.visit("/article", { from }));
+    expect(first.cacheStatus).toBe("meridian-edge;fwd=bypass;fwd-status=200;detail=no-free-connection");
+    expect(first.took).toBeLessThan(1_000);
+    expect((await site.until(site.visit("/article", { from }))).cacheStatus).not.toContain(";hit");
+    expect((await site.until(site.visit("/article", { from }))).cacheStatus).toContain(";hit");
+  });
+
+  const CROWDS = {
+    "at one isolate": () => ({}),
+    "at one distant isolate": () => ({ from: "NRT" }),
+    everywhere: anywhere,
+    "that comes one by one": (index) => ({ ...anywhere(index), after: 300 * index }),
+  };
+  describe.each(Object.entries(CROWDS))("a crowd %s", (_, visitor) => {
+    test.each(["/article", "/slow/article"])("costs two requests for the new page %s", async (path) => {
+      const site = await siteWith();
+      await occupy(site);
+      const visits = await site.until(many(60, (index) => site.visit(path, visitor(index))));
+      expect([new Set(visits.map(({ text }) => text)), askedFor(site, path)]).toEqual([new Set([path]), 2]);
+      expect(slowest(visits)).toBeLessThan(4_500);
+    });
+
+    test("costs at most two requests for a purged page, although slow fills have taken the connections", async () => {
+      let pages = () => ({});
+      const site = await siteWith({ pageAt: (path) => pages(path) });
+      for (let user = 0; user < 24; user += 1) await site.until(site.visit(`/reports/${user}`, anywhere(user)));
+      for (const from of DATA_CENTRES) await site.until(site.visit("/article", { from }));
+      await purge(site);
+      pages = pageAt;
+      site.asked.length = 0;
+      await occupy(site, "reports");
+      const visits = await site.until(many(60, (index) => site.visit("/article", visitor(index))));
+      expect([statuses(visits), askedFor(site, "/reports/")]).toEqual([[200], 24]);
+      expect(askedFor(site, "/article")).toBeLessThanOrEqual(2);
+      expect(slowest(visits)).toBeLessThan(2_000);
+    });
+
+    test("gets its private pages, each with one request", async () => {
+      const site = await siteWith();
+      await occupy(site);
+      const visits = await site.until(many(60, (index) => site.visit("/cart", visitor(index))));
+      expect([statuses(visits), askedFor(site, "/cart")]).toEqual([[200], 60]);
+      expect(slowest(visits)).toBeLessThan(2_000);
+    });
+  });
+
+  test("a purged page is filled although private requests want more than maxConcurrent", async () => {
+    const site = await siteWith();
+    await purge(site);
+    void many(120, (user) => site.visit(`/jobs/${user}`, anywhere(user)));
+    await site.pass(2_000);
+    const { cacheStatus, took } = await site.until(site.visit("/start/IAD"));
+    expect(cacheStatus).toContain(";stored");
+    expect(took).toBeLessThan(1_000);
+  });
+
+  test("a route with residency waits for its shard's connections", async () => {
+    const site = await siteWith({ route: { residency: ["enam"] } });
+    const visits = await site.until(many(12, (index) => site.visit(`/slow/${index}`)));
+    expect(statuses(visits)).toEqual([200]);
+    expect(visits.filter(({ cacheStatus }) => !cacheStatus.startsWith("meridian-shard"))).toEqual([]);
+  });
+});
+
+test.each([
+  [2, "slow"],
+  [12, "slow"],
+  [12, "slower"],
+])("an origin with a maxConcurrent of %i gets that many %s requests at once, and no more", async (most, section) => {
+  const site = await siteWith({ origin: { maxConcurrent: most } });
+  const visits = await site.until(many(45, (index) => site.visit(`/${section}/${index}`, anywhere(index))));
+  expect([statuses(visits), site.mostAtOnce]).toEqual([[200], most]);
+});
+
+test("an origin whose breaker is open gets nothing from edges either", async () => {
+  const site = await siteWith({ pageAt: () => ({ status: 521 }), origin: { breakerOpenSeconds: 60 } });
+  for (let index = 0; index < 10; index += 1) await site.until(site.visit(`/${index}`));
+  site.asked.length = 0;
+  const visits = await site.until(many(30, (index) => site.visit(`/slow/${index}`, anywhere(index))));
+  expect([statuses(visits), site.asked]).toEqual([[503], []]);
+});
+
+test.each([
+  ["hangs", { takes: 200_000 }],
+  ["fails slowly", { takes: 1_000, status: 500 }],
+])("expired pages are served while an origin %s that has taken all connections", async (_, failure) => {
+  let page = { cacheControl: "max-age=10, stale-if-error=3600" };
+  const site = await siteWith({ pageAt: () => page });
+  for (let index = 0; index < 24; index += 1) await site.until(site.visit(`/${index}`, anywhere(index)));
+  await site.pass(30_000);
+  page = failure;
+  const visits = await site.until(many(24, (index) => site.visit(`/${index}`, anywhere(index))));
+  expect(statuses(visits)).toEqual([200]);
+  expect(slowest(visits)).toBeLessThan(12_000);
+});
+
+describe.each(["refused", "silent"])("while all calls to objects are %s", (fault) => {
+  async function outage(options) {
+    const site = await siteWith(options);
+    site.platform.fault = fault;
+    return site;
+  }
+
+  test("new isolates of a data centre with visitors answer for hours, until the cache is back", async () => {
+    const site = await outage();
+    for (let isolate = 1; isolate < 12; isolate += 1) {
+      const { cacheStatus } = await site.until(site.visit("/start/IAD", { isolate }));
+      expect(cacheStatus).toBe("meridian-edge;fwd=bypass;fwd-status=200;detail=shards-unavailable");
+      await site.pass(0.9 * VERSION_RECENT_MILLIS);
+    }
+    await site.until(site.visit("/article"));
+    site.platform.fault = undefined;
+    expect((await site.until(site.visit("/article"))).cacheStatus).toMatch(/^meridian-shard;fwd=uri-miss/);
+  });
+
+  test("only an isolate's first visitors wait for each region in turn", async () => {
+    const site = await outage();
+    await site.until(site.visit("/first"));
+    const visits = await site.until(many(60, (index) => site.visit(`/${index}`, { after: 1_000 * index })));
+    expect(statuses(visits)).toEqual([200]);
+    expect(visits.filter(({ took }) => took > 1_500).length).toBeLessThan(6);
+  });
+
+  test("a data centre refuses that has no recent record of the configuration", async () => {
+    const site = await outage();
+    const unknown = await site.until(site.visit("/article", { from: "GRU" }));
+    await site.pass(VERSION_RECENT_MILLIS);
+    const quiet = await site.until(many(2, (isolate) => site.visit("/article", { isolate })));
+    expect([statuses([unknown, ...quiet]), site.asked]).toEqual([[503], []]);
+  });
+
+  test.each([
+    [{ residency: ["enam"] }, {}],
+    [{ whenCutOff: "refuse" }, {}],
+    [{ clientCacheControl: "honour" }, { "cache-control": "only-if-cached" }],
+  ])("a route with %j refuses a request with %j", async (route, fields) => {
+    const site = await outage({ route });
+    expect([(await site.until(site.visit("/article", { fields }))).status, site.asked]).toEqual([503, []]);
+  });
+});
+
+test("private requests pass an overloaded shard, and those for a cacheable page do not", async () => {
+  const site = await siteWith();
+  const member = { fields: { authorization: "Bearer one" } };
+  for (const path of ["/cart", "/article"]) await site.until(site.visit(path));
+  await site.pass(10_000);
+  site.platform.fault = "overloaded";
+  site.asked.length = 0;
+  const visits = [site.visit("/cart"), site.visit("/cart/7", member), site.visit("/article"), site.visit("/new")];
+  const passed = { status: 200, cacheStatus: expect.stringContaining("detail=shard-overloaded") };
+  expect(await site.until(Promise.all(visits))).toMatchObject([passed, passed, { status: 503 }, { status: 503 }]);
+  expect(site.asked.toSorted()).toEqual(["/cart", "/cart/7"]);
+});

@@ -1,0 +1,129 @@
+// A site on virtual time whose objects have six connections each: the deployed script in three regions, and an origin
+// near the shield in Virginia that takes as long as its user says.
+
+import { ORIGIN_LIMITS } from "../../origin/limits.ts";
+import { type BrowserFields, navigationFields } from "../fixtures/browser-fields.ts";
+import { Chances } from "../sim/chance.ts";
+import { VirtualTime } from "../sim/scheduler.ts";
+import type { StartIsolate } from "./isolate.node.ts";
+import { type Edge, FREE, ORIGIN_MILLIS, Platform, unlessAborted, waited } from "./platform.node.ts";
+import { Usage } from "./usage.ts";
+
+/** A data centre in each region. */
+export const DATA_CENTRES = ["IAD", "AMS", "NRT"] as const;
+
+/** How the origin answers. By default it sends a cacheable page at once. */
+interface Page {
+  /** In milliseconds, with the way there and back. */
+  readonly takes?: number;
+  readonly status?: number;
+  readonly cacheControl?: string;
+}
+
+interface SiteOptions {
+  readonly shards?: number;
+  /** Settings of the origin and of the route. */
+  readonly origin?: object;
+  readonly route?: object;
+  readonly pageAt: (path: string) => Page;
+}
+
+interface Visitor {
+  readonly from?: string;
+  /** Of its data centre. */
+  readonly isolate?: number;
+  readonly fields?: BrowserFields;
+  /** Milliseconds until it comes. */
+  readonly after?: number;
+}
+
+export interface Visited {
+  readonly status: number;
+  readonly cacheStatus: string;
+  readonly text: string;
+  readonly took: number;
+}
+
+export class SlowSite {
+  readonly time = new VirtualTime();
+  readonly platform: Platform;
+  /** The paths that the origin was asked for, and the most requests that it had at once. */
+  readonly asked: string[] = [];
+  mostAtOnce = 0;
+  #atOnce = 0;
+  #visitors = 0;
+  readonly #edges = new Map<string, Edge>();
+
+  /** A deployment whose hubs have joined. */
+  static async start(start: StartIsolate, options: SiteOptions): Promise<SlowSite> {
+    const site = new SlowSite(start, options);
+    for (const from of DATA_CENTRES) await site.until(site.visit(`/start/${from}`, { from }));
+    await site.pass(5_000);
+    site.asked.length = 0;
+    site.mostAtOnce = 0;
+    return site;
+  }
+
+  constructor(start: StartIsolate, { shards = 1, origin, route, pageAt }: SiteOptions) {
+    const config = {
+      origins: { site: { url: "https://origin.test", shield: "enam", ...origin } },
+      regions: { enam: { shards }, weur: { shards }, apac: { shards } },
+      routes: [{ name: "all", origin: "site", ...route }],
+    };
+    this.platform = new Platform({
+      time: this.time,
+      usage: new Usage(),
+      chances: new Chances(1),
+      start,
+      config,
+      connections: ORIGIN_LIMITS.platformConnections,
+      origin: (request) => this.#answer(request, pageAt),
+    });
+  }
+
+  /** A new visitor's request. It ends only while time passes. */
+  async visit(path: string, { from = "IAD", isolate = 0, fields, after = 0 }: Visitor = {}): Promise<Visited> {
+    await waited(this.time, after);
+    const visitor = ++this.#visitors;
+    const own = { ...navigationFields(visitor), "cf-connecting-ip": `198.51.100.${visitor % 250}`, ...fields };
+    const startedAt = this.time.now;
+    const response = await this.platform.serve(this.#edge(from, isolate), path.slice(1), { fields: own });
+    const [cacheStatus, text] = [response.headers.get("cache-status") ?? "", await response.text()];
+    return { status: response.status, cacheStatus, text, took: this.time.now - startedAt };
+  }
+
+  pass(duration: number): Promise<void> {
+    return this.time.run(this.time.now + duration);
+  }
+
+  /** Lets time pass until `work` has ended. */
+  async until<Result>(work: Promise<Result>): Promise<Result> {
+    let hasEnded = false;
+    void Promise.allSettled([work]).then(() => {
+      hasEnded = true;
+    });
+    while (!hasEnded) await this.pass(50);
+    return work;
+  }
+
+  #edge(colo: string, isolate: number): Edge {
+    const { time, chances, start } = this.platform.parts;
+    const name = `${colo} ${isolate}`;
+    const around = { time, chance: chances.of(name), fetch: this.platform.fetching(FREE), timers: FREE };
+    const edge = this.#edges.get(name) ?? { colo, script: start(around) };
+    this.#edges.set(name, edge);
+    return edge;
+  }
+
+  async #answer({ url, signal }: Request, pageAt: SiteOptions["pageAt"]): Promise<Response> {
+    const path = new URL(url).pathname;
+    const { takes = 0, status = 200, cacheControl = "max-age=3600" } = pageAt(path);
+    this.asked.push(path);
+    this.mostAtOnce = Math.max(this.mostAtOnce, ++this.#atOnce);
+    await unlessAborted(signal, waited(this.time, takes - ORIGIN_MILLIS)).finally(() => {
+      this.#atOnce -= 1;
+    });
+    const headers = { "cache-control": cacheControl, "content-type": "text/html", "content-length": `${path.length}` };
+    return new Response(path, { status, headers });
+  }
+}

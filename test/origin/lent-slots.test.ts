@@ -1,0 +1,43 @@
+// When a slot returns that a shard has lent to an edge.
+
+import { expect, test } from "vitest";
+import { LENT_SLOT_LAPSES_MILLIS, LentSlots } from "../../origin/lent-slots.ts";
+import { World } from "./world.ts";
+
+const header = { status: 200, fields: [] };
+
+function lend(world = new World()) {
+  const slots = new LentSlots(world.ports);
+  const { id, returned } = slots.lend();
+  const returns = [];
+  void returned.then((value) => returns.push(value));
+  return { world, slots, id, returns };
+}
+
+test("a slot returns with the header that its edge reports, and leaves no timer", async () => {
+  const { world, slots, id, returns } = lend();
+  slots.take({ id, state: "ended", header });
+  slots.take({ id, state: "waiting" });
+  await world.settle();
+  expect([returns, world.timers]).toEqual([[header], 0]);
+});
+
+test("a slot lasts while its edge renews it, and lapses once the edge has vanished", async () => {
+  const { world, slots, id, returns } = lend();
+  for (let renewal = 0; renewal < 3; renewal += 1) {
+    await world.advance(LENT_SLOT_LAPSES_MILLIS - 1);
+    slots.take({ id, state: "waiting" });
+  }
+  expect(returns).toEqual([]);
+  await world.advance(LENT_SLOT_LAPSES_MILLIS);
+  expect(returns).toEqual([undefined]);
+});
+
+test("a restarted shard ignores a report for its predecessor", async () => {
+  const { world, id } = lend();
+  await world.advance(1);
+  const { slots, returns } = lend(world);
+  slots.take({ id, state: "ended", header });
+  await world.settle();
+  expect(returns).toEqual([]);
+});
