@@ -154,6 +154,12 @@ test.each(Object.entries(OBSERVED))("the rule %s holds until it is switched off"
   expect(await observe()).toEqual(off);
 });
 
+test("code without an asynchronous context can clear and start timers", async () => {
+  // A snapshot of the context is valid only in the request that evaluated the script.
+  await site.platform.newEdges();
+  expect(await textOf("/timers-without-context")).toBe("started,later");
+});
+
 test("a test can read the deepest call, and those that were refused", async () => {
   await site.platform.calls();
   await callsInARow(20);

@@ -2,9 +2,13 @@
 // probe's arguments. `/object/NAME/...` runs the probe in an object.
 
 import { DurableObject } from "cloudflare:workers";
+import { AsyncLocalStorage } from "node:async_hooks";
 import type { Environment } from "../../../config/runtime/node/environment.worker.ts";
 
 let visits = 0;
+
+/** Calls a function without an asynchronous context. The script is evaluated outside of any. */
+const withoutContext = AsyncLocalStorage.snapshot();
 
 async function probe(request: Request, env: Environment, storage?: DurableObjectStorage): Promise<Response> {
   const { pathname, search, searchParams } = new URL(request.url);
@@ -39,6 +43,14 @@ async function probe(request: Request, env: Environment, storage?: DurableObject
       const early = [await fired, isBehind()];
       await (await fetch(url)).text();
       return Response.json([...early, isBehind()]);
+    }
+    case "timers-without-context": {
+      const fired: string[] = [];
+      const cleared = setTimeout(() => fired.push("cleared"), 1);
+      withoutContext(() => clearTimeout(cleared));
+      await new Promise((resolve) => withoutContext(() => setTimeout(() => resolve(fired.push("started")), 2)));
+      await new Promise((resolve) => setTimeout(() => resolve(fired.push("later")), 2));
+      return new Response(fired.join());
     }
     case "row":
       storage?.sql.exec("CREATE TABLE IF NOT EXISTS rows (body BLOB)");
