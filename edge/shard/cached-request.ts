@@ -43,14 +43,7 @@ import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./ans
 import type { Relayed, Releaser } from "./answer/releaser.ts";
 import { withShare } from "./answer/share-grant.ts";
 import { COMPARED_FILE_BYTES } from "./fetch/compared-bodies.ts";
-import {
-  type ErrorMadeFor,
-  type FetchResult,
-  type Flight,
-  handoverOf,
-  isCurrent,
-  withWholeBody,
-} from "./fetch/flight.ts";
+import { type ErrorMadeFor, type FetchResult, type Flight, isCurrent, withWholeBody } from "./fetch/flight.ts";
 import { type FlightKind, type Flights, hasLooped, type JoinedFlight, joinFailure } from "./fetch/flights.ts";
 import { applyHead } from "./fetch/freshen-by-head.ts";
 import { lessonOfAnswer } from "./fetch/observations.ts";

@@ -1,15 +1,12 @@
 // A site stays up while its shards lack connections, are lost or are overloaded, and its origin stays protected. The
 // deployed script runs on virtual time.
 
-import { beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { VERSION_RECENT_MILLIS } from "../../edge/version/edge-version.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { DATA_CENTRES, SlowSite } from "./slow-site.node.ts";
 
-let start;
-beforeAll(async () => {
-  start = await scriptOf();
-});
+const start = await scriptOf();
 
 const PRIVATE = "private, no-store";
 const SECTIONS = {
