@@ -25,6 +25,7 @@ import { checkSettings, readSettingsFile, settingsInRun, unapplied } from "../se
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { differences } from "../text/config-differences.ts";
 import { differencesText, historyText, previewText, progressText, unappliedText } from "../text/config-text.node.ts";
+import { findUndeployed, undeployedLines } from "../undeployed-protection.node.ts";
 import { wholeNumber } from "../whole-number.node.ts";
 
 /** The pause between two looks at a change of the configuration. */
@@ -240,6 +241,16 @@ async function follow({ client, terminal }: ConfigCall, first: ConfigState): Pro
     if (answer.kind === "failed") return answer;
     state = answer.value;
   }
+  const outcome = outcomeOf(state, wanted);
+  const undeployedProtection = await findUndeployed(client, state.version);
+  if (undeployedProtection === undefined) return outcome;
+  const cdn = readRun(terminal.folder)?.control === client.api ? "local-run" : "deployment";
+  const notice = undeployedLines(undeployedProtection, cdn).map(terminal.colours.yellow);
+  return done({ ...state, undeployedProtection }, [outcome.text, ...notice].join("\n"), outcome.code);
+}
+
+/** How a change to the version `wanted` has ended. */
+function outcomeOf(state: ConfigState, wanted: string): Done {
   const text = progressText(state);
   const isEverywhere = state.regions.every((region) => region.state === "in-force");
   const isNowhere = state.regions.every((region) => region.state !== "in-force");

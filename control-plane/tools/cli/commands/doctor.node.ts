@@ -24,6 +24,7 @@ import { readRun } from "../local-run.node.ts";
 import { allRoutes, openOrigins } from "../platform-settings.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { drawTable } from "../text/table.node.ts";
+import { checkProtection } from "../undeployed-protection.node.ts";
 
 interface DoctorOptions extends CommonOptions {
   readonly config?: string;
@@ -110,6 +111,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   const isProbed = answer.kind === "answer" && isDeployment(client.api, answer.value);
   if (isProbed) begin("the platform");
   const platform = isProbed ? checkProbes(await platformFacts(client, visited)) : [];
+  const protection = answer.kind === "answer" ? await checkProtection(client, ownRun ? "local-run" : "deployment") : [];
   await client.close();
 
   const isNamed = options.api !== undefined || terminal.environment.MERIDIAN_API !== undefined || run !== undefined;
@@ -122,7 +124,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     ...checkConfiguration(configuration, isProbed ? "platform" : runsOn),
     ...checkOrigins(origins, configuration.kind === "loaded" ? allRoutes(configuration.settings) : []),
     ...(answer.kind === "answer"
-      ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...purges, ...platform, ...site]
+      ? [...checkCdn({ diagnosis: answer.value, runsOn }), ...protection, ...purges, ...platform, ...site]
       : [...site, checkReach(answer.failure, isNamed)]),
   ];
   const diagnosis = answer.kind === "answer" ? { diagnosis: answer.value } : {};

@@ -11,6 +11,7 @@ import type { CommandFailure } from "../failure.ts";
 import { localRegions } from "../local-run.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { type Status, statusText } from "../text/status-text.node.ts";
+import { findUndeployed, type UndeployedProtection } from "../undeployed-protection.node.ts";
 
 interface StatusOptions extends CommonOptions {
   readonly watch?: boolean | number;
@@ -48,6 +49,7 @@ async function status(command: Command, terminal: Terminal): Promise<void> {
 /** What one screen leaves for the next. */
 interface Remembered {
   version?: CheckedVersion;
+  undeployedProtection?: UndeployedProtection | undefined;
 }
 
 async function showOnce(
@@ -100,14 +102,19 @@ async function readStatus(
   ]);
   if (regions.kind === "failed") return regions.failure;
   // The screen shows hubs that do not answer, and the first release has no versions.
-  if (!("failure" in checked)) remembered.version = checked;
-  const { version } = remembered;
+  if (!("failure" in checked)) {
+    const isCompared = checked === remembered.version && remembered.undeployedProtection?.kind !== "not-compared";
+    if (!isCompared) remembered.undeployedProtection = await findUndeployed(client, checked.version);
+    remembered.version = checked;
+  }
+  const { version, undeployedProtection } = remembered;
   return {
     regions: regions.value,
     stats: stats.kind === "failed" ? stats.failure : stats.value,
     purges: purges.kind === "failed" ? purges.failure : purges.value,
     local,
     ...(version !== undefined && version.settings.length > 0 && { earlierDefaults: version }),
+    ...(undeployedProtection && { undeployedProtection }),
   };
 }
 

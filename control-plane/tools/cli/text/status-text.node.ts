@@ -10,6 +10,7 @@ import { busyRegions } from "../cost/busy-regions.ts";
 import { type CheckedVersion, earlierDefaultsLines } from "../earlier-defaults.node.ts";
 import { type CommandFailure, describeFailure } from "../failure.ts";
 import type { Terminal } from "../terminal.node.ts";
+import { type UndeployedProtection, undeployedLines } from "../undeployed-protection.node.ts";
 import { formatAge, formatBytes, formatCount, formatDuration, formatShare } from "./measures.ts";
 import { receiptListText } from "./receipt-text.node.ts";
 import { ringText } from "./ring-text.ts";
@@ -24,12 +25,15 @@ export interface Status {
   readonly local?: readonly RegionStatus[];
   /** The version in use, if it has defaults of an earlier release. */
   readonly earlierDefaults?: CheckedVersion;
+  /** The version in use, if it may be stricter than the deployed configuration. */
+  readonly undeployedProtection?: UndeployedProtection;
 }
 
 type ListedRegion = z.output<typeof regionListSchema>["regions"][number];
 
 export function statusText(status: Status, now: number, terminal: Terminal): string {
-  const { regions, stats, purges, local = [], earlierDefaults } = status;
+  const { regions, stats, purges, local = [], earlierDefaults, undeployedProtection } = status;
+  const cdn = status.local === undefined ? "deployment" : "local-run";
   const traffic = "kind" in stats ? undefined : stats;
   const rows = regions.regions.map((region) => {
     const numbers = traffic?.regions.find((one) => one.region === region.id);
@@ -78,6 +82,7 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
     lines.push(terminal.colours.yellow(`${id}: its shards get about ${perSecond} requests a second. ${advice}`));
   }
   if (earlierDefaults) lines.push(...earlierDefaultsLines(earlierDefaults).map(terminal.colours.yellow));
+  if (undeployedProtection) lines.push(...undeployedLines(undeployedProtection, cdn).map(terminal.colours.yellow));
   lines.push(traffic ? totalText(traffic.total) : `No numbers: ${describeFailure(stats as CommandFailure).join(" ")}`);
   lines.push(...(traffic ? hitLines(traffic.total) : []), agreementText(regions.regions), "");
   lines.push(
