@@ -1,12 +1,13 @@
 // `meridian doctor` with a local run, with a stopped region, and without a run: its report and its exit code.
 
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
+import type { ConfigInput } from "../../../config/schema/schema.ts";
 import type { Diagnosis } from "../../../control-plane/api/observe/diagnosis.ts";
 import { register } from "../../../control-plane/tools/cli/commands/doctor.node.ts";
 import type { CheckResult } from "../../../control-plane/tools/cli/doctor/check-result.ts";
@@ -79,6 +80,26 @@ it("a BAN at the site's address becomes a warning that names the relay", async (
     detail: expect.stringContaining("BAN"),
     advice: expect.stringContaining("meridian relay"),
   });
+});
+
+it("a version that closes a route is a warning, until it is rolled back", async () => {
+  const { origins, routes } = (await cdn.api("/v1/config/versions/0")).json as ConfigInput;
+  const file = join(folder, "running.json");
+  await writeFile(file, JSON.stringify({ origins, routes, regions: { weur: {}, enam: {}, apac: {} } }));
+  const warnings = async () =>
+    (await doctor("--config", file, ...ONE_FILE)).results.filter(({ check }) => check === "protection");
+  const actions = { access: { deny: { countries: ["XX"] } } };
+  const closed = { name: "closed", match: { paths: ["/closed"] }, origin: routes[0]?.origin, actions };
+  await cdn.api("/v1/config/versions", { origins, routes: [closed, ...routes], canary: "none" });
+  expect(await warnings()).toMatchObject([
+    {
+      severity: "warning",
+      detail: expect.stringContaining("Route: closed (access"),
+      advice: expect.stringContaining("restart npx meridian up"),
+    },
+  ]);
+  await cdn.api("/v1/config/rollback", {});
+  expect(await warnings()).toEqual([]);
 });
 
 it("a region that was stopped is a problem, and the exit code says so", async () => {
