@@ -243,6 +243,9 @@ const summaryFields = {
   timeToFirstByteMillis: timeToFirstByteMillis.meta({
     description: "Estimated from a histogram; null without requests",
   }),
+  originMedianMillis: count.optional().meta({
+    description: "Median time to first byte of the requests that an origin answered; absent without any",
+  }),
 };
 
 const sampleSchema = z.strictObject({

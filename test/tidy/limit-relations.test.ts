@@ -12,6 +12,7 @@ import { CLIENT_LIMITS } from "../../control-plane/client/limits.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { PURGE_RECORDS } from "../../control-plane/purge/room.ts";
+import { PLANNED_CONNECTIONS } from "../../control-plane/tools/cli/cost/needed-shards.ts";
 import { DOOR_REQUEST_HEAD_BYTES } from "../../control-plane/tools/local/door/door.node.ts";
 import { LOCAL_LIMITS } from "../../control-plane/tools/local/limits.ts";
 import { SLOT_LAPSES_MILLIS } from "../../edge/coalescing/line.ts";
@@ -102,6 +103,11 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
     "segments ahead leave connections for the current one and a probe",
     SEGMENTS_AHEAD + 2,
     ORIGIN_LIMITS.platformConnections,
+  ],
+  [
+    "advised shards leave one of an origin's connections free",
+    PLANNED_CONNECTIONS + 1,
+    ORIGIN_LIMITS.platformConnections - 2,
   ],
   ["every flight may wait for a connection", SHARD_LIMITS.flights, CONNECTION_QUEUE],
   [

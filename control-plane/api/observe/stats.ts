@@ -9,6 +9,7 @@ import {
   type MeterSample,
   type MeterTotals,
   parseSeriesKey,
+  seriesKey,
 } from "../../../config/runtime/metrics/tally.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { RegionId } from "../../../config/runtime/world/regions.ts";
@@ -55,6 +56,8 @@ function originsOf(totals: Measurements): Pick<StatsAnswer["regions"][number], "
 
 function summary(totals: Measurements): Omit<StatsAnswer["total"], "series"> {
   const { cacheable, hits, edgeHits, confirmedHits, errors, timeToFirstByte, ...counts } = summarise(totals);
+  const fromOrigin = totals.distributions[seriesKey("meridian_time_to_first_byte_seconds", { tier: "origin" })];
+  const originMedianMillis = fromOrigin === undefined ? null : quantileOf(fromOrigin, 0.5);
   return {
     ...counts,
     hitRatio: ratio(hits, cacheable),
@@ -62,6 +65,7 @@ function summary(totals: Measurements): Omit<StatsAnswer["total"], "series"> {
     hitsFrom: { edge: edgeHits, confirmed: confirmedHits, region: Math.max(0, hits - edgeHits - confirmedHits) },
     errorRatio: ratio(errors, counts.requests),
     timeToFirstByteMillis: quantilesOf(timeToFirstByte),
+    ...(originMedianMillis !== null && { originMedianMillis }),
   };
 }
 

@@ -15,7 +15,14 @@ import {
 } from "../cost/bill.ts";
 import { MEASURED, MEASURED_ON } from "../cost/measured.generated.ts";
 import { monthlyRequests } from "../cost/monthly-requests.node.ts";
-import { MOST_SHARDS, shardsForMonth, USUAL_HITS } from "../cost/needed-shards.ts";
+import {
+  DEFAULT_SHARDS,
+  MOST_SHARDS,
+  shardsForMonth,
+  shieldShardsForMonth,
+  USUAL_HITS,
+  USUAL_ORIGIN_WAIT,
+} from "../cost/needed-shards.ts";
 import { PLAN_DOLLARS, PRICES_READ_ON, UNITS } from "../cost/prices.ts";
 import { EXIT } from "../exit-codes.ts";
 import { ownConfiguration } from "../own-configuration.node.ts";
@@ -30,9 +37,6 @@ interface CostOptions {
   readonly hits: number;
   readonly json?: boolean;
 }
-
-/** The shards of each region, unless the configuration says otherwise. */
-const SHARDS = 4;
 
 /** Adds `cost`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
@@ -52,7 +56,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .action(async (options: CostOptions, command: Command) => {
       const { config } = await ownConfiguration(command);
       const regions = options.regions ?? regionsOf(config);
-      const shardsOf = (id: RegionId) => weightsOf(config.regions[id]?.shards ?? SHARDS).filter((weight) => weight > 0);
+      const shardsOf = (id: RegionId) =>
+        weightsOf(config.regions[id]?.shards ?? DEFAULT_SHARDS).filter((weight) => weight > 0);
       const traffic = {
         requests: options.requests,
         regions: regions.length,
@@ -66,6 +71,9 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       const tiers = tierUsageOf(traffic, MEASURED);
       const shards = shardsForMonth(traffic);
       const needed = { shards, total: billOf({ ...traffic, shards }, MEASURED).total };
+      const atShield = shieldShardsForMonth(traffic);
+      const average = shards + (atShield - shards) / regions.length;
+      const neededAtShield = { shards: atShield, total: billOf({ ...traffic, shards: average }, MEASURED).total };
       const dates = { pricesReadOn: PRICES_READ_ON, measuredOn: MEASURED_ON };
       const answer = {
         ...traffic,
@@ -75,10 +83,11 @@ export function register(program: Command, terminal: Terminal = processTerminal(
         platformCacheTotal: platformCache.total,
         alwaysAwakeTotal: alwaysAwake.total,
         needed,
+        neededAtShield,
         ...tiers,
         ...dates,
       };
-      const advice = neededLines(needed, traffic.shards);
+      const advice = [...neededLines(needed, traffic.shards), ...shieldLines(neededAtShield, needed)];
       terminal.out(
         options.json ? JSON.stringify(answer) : costText({ bill, platformCache, alwaysAwake }, tiers, advice, terminal),
       );
@@ -125,9 +134,27 @@ function costText(
   ].join("\n");
 }
 
-function neededLines({ shards, total }: { readonly shards: number; readonly total: number }, billed: number): string[] {
+/** A number of shards, and the bill with them. */
+interface AdvisedShards {
+  readonly shards: number;
+  readonly total: number;
+}
+
+function shieldLines({ shards, total }: AdvisedShards, elsewhere: AdvisedShards): string[] {
+  if (shards === elsewhere.shards) return [];
+  return [
+    `If npx meridian doctor finds a limit of connections, the shield's region needs ${shards} shards, and the total is ${formatDollars(total)}.`,
+    `That is for an origin that answers in ${USUAL_ORIGIN_WAIT} ms. With too few shards, some responses are not cached.`,
+    "",
+  ];
+}
+
+function neededLines({ shards, total }: AdvisedShards, billed: number): string[] {
   if (shards === billed) return [];
-  const needs = `This traffic needs ${shards} ${shards === 1 ? "shard" : "shards"} in each region.`;
+  const needs =
+    shards === DEFAULT_SHARDS
+      ? `The default of ${shards} shards in each region leaves connections for bursts of misses.`
+      : `This traffic needs ${shards} shards in each region.`;
   return [
     `${needs} With \`shards: ${shards}\`, the total is ${formatDollars(total)}.`,
     ...(shards < billed

@@ -53,7 +53,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .option("--host <name>", "the site's name, if its server has several sites (default: found by trying)", parseHost)
     .option(
       "--requests <number>",
-      "client requests a month, such as 2G, to choose the shards (default: one shard a region)",
+      "client requests a month, such as 2G, to choose the shards (default: four shards a region)",
       monthlyRequests,
     )
     .option("--print", `print the configuration instead of writing it to ${CONFIG_NAME}`)

@@ -2,7 +2,7 @@
 // site, so they are reduced to printable ASCII: a line separator in one would turn the rest into code.
 
 import { inline, member, spread } from "../../../../config/schema/written-route.ts";
-import { shardsForMonth, USUAL_HITS } from "../cost/needed-shards.ts";
+import { DEFAULT_SHARDS, shardsForMonth, USUAL_HITS } from "../cost/needed-shards.ts";
 import type { Advice } from "./advice.ts";
 
 const WIDTH = 120;
@@ -20,7 +20,7 @@ export function configurationText(
   const members = Object.entries(origin).map(([name, value]) => member(name, value, "      "));
   const written = routes.map(({ route, notes }) => `${comments(notes)}    ${spread(route, "    ")},\n`);
   const shards = shardsForMonth({ requests, regions: REGIONS.length, hits: USUAL_HITS / 100 });
-  const regions = REGIONS.map((id) => `    ${id}: { shards: ${shards} },\n`);
+  const regions = REGIONS.map((id) => `    ${id}: ${shards === DEFAULT_SHARDS ? "{}" : inline({ shards })},\n`);
   return `// The configuration for ${origin.url}, from a look at its responses.
 // docs/settings.md lists all settings.
 
@@ -32,7 +32,7 @@ ${comments([...warnings, ...originNotes, place])}    site: {
 ${members.join("")}      // place: "weur",
     },
   },
-  // Fewer shards cost less. npx meridian status says when a region needs more (docs/operating.md#shards).
+  // npx meridian status says when a region needs more shards (docs/operating.md#shards).
   regions: {
 ${regions.join("")}  },
   // Each shard keeps 1 GiB on disk. A larger site gets more hits with more:

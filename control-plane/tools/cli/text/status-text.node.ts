@@ -6,7 +6,7 @@ import { bytes, millis } from "../../../../config/runtime/units.ts";
 import { findingsOf, type HealthFacts, regionsBehind } from "../../../api/observe/findings.ts";
 import type { receiptPageSchema, regionListSchema, statsSchema } from "../../../api/schemas.ts";
 import type { RegionStatus } from "../../local/admin.node.ts";
-import { busyRegions } from "../cost/busy-regions.ts";
+import { type BusyRegion, busyRegions } from "../cost/busy-regions.ts";
 import { type CheckedVersion, earlierDefaultsLines } from "../earlier-defaults.node.ts";
 import { type CommandFailure, describeFailure } from "../failure.ts";
 import type { Terminal } from "../terminal.node.ts";
@@ -77,9 +77,9 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
   for (const region of regions.regions) if (region.ring?.next ?? region.ring?.before) lines.push(ringText(region));
   lines.push(...findingLines(regions, now, terminal), ...localLines(local, terminal));
   lines.push(...findingLines({ reports: traffic?.regions }, now, terminal));
-  for (const { id, perSecond, needed } of traffic ? busyRegions(regions.regions, traffic) : []) {
-    const advice = `If that lasts, add shards: npx meridian region shards ${id} ${needed}`;
-    lines.push(terminal.colours.yellow(`${id}: its shards get about ${perSecond} requests a second. ${advice}`));
+  for (const busy of traffic ? busyRegions(regions.regions, traffic) : []) {
+    // A local run has no limit of connections.
+    if (busy.kind === "requests" || cdn === "deployment") lines.push(terminal.colours.yellow(busyText(busy)));
   }
   if (earlierDefaults) lines.push(...earlierDefaultsLines(earlierDefaults).map(terminal.colours.yellow));
   if (undeployedProtection) lines.push(...undeployedLines(undeployedProtection, cdn).map(terminal.colours.yellow));
@@ -89,6 +89,15 @@ export function statusText(status: Status, now: number, terminal: Terminal): str
     "kind" in purges ? `No purges: ${describeFailure(purges).join(" ")}` : receiptListText(purges, now, terminal),
   );
   return lines.join("\n");
+}
+
+function busyText({ id, kind, load, needed }: BusyRegion): string {
+  const step = `add shards: npx meridian region shards ${id} ${needed}`;
+  if (kind === "requests") return `${id}: its shards get about ${load} requests a second. If that lasts, ${step}`;
+  return (
+    `${id}: its misses need about ${load} connections at once, so some may not be cached. ` +
+    `If that lasts, and npx meridian doctor finds a limit of connections, ${step}`
+  );
 }
 
 /** Lost regions, cut links, and origins that fail or are slow. */

@@ -153,12 +153,21 @@ test("the command bills the configured shards, and names the number that the tra
   const options = ["cost", "--requests", "100M", "--regions", "wnam,weur,apac"];
   const printed = async (...more: string[]) => (await runCommand(register, [...options, ...more])).out;
   const [configured, one] = [JSON.parse(await printed("--json")), JSON.parse(await printed("--shards", "1", "--json"))];
-  expect(configured).toMatchObject({ shards: 4, needed: { shards: 1, total: one.total } });
+  expect(configured).toMatchObject({ shards: 4, needed: { shards: 4 } });
+  expect(one).toMatchObject({ shards: 1, needed: { shards: 4, total: configured.total } });
   expect(one.total).toBeLessThan(configured.total);
-  expect(await printed()).toContain(
-    `needs 1 shard in each region. With \`shards: 1\`, the total is ${one.total.toFixed(2)}.`,
+  expect(await printed("--shards", "1")).toContain(`With \`shards: 4\`, the total is ${configured.total.toFixed(2)}.`);
+  expect(await printed()).not.toMatch(/With `shards|connections/);
+});
+
+test("the command advises more shards at the shield if the misses need more connections", async () => {
+  const options = ["cost", "--requests", "100M", "--regions", "wnam,weur,apac", "--hits", "40"];
+  expect((await runCommand(register, options)).out).toContain("the shield's region needs 7 shards");
+  // Seven, four and four shards cost as much as five in each region.
+  const { total, neededAtShield } = JSON.parse(
+    (await runCommand(register, [...options, "--shards", "5", "--json"])).out,
   );
-  expect(await printed("--shards", "1")).not.toContain("This traffic needs");
+  expect(neededAtShield).toEqual({ shards: 7, total });
 });
 
 test("--json has the same figures for scripts", async () => {

@@ -439,11 +439,12 @@ describe("a look at a site", () => {
   });
 
   test.each([
-    [undefined, 1],
-    [2e9, 9],
-  ])("gives each region the shards for %s requests a month: %d", async (requests, shards) => {
+    [undefined, {}],
+    [100e6, {}],
+    [2e9, { shards: 10 }],
+  ])("writes shards only if %s requests a month need more than the default: %j", async (requests, region) => {
     const written = evaluated(configurationText(await advised(() => seen("")), "meridian", requests));
-    expect(written).toMatchObject({ regions: { wnam: { shards }, oc: { shards } } });
+    expect(written).toHaveProperty("regions", { wnam: region, enam: region, weur: region, apac: region, oc: region });
   });
 
   test("keeps the site's text inside comments", async () => {

@@ -75,6 +75,16 @@ describe("meridian status", () => {
     );
   });
 
+  it("counts a shield's connections by the time that other regions' clients wait for the origin", async () => {
+    const idle = { at: STATS.at, requests: 0, hitRatio: null, errors: 0, clientBytes: 0, originFailures: 0 };
+    const regions = [{ ...STATS.regions[0], series: [{ ...idle, originRequests: 1_200 }] }];
+    const body = { ...STATS, total: { ...STATS.total, originMedianMillis: 1_500 }, regions };
+    const answering: Answering = (asked, count) =>
+      asked.url === "/v1/stats" ? { status: 200, body } : healthy(asked, count);
+    const { out } = await runCommand(registerStatus, ["status", "--api", await api.start(answering)]);
+    expect(out).toMatch(/^enam: its misses need about 30 connections at once.*region shards enam 10$/m);
+  });
+
   it("shows the stopped processes and cut links of a local run", async () => {
     const address = await api.start((asked, count) => {
       if (asked.url !== "/regions") return healthy(asked, count);

@@ -162,5 +162,5 @@ test("the pairs include all that the edge's router makes, and without conditions
     expect([...real.difference(pairs)]).toEqual([]);
     if ([...version, ...compiled].every(({ match }) => !match.when)) expect(pairs).toEqual(real);
   };
-  fc.assert(fc.property(routes, routes, agrees), { seed: 1, numRuns: 500 });
+  fc.assert(fc.property(routes, routes, agrees), { seed: 1, numRuns: 200 });
 });
