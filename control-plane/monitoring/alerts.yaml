@@ -91,7 +91,7 @@ groups:
       # A few belong to every burst of new URLs.
       - alert: MeridianShardsBusy
         expr: sum by (reason) (rate(meridian_fallbacks_total{reason!="shards-unavailable"}[5m])) > 1
-        for: 15m
+        for: 10m
         labels: { severity: ticket }
         annotations:
           summary: "Requests go to the origin uncached, because shards are busy ({{ $labels.reason }})"

@@ -196,26 +196,29 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
     await expect.poll(prometheus.firing, WAIT).not.toContain(name);
   });
 
-  test("more requests than a region can process cause MeridianOverloaded", async () => {
+  test("more requests than a region can process cause MeridianOverloaded, and those of members MeridianShardsBusy", async () => {
     const crowd = new Pool(cdn.cluster.edges.apac ?? "", { connections: 60 });
     let isOver = false;
     const visit = async (client: number) => {
       for (let request = 0; !isOver; request += 1) {
-        const { statusCode, body } = await crowd.request({
+        const { statusCode, headers, body } = await crowd.request({
           method: "GET",
           path: `/products/1?crowd=${client}-${request}`,
+          headers: client % 3 === 0 ? { authorization: `Bearer ${client}` } : {},
         });
         await body.dump();
-        // As `Retry-After` says.
-        if (statusCode === 503) await sleep(1_000);
+        // As `Retry-After` says. Members pause too, or they would load the machine.
+        if (statusCode === 503 || headers["cache-status"]?.includes("shard-overloaded")) await sleep(1_000);
       }
     };
     const crowding = Promise.all(Array.from({ length: 60 }, (_, client) => visit(client)));
     await firesAndEnds(expect, "MeridianOverloaded", async () => {
+      await expect.poll(prometheus.firing, WAIT).toContain("MeridianShardsBusy");
       isOver = true;
       await crowding;
       await crowd.close();
     });
+    await expect.poll(prometheus.firing, WAIT).not.toContain("MeridianShardsBusy");
   });
 
   describe.concurrent("of faults that do not affect each other", () => {
@@ -238,6 +241,15 @@ describe.skipIf(program === undefined)(`alerts${reason}`, { timeout: 600_000 }, 
       await firesAndEnds(expect, "MeridianOriginBehindCache", () =>
         plain.pages.set("/plain", { body: Buffer.from("repaired") }),
       );
+    });
+
+    test("shards that fail cause MeridianShardsUnavailable, which ends with it", async ({ expect }) => {
+      const visiting = async () => {
+        await Promise.all([1, 2, 3, 4].map((product) => cdn.visit(`/products/${product}?shard=fails`, "DE")));
+        return prometheus.firing();
+      };
+      await expect.poll(visiting, WAIT).toContain("MeridianShardsUnavailable");
+      await expect.poll(prometheus.firing, WAIT).not.toContain("MeridianShardsUnavailable");
     });
 
     test("a meter that fails causes MeridianMetricsMissing, which ends with it", async ({ expect }) => {

@@ -5,6 +5,7 @@
 //   slow       each shard of apac processes ten requests a second, one after the other. So a small crowd overloads it
 //              on any machine.
 //   silent     a region's meter fails after a request for a page with `?meter=fails`, until one with `?meter=works`.
+//   broken     shards fail every request for a page with `?shard=fails`.
 //   small      nodes keep 1,000 purged scopes apart, instead of 32,768.
 
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
@@ -49,6 +50,7 @@ export class Shard extends RealShard {
   override async fetch(request: Request): Promise<Response> {
     const [, meter] = /[?&]meter=(fails|works)/.exec(request.headers.get(CONTEXT_FIELD) ?? "") ?? [];
     if (meter !== undefined) meterFails = meter === "fails";
+    if (request.headers.get(CONTEXT_FIELD)?.includes("?shard=fails")) return new Response(null, { status: 500 });
     if (this.ctx.id.name?.startsWith("shard:apac:") && new URL(request.url).pathname === "/request") {
       const now = Date.now();
       this.#freeAt = Math.max(now, this.#freeAt) + REQUEST_MILLIS;

@@ -1,0 +1,26 @@
+// Which failures let an edge ask the origin, and for which requests. test/cost/fallback.test.ts runs the whole way.
+
+import { expect, test } from "vitest";
+import { ORIGIN_ERRORS } from "../../../config/runtime/errors.ts";
+import { Fields } from "../../../edge/http/fields.ts";
+import { fallbackOf, troubleOf } from "../../../edge/serve/fallback.ts";
+import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
+
+const { config } = new ShardWorld(CONFIG);
+
+test("neither an origin's failure nor a limit that protects it is a reason", () => {
+  const codes = [...Object.keys(ORIGIN_ERRORS), "too-many-fills", "too-many-waiting", "cut-off", "lost-on-the-way"];
+  expect(codes.filter(troubleOf)).toEqual([]);
+});
+
+test.each([
+  ["GET", undefined, "broken", true],
+  ["POST", undefined, "broken", false],
+  ["POST", undefined, "declined", true],
+  ["POST", "a form", "declined", false],
+  ["POST", "a form", "broken", false],
+  ["POST", "a form", "unreached", true],
+])("a %s with the body %s goes to the origin if its shard was %s: %s", (method, upload, trouble, goes) => {
+  const serving = { admitted: { config, route: config.routes[0] }, method, upload, fields: new Fields() };
+  expect(fallbackOf(serving, trouble) !== undefined).toBe(goes);
+});
