@@ -135,6 +135,14 @@ function chain(sources: readonly (() => ByteSource)[], onEnd: () => void): ByteS
   };
 }
 
+/** A copy of `first`, followed by `second`. */
+export function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
+  const both = new Uint8Array(first.byteLength + second.byteLength);
+  both.set(first);
+  both.set(second, first.byteLength);
+  return both;
+}
+
 /** A source that returns all bytes in one chunk. */
 export function once(bytes: Uint8Array): ByteSource {
   let left: Uint8Array | undefined = bytes;

@@ -5,23 +5,33 @@
 import { createHash, type Hash, hash } from "node:crypto";
 import { brotliDecompressSync, unzipSync, zstdDecompressSync } from "node:zlib";
 import { MiB } from "../../config/runtime/units.ts";
+import { ZstdFrames } from "../../config/runtime/zstd-frames.ts";
+import { concat } from "../body/body-parts.ts";
 import { flightMemory, type Hold } from "../body/flight-memory.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import type { BeginDigest, Digester } from "./content.ts";
 
 /** The longest encoded body that is digested. Decoded, it may have the length of an entry. */
 export const ENCODED_BYTES = 2 * MiB;
+/** The most frames of a zstd body that is digested. Each needs a new decoder, and may have only eight bytes. */
+export const DIGESTED_FRAMES = 4_096;
+/** A skippable frame without data (RFC 8878 section 3.1.2). */
+const EMPTY_FRAME = Uint8Array.of(0x50, 0x2a, 0x4d, 0x18, 0, 0, 0, 0);
 /** Of the digest in base64url: 132 bits. */
 const DIGEST_CHARACTERS = 22;
 
-type Decoder = (encoded: Uint8Array, options: { readonly maxOutputLength: number }) => Uint8Array;
+/** Returns the content in parts. Throws if the bytes are not in its coding, or decode to more than an entry. */
+type Decoder = (encoded: Uint8Array) => Iterable<Uint8Array>;
 
-const DECODERS: ReadonlyMap<string, Decoder> = new Map([
-  ["br", brotliDecompressSync],
-  ["zstd", zstdDecompressSync],
-  ["gzip", unzipSync],
-  ["x-gzip", unzipSync],
-  ["deflate", unzipSync],
+const BOUNDED = { maxOutputLength: EDGE_LIMITS.entryBytes } as const;
+const unzipped: Decoder = (encoded) => [unzipSync(encoded, BOUNDED)];
+
+const DECODERS: ReadonlyMap<string, Decoder> = new Map<string, Decoder>([
+  ["br", (encoded) => [brotliDecompressSync(encoded, BOUNDED)]],
+  ["zstd", decodedFrames],
+  ["gzip", unzipped],
+  ["x-gzip", unzipped],
+  ["deflate", unzipped],
 ]);
 
 /** `hold` counts the encoded bytes that wait. */
@@ -78,18 +88,39 @@ function decoding(decode: Decoder, hold: Hold): Digester {
       if (last !== undefined) this.write(last);
       const encoded = bytes?.subarray(0, length);
       keep(undefined);
-      const plain = encoded && decoded(decode, encoded);
-      return plain && hashing("").end(plain);
+      return encoded && digestOf(decode, encoded);
     },
     cancel: () => keep(undefined),
   };
 }
 
 /** Undefined if the bytes are not in this coding, or decode to too many. */
-function decoded(decode: Decoder, encoded: Uint8Array): Uint8Array | undefined {
+function digestOf(decode: Decoder, encoded: Uint8Array): string | undefined {
+  const digester = hashing("");
+  let last: Uint8Array | undefined;
   try {
-    return decode(encoded, { maxOutputLength: EDGE_LIMITS.entryBytes });
+    for (const part of decode(encoded)) {
+      if (last !== undefined) digester.write(last);
+      last = part;
+    }
   } catch {
     return undefined;
   }
+  return digester.end(last);
+}
+
+/** The runtime decodes only the first frame, so pages that differ after it would count as equal. */
+function* decodedFrames(encoded: Uint8Array): Generator<Uint8Array> {
+  const frames = new ZstdFrames();
+  let count = 0;
+  let room: number = EDGE_LIMITS.entryBytes;
+  for (const frame of frames.cut(encoded)) {
+    // If the content fills workerd's buffer exactly, the decoder demands another frame.
+    const part = zstdDecompressSync(concat(frame, EMPTY_FRAME), { maxOutputLength: room + 1 });
+    count += 1;
+    room -= part.length;
+    if (room < 0 || count > DIGESTED_FRAMES) throw new Error("body is too long to be digested");
+    yield part;
+  }
+  if (!frames.isWhole) throw new Error("body ended within a zstd frame");
 }

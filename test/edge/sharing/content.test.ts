@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { EDGE_LIMITS } from "../../../edge/limits.ts";
-import { digesterWith, ENCODED_BYTES } from "../../../edge/sharing/content.worker.ts";
+import { DIGESTED_FRAMES, digesterWith, ENCODED_BYTES } from "../../../edge/sharing/content.worker.ts";
 
 const PAGE = Buffer.from("<p>tea</p>".repeat(500));
 
@@ -46,6 +46,12 @@ test.each([
     expect([begin().end(bytes), begun.end(bytes.subarray(9))]).toEqual([chunked, chunked]);
   },
 );
+
+test("a zstd body has a digest only up to the most frames", () => {
+  const frames = (count: number) => Buffer.concat(Array(count).fill(zstdCompressSync("a")));
+  expect(digest("zstd", frames(DIGESTED_FRAMES))).toBe(digest(undefined, Buffer.alloc(DIGESTED_FRAMES, "a")));
+  expect(digest("zstd", frames(DIGESTED_FRAMES + 1))).toBeUndefined();
+});
 
 test("equal bytes in an unknown coding are not taken for plain content", () => {
   expect(digest("dcb", PAGE)).not.toBe(digest(undefined, PAGE));

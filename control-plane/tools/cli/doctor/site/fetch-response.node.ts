@@ -7,6 +7,7 @@ import { createBrotliDecompress, createUnzip, createZstdDecompress } from "node:
 import { Agent } from "undici";
 import { MiB } from "../../../../../config/runtime/units.ts";
 import { USER_AGENT } from "../../../../../config/runtime/user-agent.ts";
+import { cutAfterFrames } from "../../../../../config/runtime/zstd-frames.ts";
 import { type ConnectionFault, connectionFault } from "../../../connection-faults.ts";
 import { originAddress } from "../../../local/link/origin-address.node.ts";
 import { CLI_LIMITS } from "../../limits.ts";
@@ -61,11 +62,13 @@ async function contentOf(
     body.on("error", () => undefined).destroy();
     return { body: "", isWhole: false };
   }
-  const decoder = DECODERS.get(fields["content-encoding"]?.toLowerCase() ?? "");
+  const coding = fields["content-encoding"]?.toLowerCase() ?? "";
+  const decoder = DECODERS.get(coding);
+  const encoded = coding === "zstd" ? cutAfterFrames(body) : body;
   const chunks: Buffer[] = [];
   let length = 0;
   // The pipeline's errors are thrown by the loop.
-  for await (const chunk of decoder === undefined ? body : pipeline(body, decoder(), () => undefined)) {
+  for await (const chunk of decoder === undefined ? body : pipeline(encoded, decoder(), () => undefined)) {
     chunks.push(chunk);
     length += chunk.length;
     if (length > COMPARED_BYTES) break;
