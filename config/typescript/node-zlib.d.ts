@@ -6,13 +6,18 @@ declare module "node:zlib" {
     write(chunk: Uint8Array, written: () => void): unknown;
     end(): unknown;
     flush(kind: number, flushed: () => void): void;
-    destroy(): unknown;
+    read(): Uint8Array | null;
+    destroy(cause?: unknown): unknown;
+    readonly destroyed: boolean;
+    /** Internal to the runtime. Each `write` fills at most one buffer of output. */
+    readonly _handle?: { write?: (...step: unknown[]) => void } | null;
     on(event: "data", take: (chunk: Uint8Array) => void): unknown;
-    on(event: "end", ended: () => void): unknown;
+    on(event: "end" | "readable", act: () => void): unknown;
     on(event: "error", failed: (cause: Error) => void): unknown;
   }
   interface Params {
     readonly params: Readonly<Record<number, number>>;
+    readonly finishFlush?: number;
   }
   export function brotliCompressSync(plain: Uint8Array, options: Params): Uint8Array;
   export function gzipSync(plain: Uint8Array, options: { readonly level: number }): Uint8Array;

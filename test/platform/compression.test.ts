@@ -2,9 +2,10 @@
 // region than the origin, so a shield is in between.
 
 import { randomBytes } from "node:crypto";
-import { brotliDecompressSync } from "node:zlib";
+import { brotliDecompressSync, gunzipSync, zstdDecompressSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
+import { inFrames } from "../fixtures/zstd-frames.node.ts";
 import { SITE } from "./fixture/platform.node.ts";
 import { CACHEABLE, useSite } from "./fixture/site.node.ts";
 
@@ -80,4 +81,30 @@ describe.each([true, false])("if the platform's compression is %s", (compression
     expect(status).toMatch(/meridian-shield.*detail=too-large.*meridian-shard.*detail=too-large/);
     expect(status).not.toContain(";stored");
   });
+});
+
+test("long text that is stored in br arrives whole in every other coding, without the origin", async () => {
+  await site.platform.set({ rules: { compression: false } });
+  const feed = Buffer.alloc(24 * MiB, PAGE);
+  const asked = site.serve("/feed", (_, response) => response.writeHead(200, CACHEABLE).end(feed));
+  await expect.poll(() => download("/feed", feed)).toMatch(/;hit/);
+  const before = asked.length;
+  const decoders = { identity: (body: Buffer) => body, gzip: gunzipSync, zstd: zstdDecompressSync };
+  for (const [coding, decode] of Object.entries(decoders)) {
+    const { body, isWhole } = await site.platform.fetch("/feed", { headers: { "accept-encoding": coding } });
+    expect(isWhole && decode(body).equals(feed), coding).toBe(true);
+  }
+  expect(asked.length).toBe(before);
+});
+
+test("members get their own page if it differs only after its first zstd frame", async () => {
+  const pageOf = (name = "guest") => inFrames(PAGE, `Hello ${name}.`);
+  site.serve("/frames", ({ headers }, response) =>
+    response
+      .writeHead(200, { ...CACHEABLE, "content-encoding": "zstd" })
+      .end(pageOf(/reader=(\w+)/.exec(headers.cookie ?? "")?.[1])),
+  );
+  const zstd = { "accept-encoding": "zstd" };
+  await expect.poll(() => download("/frames", pageOf(), zstd)).toMatch(/;hit/);
+  for (const name of "abcdefgh") await download("/frames", pageOf(name), { ...zstd, cookie: `reader=${name}` });
 });

@@ -1,8 +1,8 @@
-// Encodes and decodes bodies in br, zstd and gzip with the runtime's `node:zlib`. The reader sets the pace: no input is
-// read while output is unread. When the source pauses, the encoder is flushed, so that the head of a page does not wait
-// for its end. If the source fails, the encoded body fails too and never ends properly. Short bodies are encoded in one
-// piece, at half the cost. Each level is the last before 2 % less output would cost 50 % more time; zstd uses a cheap
-// level, because few clients accept it without br.
+// Encodes and decodes bodies in br, zstd and gzip with the runtime's `node:zlib`. The reader sets the pace, so a coder's
+// memory depends neither on the body's length nor on its ratio of compression. When the source pauses, the encoder is
+// flushed, so that the head of a page does not wait for its end. If the source fails, the encoded body fails too and
+// never ends properly. Short bodies are encoded in one piece, at half the cost. Each level is the last before 2 % less
+// output would cost 50 % more time; zstd uses a cheap level, because few clients accept it without br.
 
 import {
   brotliCompressSync,
@@ -19,7 +19,8 @@ import {
 } from "node:zlib";
 import type { After } from "../../../config/runtime/timers.ts";
 import { type Bytes, KiB, MiB, millis } from "../../../config/runtime/units.ts";
-import { lengthOf, sourceOf } from "../../body/body-parts.ts";
+import { cutAfterFrames, endOfFrame } from "../../../config/runtime/zstd-frames.ts";
+import { concat, lengthOf, sourceOf } from "../../body/body-parts.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import { type ByteSource, unsized } from "../../body/source.ts";
 import type { Coding } from "../../http/accept-encoding.ts";
@@ -34,6 +35,8 @@ const COMPRESS_FLUSH_MILLIS = 25;
  * milliseconds.
  */
 const COMPRESS_AT_ONCE_BYTES = 64 * KiB;
+/** After so much output, a coder lets other events run. A stored body waits for no I/O, and would hold up its shard. */
+const TURN_BYTES = 2 * MiB;
 
 /** Bytes that the encoders and decoders of this isolate hold. */
 let heldByCoders = 0;
@@ -59,8 +62,11 @@ export const codersWith = (ports: CoderPorts, memory: Bytes): Pick<SiblingPorts,
     }
     return isRoomIn(memory) ? unsized(new Coded(sourceOf(plain), () => encoderOf(coding, length), ports)) : undefined;
   },
-  decode: (encoded, coding) =>
-    isRoomIn(memory) ? new Coded(encoded, () => ({ coder: DECODERS[coding](), flush: undefined }), ports) : undefined,
+  decode(encoded, coding) {
+    if (!isRoomIn(memory)) return undefined;
+    const source = coding === "zstd" ? framewise(encoded) : encoded;
+    return new Coded(source, () => ({ coder: DECODERS[coding](), flush: undefined }), ports);
+  },
 });
 
 const isRoomIn = (memory: Bytes): boolean => heldByCoders + ENCODER_BYTES <= memory;
@@ -69,13 +75,22 @@ const isRoomIn = (memory: Bytes): boolean => heldByCoders + ENCODER_BYTES <= mem
 interface Engine {
   readonly coder: Coder;
   readonly flush: number | undefined;
+  /** The bytes that follow the coder's complete output, given its length. */
+  readonly ending?: (written: number) => Uint8Array;
 }
 
 /** Window sizes in powers of two. They fit a page of usual size; larger ones would cost each encoder megabytes. */
 const WINDOW = { least: 16, most: 18 } as const;
 
 const GZIP = { level: 5 } as const;
-const ZSTD = { params: { [constants.ZSTD_c_compressionLevel]: 3, [constants.ZSTD_c_windowLog]: WINDOW.most } };
+/**
+ * workerd's encoder fails if the end of a frame does not fit the rest of its buffer. So it is only flushed, and
+ * `endOfFrame` follows its output.
+ */
+const ZSTD = {
+  finishFlush: constants.ZSTD_e_flush,
+  params: { [constants.ZSTD_c_compressionLevel]: 3, [constants.ZSTD_c_windowLog]: WINDOW.most },
+};
 const brotli = (length: number | undefined) => {
   const fitting = length === undefined ? WINDOW.most : Math.ceil(Math.log2(length + 16));
   return {
@@ -90,9 +105,9 @@ const brotli = (length: number | undefined) => {
 function encoderOf(coding: Coding, length: number | undefined): Engine {
   switch (coding) {
     case "br":
-      return { coder: createBrotliCompress(brotli(length)), flush: constants.BROTLI_OPERATION_FLUSH };
+      return { coder: stepwise(createBrotliCompress(brotli(length))), flush: constants.BROTLI_OPERATION_FLUSH };
     case "zstd":
-      return { coder: createZstdCompress(ZSTD), flush: constants.ZSTD_e_flush };
+      return { coder: createZstdCompress(ZSTD), flush: constants.ZSTD_e_flush, ending: endOfFrame };
     case "gzip":
       return { coder: createGzip(GZIP), flush: constants.Z_SYNC_FLUSH };
   }
@@ -100,7 +115,10 @@ function encoderOf(coding: Coding, length: number | undefined): Engine {
 
 const AT_ONCE: Readonly<Record<Coding, (plain: Uint8Array) => Uint8Array>> = {
   br: (plain) => brotliCompressSync(plain, brotli(plain.byteLength)),
-  zstd: (plain) => zstdCompressSync(plain, ZSTD),
+  zstd(plain) {
+    const blocks = zstdCompressSync(plain, ZSTD);
+    return concat(blocks, endOfFrame(blocks.byteLength));
+  },
   gzip: (plain) => gzipSync(plain, GZIP),
 };
 
@@ -128,24 +146,57 @@ function atOnce(plain: ByteSource, coding: Coding, length: number): ByteSource {
   };
 }
 
-const DECODERS = { br: createBrotliDecompress, zstd: createZstdDecompress, gzip: createGunzip } as const;
+const DECODERS: Readonly<Record<Coding, () => Coder>> = {
+  br: () => stepwise(createBrotliDecompress()),
+  zstd: createZstdDecompress,
+  gzip: createGunzip,
+};
+
+/**
+ * Lets a Brotli coder take each step in a microtask, as workerd's other coders do. Otherwise each step calls the next
+ * one, whether or not its output is read, and the stack overflows after some megabytes. **Decided: no small pieces of
+ * input instead.** They would need no internal member, but a kilobyte of Brotli can hold a gigabyte.
+ */
+function stepwise(coder: Coder): Coder {
+  const handle = coder._handle;
+  if (handle?.write === undefined) return coder;
+  const write = handle.write.bind(handle);
+  handle.write = (...step) =>
+    queueMicrotask(() => {
+      try {
+        if (!coder.destroyed) write(...step);
+      } catch (cause) {
+        coder.destroy(cause);
+      }
+    });
+  return coder;
+}
+
+/** The same zstd body, in chunks that never continue after the end of a frame. */
+function framewise(encoded: ByteSource): ByteSource {
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for (let chunk = await encoded.read(); chunk !== undefined; chunk = await encoded.read()) yield chunk;
+  }
+  const pieces = cutAfterFrames(chunks());
+  return { read: async () => (await pieces.next()).value, cancel: () => encoded.cancel() };
+}
 
 /**
  * A source whose bytes go through a coder. The coder is created with the first read, because some bodies are never
- * read.
+ * read. Unread output stays in the coder, which then stops, also in the middle of a chunk.
  */
 class Coded implements ByteSource {
   readonly #source: ByteSource;
   readonly #begin: () => Engine;
   readonly #ports: CoderPorts;
   #engine: Engine | undefined;
-  /** Output that has not been read yet. */
-  readonly #ready: Uint8Array[] = [];
   #end: "open" | "complete" | "left" | { readonly cause: unknown } = "open";
-  #feeding = false;
+  #input: "wanted" | "under-way" | "ended" = "wanted";
   /** The current read of the source. */
   #next: Promise<Uint8Array | undefined> | undefined;
   #hasUnflushed = false;
+  #written = 0;
+  #turnEnd: number = TURN_BYTES;
   #wake: (() => void) | undefined;
 
   constructor(source: ByteSource, begin: () => Engine, ports: CoderPorts) {
@@ -155,17 +206,27 @@ class Coded implements ByteSource {
   }
 
   async read(): Promise<Uint8Array | undefined> {
-    this.#engine ??= this.#start();
-    while (true) {
-      const chunk = this.#ready.shift();
-      if (chunk !== undefined) return chunk;
-      if (this.#end === "complete" || this.#end === "left") return undefined;
-      if (this.#end !== "open") throw this.#end.cause;
-      if (!this.#feeding) void this.#feed(this.#engine);
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
+    if (this.#written >= this.#turnEnd) {
+      this.#turnEnd += TURN_BYTES;
+      await new Promise<void>((resolve) => this.#ports.after(millis(0), resolve));
     }
+    while (this.#end === "open") {
+      this.#engine ??= this.#start();
+      const { promise: woken, resolve } = Promise.withResolvers<void>();
+      this.#wake = resolve;
+      const chunk = this.#engine.coder.read();
+      if (chunk !== null) {
+        this.#written += chunk.byteLength;
+        // The chunk may be a small part of a large buffer. Copying it keeps the buffer from staying in memory.
+        return new Uint8Array(chunk);
+      }
+      if (this.#input === "wanted") void this.#feed(this.#engine);
+      await woken;
+    }
+    if (typeof this.#end === "object") throw this.#end.cause;
+    if (this.#end === "left") return undefined;
+    this.#end = "left";
+    return this.#engine?.ending?.(this.#written);
   }
 
   cancel(): void {
@@ -176,48 +237,44 @@ class Coded implements ByteSource {
   #start(): Engine {
     const engine = this.#begin();
     this.#ports.holdCoder(ENCODER_BYTES);
-    engine.coder.on("data", (chunk) => {
-      // The chunk is a small part of a large buffer. Copying it keeps the buffer from staying in memory.
-      this.#ready.push(new Uint8Array(chunk));
-      this.#wake?.();
-    });
+    engine.coder.on("readable", () => this.#wake?.());
     engine.coder.on("end", () => this.#finish("complete"));
-    engine.coder.on("error", (cause) => this.#finish({ cause }));
+    engine.coder.on("error", (cause) => {
+      this.#finish({ cause });
+      // The source may be a decoder, which would wait for its reader for ever.
+      this.#source.cancel();
+    });
     return engine;
   }
 
-  /** Feeds the coder until it produces output. */
   async #feed(engine: Engine): Promise<void> {
-    this.#feeding = true;
+    this.#input = "under-way";
     try {
-      while (this.#end === "open" && this.#ready.length === 0) {
-        if (!(await this.#feedOnce(engine))) return;
-      }
+      this.#input = await this.#feedOnce(engine);
+      this.#wake?.();
     } catch (cause) {
       this.#finish({ cause });
-    } finally {
-      this.#feeding = false;
     }
   }
 
-  /** Writes one chunk, or flushes if none arrives soon. False at the end; the coder then outputs the rest by itself. */
-  async #feedOnce({ coder, flush }: Engine): Promise<boolean> {
+  /** Writes one chunk, or flushes if none arrives soon. After the end, the coder outputs the rest by itself. */
+  async #feedOnce({ coder, flush }: Engine): Promise<"wanted" | "ended"> {
     this.#next ??= this.#source.read();
     if (flush !== undefined && this.#hasUnflushed && (await isLate(this.#next, this.#ports.after))) {
       this.#hasUnflushed = false;
       await new Promise<void>((resolve) => coder.flush(flush, resolve));
-      return true;
+      return "wanted";
     }
     const chunk = await this.#next;
     this.#next = undefined;
-    if (this.#end !== "open") return false;
+    if (this.#end !== "open") return "ended";
     if (chunk === undefined) {
       coder.end();
-      return false;
+      return "ended";
     }
     this.#hasUnflushed = true;
     await new Promise<void>((resolve) => coder.write(chunk, resolve));
-    return true;
+    return "wanted";
   }
 
   #finish(end: "complete" | "left" | { readonly cause: unknown }): void {
