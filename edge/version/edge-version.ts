@@ -159,7 +159,8 @@ export class EdgeVersion {
     const confirmedAt = epochMillis(Math.max(sentAt, this.#newest?.confirmedAt ?? 0));
     // A slow answer that confirms the present version does not undo the news of another.
     if (sentAt < confirmedAt && this.#uses(version) && this.#newest?.version !== version) return;
-    this.#newest = { version, confirmedAt, checkedAt: this.#now() };
+    const { version: last = COMPILED, follows } = this.#newest ?? {};
+    this.#newest = { version, follows: last === version ? follows : last, confirmedAt, checkedAt: this.#now() };
     if (this.#uses(version)) this.#write({ ...this.#newest, content: this.#contents.get(this.config(ports)) }, ports);
   }
 
@@ -222,8 +223,11 @@ export class EdgeVersion {
   }
 }
 
-/** Whether a record has the edge's own version or a later one, even if its writer's clock is ahead. */
-const isAtLeast = (record: VersionRecord, own: VersionRecord | undefined): boolean =>
-  own === undefined ||
-  record.version === own.version ||
-  record.confirmedAt > own.confirmedAt + LIMITS.dataCentreSkewMillis;
+/** Whether a record has the edge's own version or a later one, even if its writer's clock differs. */
+function isAtLeast(record: VersionRecord, own: VersionRecord | undefined): boolean {
+  if (own === undefined || record.version === own.version) return true;
+  const ahead = record.confirmedAt - own.confirmedAt;
+  const [isNext, isPrevious] = [record.follows === own.version, own.follows === record.version];
+  const isClose = Math.abs(ahead) <= LIMITS.dataCentreSkewMillis;
+  return isClose && isNext !== isPrevious ? isNext : ahead > 0;
+}

@@ -20,6 +20,8 @@ export interface VersionRecord {
   readonly version: VersionId;
   /** Absent for the compiled version, and for one that the store has not taken. */
   readonly content?: VersionContent | undefined;
+  /** The version that the edge used before. The clocks of two isolates cannot order records that are seconds apart. */
+  readonly follows?: VersionId | undefined;
   /** When a shard last confirmed the version. */
   readonly confirmedAt: EpochMillis;
   /** The same, or when an edge last found that still no region answers. */

@@ -120,3 +120,30 @@ test("a shard that names another version does not confirm the present one", asyn
   edge.heard(now, version, ports);
   expect(await isOutdated()).toBe(true);
 });
+
+test.each([0, 4_000, -4_000])(
+  "during an outage, an edge whose clock is %i ms ahead takes over the version that another has just recorded",
+  async (ahead) => {
+    let record: unknown;
+    const store = {
+      get: async () => record,
+      async put(_name, written) {
+        record = written;
+        return true;
+      },
+    };
+    const sharing = { ...ports, versionStore: () => ({ host: "site.test", store }) };
+    const earlier = new EdgeVersion(() => addMillis(now, millis(ahead)));
+    await earlier.renew(sharing);
+    const replaced = record;
+    pass(500);
+    version = "weur.a.1";
+    await edge.renew(sharing);
+    const alone = { ...sharing, askVersion: async () => undefined };
+    await earlier.renew(alone);
+    // The store may return a record after it was replaced.
+    record = replaced;
+    await edge.renew(alone);
+    expect([earlier, edge].map((one) => one.config(alone).handledUnder.version)).toEqual([version, version]);
+  },
+);
