@@ -626,6 +626,8 @@ type Accepted = RegionsReply & { readonly kind: "response" | "referral" };
 /** A response may be released only under the lease of the shard that sent it: rule 2 in docs/consistency.md. */
 function isOutlived({ isOwn, answer: { facts, requestAt } }: Content | Referral, now: number): boolean {
   if (facts?.validFor === undefined || isOwn) return false;
+  // No purge concerns an error of Meridian's own. As a late reply, it would lead round a full gate or an open breaker.
+  if (facts.answered.by === "none") return false;
   // mutant: relay-outlives-lease
   return now - requestAt > facts.validFor;
 }

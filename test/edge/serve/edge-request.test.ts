@@ -61,3 +61,11 @@ test("a request begins again under each new version, but only four times", async
     { shards: 4, origin: [] },
   ]);
 });
+
+test("an open breaker's error that arrives after its lease does not send the request to the origin", async () => {
+  const cacheStatus = ["meridian-shard;fwd=miss;detail=origin-breaker-open"];
+  const facts = { v: 1, answered: { outcome: "error", by: "none" }, cacheStatus, validFor: 1_000, timings: {} };
+  const answer = { status: 503, fields: new Fields(), body: { kind: "none" }, facts, requestAt: 0, responseAt: 0 };
+  const { served, asked } = await declined({}, { askShard: async () => ({ kind: "answer", answer }) });
+  expect([served, asked.origin]).toMatchObject([{ answer: { status: 503 } }, []]);
+});
