@@ -44,6 +44,7 @@ import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../tier
 import type { Change } from "../../tier/wire.ts";
 import { forOrigin } from "../../upstream/passed-request.ts";
 import { mayAffect } from "../fetch/flight.ts";
+import { urgencyWith } from "../fetch/handover.ts";
 import { withheldOf } from "../fetch/selection.ts";
 import { flightKeyOf } from "../request/shard-request.ts";
 import { OversizedResponses } from "./oversized.ts";
@@ -88,7 +89,7 @@ interface CodingInFlight {
   readonly head: Promise<Shared | undefined>;
   readonly land: (shared: Shared | undefined) => void;
   tags: readonly string[];
-  followers: number;
+  readonly followers: UpstreamRequest[];
   /** An unsafe method has changed the resource since. */
   invalidated?: true;
 }
@@ -167,17 +168,18 @@ export class Negotiation {
     const { promise: head, resolve: land } = Promise.withResolvers<Shared | undefined>();
     const { url, request } = wanted;
     const requestedAt = this.#ports.now();
-    const inFlight: CodingInFlight = { url, vector: request.vector, requestedAt, head, land, tags: [], followers: 0 };
+    const inFlight: CodingInFlight = { url, vector: request.vector, requestedAt, head, land, tags: [], followers: [] };
     this.#inFlight.list(inFlight, id);
     const end = () => {
       land(undefined);
       this.#inFlight.end(inFlight);
     };
-    const answer = await this.#ask(wanted).catch((cause: unknown) => {
+    const urgency = urgencyWith(request, inFlight.followers);
+    const answer = await this.#ask({ ...wanted, request: { ...request, urgency } }).catch((cause: unknown) => {
       end();
       throw cause;
     });
-    const isJoined = inFlight.followers > 0;
+    const isJoined = inFlight.followers.length > 0;
     if (answer.kind !== "plain" || !isForAllCodings(answer.answer.fields) || !(answer.encodable || isJoined)) {
       end();
       return answer.kind === "plain" ? this.#inCoding(wanted, answer) : answer;
@@ -218,7 +220,7 @@ export class Negotiation {
     const id = flightKeyOf({ ...wanted, request: inForm(request, "") }, selecting);
     const known = this.#inFlight.find(id);
     if (known === undefined || this.#isTooOld(known)) return this.#lead(wanted, id);
-    known.followers += 1;
+    known.followers.push(request);
     const shared = await known.head;
     if (shared === undefined || shared.spool?.joinable === false) {
       // By the next task the response may be stored: revalidated, or completely received.

@@ -18,7 +18,7 @@ import type { LentSlot, Urgency } from "../../../origin/ports.ts";
 import { NO_BODY } from "../../body/source.ts";
 import { Fields } from "../../http/fields.ts";
 import { NO_FREE_CONNECTION } from "../../tier/failures.ts";
-import type { UpstreamResult } from "../../tier/tier.ts";
+import type { UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
 import type { HandoverOffer, RequestContext } from "../../tier/wire.ts";
 
 /** Long enough for a fast origin to answer a page's files in turn, and short beside a slow origin's own time. */
@@ -42,7 +42,11 @@ export const offerOf = ({ takesOver, tier }: RequestContext): HandoverOffer | un
   takesOver?.from === tier ? takesOver : undefined;
 
 /** The urgency of a fetch that `visitors` want. `offer`: that of its first request. */
-export function urgencyOf(purpose: FetchPurpose, visitors: number, offer: HandoverOffer | undefined): Urgency {
+export function urgencyOf(
+  purpose: FetchPurpose,
+  visitors: number,
+  offer: Pick<HandoverOffer, "takesSlot"> | undefined,
+): Urgency {
   const isFill = purpose === "fill" || purpose === "spare";
   if (offer === undefined) return { priority: isFill ? "high" : "normal" };
   const common = { visitors, lendsSlot: offer.takesSlot };
@@ -55,6 +59,20 @@ export function urgencyOf(purpose: FetchPurpose, visitors: number, offer: Handov
   return purpose === "own" || (purpose === "spare" && visitors === 0)
     ? { ...common, priority: "low", patience: millis(0) }
     : { ...common, priority: "normal", patience: millis(LONE_PATIENCE_MILLIS) };
+}
+
+/** The urgency of a fill for which `followers` in other codings wait. Their visitors count as its own. */
+export function urgencyWith(
+  { urgency }: UpstreamRequest,
+  followers: readonly UpstreamRequest[],
+): UpstreamRequest["urgency"] {
+  if (urgency === undefined) return undefined;
+  return () => {
+    const own = urgency();
+    const more = followers.reduce((sum, follower) => sum + (follower.urgency?.().visitors ?? 0), 0);
+    if (more === 0 || own.patience === undefined) return own;
+    return urgencyOf("fill", (own.visitors ?? 0) + more, { takesSlot: own.lendsSlot === true });
+  };
 }
 
 /** What the edge got under a lent slot, without its body. If it got nothing, the requests that wait look up again. */
