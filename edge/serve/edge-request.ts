@@ -537,7 +537,9 @@ export class EdgeRequest {
       this.#ports,
     );
     if (this.#isGone(next.serving)) return GONE;
-    return answer ? ending(answer) : this.#firstRegion({ ...home.query, lookup: undefined, takesOver: false });
+    if (answer !== undefined) return ending(answer);
+    const serving: AdmittedRequest = { ...query.serving, sharing: { ...query.serving.sharing, takesStale: true } };
+    return this.#firstRegion({ ...home.query, serving, lookup: undefined, takesOver: false });
   }
 
   /** If no shard can help, the edge asks the origin. Where it must not (fallback.ts), the client gets `error`. */
