@@ -96,6 +96,19 @@ describe("behind slow requests for other URLs", () => {
     expect(took).toBeLessThan(1_000);
   });
 
+  test("one visitor's video is stored although slow fills have taken the connections, and one visitor's page is not", async () => {
+    let pages = () => ({});
+    const site = await siteWith({ pageAt: (path) => (path === "/video" ? { streams: "video/mp4" } : pages(path)) });
+    const reports = ["/reports/1", "/reports/2", "/reports/3"];
+    for (const path of [...reports, "/video", "/page"]) await site.until(site.visit(path, { after: 500 }));
+    await purge(site);
+    pages = pageAt;
+    for (const path of reports) void site.visit(path);
+    await site.pass(2_000);
+    expect((await site.until(site.visit("/video"))).cacheStatus).toContain(";stored");
+    expect((await site.until(site.visit("/page"))).cacheStatus).toContain("no-free-connection");
+  });
+
   test("a route with residency waits for its shard's connections", async () => {
     const site = await siteWith({ route: { residency: ["enam"] } });
     const visits = await site.until(many(12, (index) => site.visit(`/slow/${index}`)));

@@ -18,6 +18,8 @@ interface Page {
   readonly takes?: number;
   readonly status?: number;
   readonly cacheControl?: string;
+  /** The response has this media type, and no length. */
+  readonly streams?: string;
 }
 
 interface SiteOptions {
@@ -117,13 +119,16 @@ export class SlowSite {
 
   async #answer({ url, signal }: Request, pageAt: SiteOptions["pageAt"]): Promise<Response> {
     const path = new URL(url).pathname;
-    const { takes = 0, status = 200, cacheControl = "max-age=3600" } = pageAt(path);
+    const { takes = 0, status = 200, cacheControl = "max-age=3600", streams } = pageAt(path);
     this.asked.push(path);
     this.mostAtOnce = Math.max(this.mostAtOnce, ++this.#atOnce);
     await unlessAborted(signal, waited(this.time, takes - ORIGIN_MILLIS)).finally(() => {
       this.#atOnce -= 1;
     });
-    const headers = { "cache-control": cacheControl, "content-type": "text/html", "content-length": `${path.length}` };
+    const content = streams
+      ? { "content-type": streams }
+      : { "content-type": "text/html", "content-length": `${path.length}` };
+    const headers = { "cache-control": cacheControl, ...content };
     return new Response(path, { status, headers });
   }
 }

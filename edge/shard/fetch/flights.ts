@@ -35,7 +35,7 @@ import { inForm, siblingOf } from "../coding/siblings.ts";
 import type { Judge } from "../judge.ts";
 import { flightKeyOf, type ShardRequest, timeLeft, withBudget } from "../request/shard-request.ts";
 import { type FetchResult, type Flight, mayAffect, mayJoin } from "./flight.ts";
-import { answerUnder, type FetchPurpose, offerOf, RecentHandovers, urgencyOf } from "./handover.ts";
+import { answerUnder, type FetchPurpose, offerOf, RecentHandovers, urgencyOf, weightOf } from "./handover.ts";
 import { type Expectation, type Fetch, type FetchPorts, keep } from "./keep.ts";
 import { Observer } from "./observer.ts";
 import type { HowToFetch } from "./part-wanted.ts";
@@ -152,29 +152,31 @@ export class Flights {
     const expects = sent.own === undefined ? this.#expectation(shardRequest, confirm) : undefined;
     const fetch = { confirm, expects, ...how, ...sent };
     const purpose = purposeOf(shardRequest, { flightKind, sharing });
-    const earlier = visitors > 0 && this.#handovers.has(shardRequest.key, this.#ports.now()) ? 1 : 0;
+    const earlier = this.#handovers.has(shardRequest.key, this.#ports.now()) ? 1 : 0;
+    const weight = visitors === 0 ? 0 : visitors + earlier + weightOf(expects?.outlines() ?? []);
+    const begin = (send: Upstream): Flight => this.#begin(shardRequest, { key, names }, fetch, send);
     let flight: Flight | undefined;
-    const urgency = (): Urgency => urgencyOf(purpose, earlier + visitors + (flight?.visitors ?? 0), offer);
-    flight = this.#begin(shardRequest, { key, names }, fetch, (request) =>
-      this.#ports.upstream({ ...request, urgency }),
-    );
-    void flight.head.then((result) => {
-      if (result.kind !== "failed" || result.failure.handover === undefined) return;
-      this.#handovers.add(shardRequest.key, this.#ports.now());
-      const { slot, handover } = result.failure;
-      // The edge's request takes the place of this scout, so the other visitors wait for what it shows.
-      // mutant: scouts-of-edges-unobserved, with true
-      if (slot === undefined || sent.own === undefined) return;
-      const reported = answerUnder(slot, handover.region, this.#ports.now);
-      this.observer.ofOwn(
-        shardRequest,
-        this.#begin(shardRequest, { key, names }, fetch, () => reported),
-        sharing,
-      );
-    });
+    const urgency = (): Urgency => urgencyOf(purpose, weight + (flight?.visitors ?? 0), offer);
+    flight = begin((request) => this.#ports.upstream({ ...request, urgency }));
+    this.#onHandover(shardRequest, flight, (reported) => this.observer.ofOwn(shardRequest, begin(reported), sharing));
     if (flight.isWhole || shardRequest.personal) this.observer.ofOwn(shardRequest, flight, sharing);
     else this.observer.ofFill(shardRequest, flight.head, !isSpare(shardRequest));
     return { flight, isLeader: true };
+  }
+
+  /**
+   * Notes if a flight is handed over. The edge's request then takes the place of a whole one: `replace` begins a flight
+   * that ends with the edge's report, so other visitors wait for what it shows.
+   */
+  #onHandover({ key }: ShardRequest, { head, isWhole }: Flight, replace: (reported: Upstream) => void): void {
+    void head.then((result) => {
+      const { slot, handover } = result.kind === "failed" ? result.failure : {};
+      if (handover === undefined) return;
+      this.#handovers.add(key, this.#ports.now());
+      // mutant: scouts-of-edges-unobserved, with true
+      if (slot === undefined || !isWhole) return;
+      replace(() => answerUnder(slot, handover.region, this.#ports.now));
+    });
   }
 
   /** A flight whose response has arrived and serves this request, although it may have asked for another coding. */

@@ -6,7 +6,7 @@
 // |-------------------------------------------------------|----------|---------------------------|
 // | a scout, a private request, a fill without a visitor  | low      | no                        |
 // | a fill for one visitor, a comparison, a refresh       | normal   | a moment                  |
-// | a fill for several visitors                           | high     | longer with each visitor  |
+// | a fill for several visitors, or of a large file       | high     | longer with each visitor  |
 //
 // A fetch that no edge can take over, as on a route with `residency`, waits for as long as its request lasts.
 
@@ -17,9 +17,10 @@ import type { RegionId } from "../../../config/runtime/world/regions.ts";
 import type { LentSlot, Urgency } from "../../../origin/ports.ts";
 import { NO_BODY } from "../../body/source.ts";
 import { Fields } from "../../http/fields.ts";
+import { EDGE_LIMITS } from "../../limits.ts";
 import { NO_FREE_CONNECTION } from "../../tier/failures.ts";
 import type { UpstreamRequest, UpstreamResult } from "../../tier/tier.ts";
-import type { HandoverOffer, RequestContext } from "../../tier/wire.ts";
+import type { HandoverOffer, RequestContext, ResponseOutline } from "../../tier/wire.ts";
 
 /** Long enough for a fast origin to answer a page's files in turn, and short beside a slow origin's own time. */
 const LONE_PATIENCE_MILLIS = 200;
@@ -40,6 +41,16 @@ export type FetchPurpose = "own" | "for-later" | "fill" | "spare";
 /** The offer of a request's sender, if it is meant for this tier. */
 export const offerOf = ({ takesOver, tier }: RequestContext): HandoverOffer | undefined =>
   takesOver?.from === tier ? takesOver : undefined;
+
+/** Types whose files count as large if their length is unknown, as after a range. */
+const LARGE_TYPES = /^(?:video\/|audio\/|application\/(?:octet-stream|zip)$)/;
+
+/** The visitors that a fill of such responses counts as, besides its own. Sending a large file twice costs as much as a crowd. */
+export function weightOf(expected: readonly ResponseOutline[]): number {
+  const isLarge = ({ length, type = "" }: ResponseOutline): boolean =>
+    length === undefined ? LARGE_TYPES.test(type) : Number(length) > EDGE_LIMITS.entryBytes;
+  return expected.some(isLarge) ? CROWD_PATIENCE_MILLIS / VISITOR_PATIENCE_MILLIS : 0;
+}
 
 /** The urgency of a fetch that `visitors` want. `offer`: that of its first request. */
 export function urgencyOf(

@@ -4,6 +4,7 @@
 // been replaced, and the owner then invalidates it in its region.
 
 import type { Vector } from "../../../control-plane/purge/vector.ts";
+import type { Urgency } from "../../../origin/ports.ts";
 import { InFlight, waitFor } from "../../body/in-flight.ts";
 import { pump } from "../../body/pump.ts";
 import { received } from "../../body/received.ts";
@@ -137,7 +138,9 @@ export class SegmentOwner {
     fields.set("range", `bytes=${first}-${last}`);
     fields.set("if-range", segment.etag);
     const { selecting = [] } = segment;
-    const answer = await this.#ports.upstream({ ...request, keyed: wanted, fields, vector, selecting });
+    // A download that has begun must not wait behind slow pages.
+    const urgency = (): Urgency => ({ priority: "high" });
+    const answer = await this.#ports.upstream({ ...request, keyed: wanted, fields, vector, selecting, urgency });
     if (answer.kind === "failure" || isSegment(answer, segment)) return answer;
     if (!mayBeStored(wanted, answer) || mismatchOf(answer, segment) === "replaced") return answer;
     discard(answer.body);
