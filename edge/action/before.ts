@@ -76,6 +76,7 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
   const { address, scheme } = admitted.client;
   if (actions.access !== undefined) {
     const access = accessOf(actions.access, { address, country: admitted.place.country });
+    // mutant: access-rules-ignored
     if (access.kind === "denied") return refuse(403, access.code, access.detail, []);
   }
   const preflight = isPreflight(method, fields);

@@ -88,6 +88,7 @@ export async function enterRoom(rule: RoomRule, visitor: Visitor, ports: RoomPor
   // A turn that was missed for as long as a visit is lost, so turns cannot be collected.
   const kept = shown?.kind === "turn" && between(shown.at, now) < stay ? { turn: shown.at } : undefined;
   const given: TurnGiven | undefined = kept ?? (await ports.turn());
+  // mutant: room-opens-without-turns, with if (given === undefined) return open();
   if (given === undefined) return { kind: "wait", wait: seconds(WAITING_PAGE_SECONDS), said: [] };
   // Not every rate divides a minute into whole milliseconds, but the cookie has whole ones.
   const turn = epochMillis(Math.ceil(given.turn));

@@ -6,6 +6,9 @@ import { addMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { longLeaseOf } from "../../config/schema/edge-lease.ts";
 import type { Config, Origin as OriginConfig } from "../../config/schema/schema.ts";
+import type { VersionId } from "../../config/version/version.ts";
+import type { BeforePorts } from "../../edge/action/before.ts";
+import { RateTable } from "../../edge/action/rate-limit.ts";
 import { Cancellation } from "../../edge/body/in-flight.ts";
 import type { ChangeReport } from "../../edge/changes/invalidation.ts";
 import type { ReportOutcome } from "../../edge/changes/report-change.ts";
@@ -24,22 +27,26 @@ import type {
   UpstreamRequest,
   UpstreamResult,
 } from "../../edge/tier/tier.ts";
+import type { ResponseFacts } from "../../edge/tier/wire.ts";
 import { edgePorts, serveAt } from "../fixtures/edge-ports.ts";
 import type { Chance } from "./chance.ts";
+import type { AnswerChecks, Journey } from "./checks/answers.ts";
 import type { ChangeChecks } from "./checks/changes.ts";
 import type { CopyChecks } from "./checks/copies.ts";
+import type { LoadChecks } from "./checks/load.ts";
 import type { ReleaseChecks } from "./checks/releases.ts";
 import type { SharingChecks, Visit } from "./checks/sharing.ts";
+import { VersionNews } from "./checks/version-news.ts";
 import type { Accepted } from "./codings.ts";
 import { fieldsOf, placeOf, type Selector } from "./customers.ts";
 import { UnreliableStore } from "./data-centre.ts";
 import { Life, type Target } from "./links.ts";
-import { FORMS, type Origin, objectAt, urlOf } from "./origin.ts";
+import { FORMS, type Origin, objectAt, SITE, urlOf } from "./origin.ts";
 import type { EdgesPlan, Step } from "./plan.ts";
 import { asSent, asWhole, letGo, ORIGIN_DOWN, received } from "./sent.ts";
 import type { ShardNode } from "./shard-node.ts";
 import type { NodeClock, Site } from "./site.ts";
-import { readVersion } from "./versions.ts";
+import { CLOSED_ROUTE, readVersion } from "./versions.ts";
 import { type HttpRequest, requestOf, type VisitorKind } from "./visitors.ts";
 
 /** A client's request. */
@@ -78,6 +85,8 @@ export interface EdgeSurroundings {
   readonly changes: ChangeChecks;
   readonly sharing: SharingChecks;
   readonly copies: CopyChecks;
+  readonly answers: AnswerChecks;
+  readonly load?: LoadChecks;
   readonly origin: Origin;
   shard(region: RegionId, index: number): ShardNode;
 }
@@ -91,7 +100,33 @@ interface Isolate {
   isTold: boolean;
   /** The requests that have arrived at it. */
   requests: number;
+  readonly news: VersionNews;
+  readonly deployment: Deployment;
+  /** The private responses that it has passed on from living shards, by object and kind of visitor. */
+  readonly privatePages: Set<string>;
 }
+
+/** What the isolates of one deployment know of versions together. Each deployment begins without a record. */
+interface Deployment {
+  readonly compiled: Config;
+  readonly news: VersionNews;
+  readonly store: UnreliableStore | undefined;
+}
+
+/** No route has signatures or tokens, and no waiting room gives a turn. */
+const actionPorts = (): BeforePorts => ({
+  rates: new RateTable(),
+  isWithinRate: async () => true,
+  room: () => ({ sign: async () => "signed", isSigned: async () => false, turn: async () => undefined }),
+  checkToken: async () => ({ kind: "no-keys" }),
+  verify: async () => "no-key",
+});
+
+/** The code of the error that a tier has made in place of a response. */
+const errorOf = (facts: ResponseFacts | undefined): string | undefined =>
+  facts?.answered.by === "none" && facts.referred === undefined
+    ? (/detail=([\w-]+)/.exec(facts.cacheStatus.join())?.[1] ?? "unknown")
+    : undefined;
 
 class NoCrowds extends Crowds {
   override memberOf(): undefined {
@@ -115,6 +150,7 @@ export class EdgeNode {
   readonly #clock: NodeClock;
   readonly #isolates: Isolate[] = [];
   #started = 0;
+  #deployment: Deployment | undefined;
   readonly #store: UnreliableStore | undefined;
   readonly #chance: Chance;
 
@@ -149,26 +185,88 @@ export class EdgeNode {
     const ahead = millis(skew > 0 && chance.is(0.5) ? skew : 0);
     const now = () => addMillis(this.#clock.now(), ahead);
     const edge = new (this.#around.coalesces ? EdgeIsolate : UncoalescedEdge)(now);
-    const isolate = { name: `isolate ${this.#started}`, edge, compiled, isTold: true, requests: 1 };
+    const isolate = {
+      name: `isolate ${this.#started}`,
+      edge,
+      compiled,
+      isTold: true,
+      requests: 1,
+      news: new VersionNews(),
+      deployment: this.#deploymentOf(compiled),
+      privatePages: new Set<string>(),
+    };
     this.#isolates[place] = isolate;
     return isolate;
   }
 
-  #ports(isolate: Isolate, own: Partial<EdgePorts>): EdgePorts {
+  #deploymentOf(compiled: Config): Deployment {
+    if (this.#deployment?.compiled === compiled) return this.#deployment;
+    const { chances, scheduler, findings } = this.site.around;
+    const plan = this.#around.edges?.store;
+    const store =
+      plan &&
+      new UnreliableStore(plan, chances.of(`version store ${this.site.region}`), scheduler, (_, { head }) =>
+        findings.trace(() => `${this.#life.name} records ${head}`),
+      );
+    this.#deployment = { compiled, news: new VersionNews(), store };
+    return this.#deployment;
+  }
+
+  /** Notes for the checks which version a shard's answer confirms or names. */
+  async #hearing<T>(
+    { news, deployment }: Isolate,
+    asking: Promise<T>,
+    versionIn: (answer: T) => VersionId | undefined,
+  ): Promise<T> {
+    const askedAt = this.site.around.scheduler.now;
+    const answer = await asking;
+    const version = versionIn(answer);
+    if (version !== undefined) for (const one of [news, deployment.news]) one.named(version, askedAt);
+    return answer;
+  }
+
+  #ports(isolate: Isolate, own: Partial<EdgePorts>, journey?: Journey): EdgePorts {
     const { shard } = this.#around;
+    const { store, news } = isolate.deployment;
     return edgePorts(isolate.compiled, this.prefers, {
       after: this.#clock.after,
       store: () => this.#store,
-      askShard: (to, request, { patience }) => this.#askShard(isolate.edge, to, request, patience),
-      askOrigin: (request, admitted) => this.#askOrigin(isolate.edge, request, admitted),
+      versionStore: () => store && { host: SITE, store },
+      actions: actionPorts,
+      isAlive: (to, patience) => this.site.isAlive(this.#life, shard(to.region, to.shard).probe(), patience),
+      reportSlot: (to, report) =>
+        this.#call("slot", shard(to.region, to.shard).reportSlot(report), SHARD_LIMITS.syncTimeoutMillis),
+      askShard: async (to, request, { patience }) => {
+        const reply = await this.#hearing(isolate, this.#askShard(isolate.edge, to, request, patience), (sent) =>
+          sent.kind === "answer" ? (sent.answer.facts?.version ?? request.context.handledUnder?.version) : undefined,
+        );
+        const facts = reply.kind === "answer" ? reply.answer.facts : undefined;
+        if (reply.kind !== "answer")
+          this.site.around.findings.trace(() => `${request.context.requestId} at ${to.region}: ${reply.kind}`);
+        if (journey !== undefined) {
+          journey.lastReply = errorOf(facts) ?? reply.kind;
+          journey.handover = facts?.handover;
+        }
+        return reply;
+      },
       renewLease: (to, request) =>
-        this.#call("lease", shard(to.region, to.shard).leaseEdge(request), SHARD_LIMITS.sentValidMillis),
+        this.#hearing(
+          isolate,
+          this.#call("lease", shard(to.region, to.shard).leaseEdge(request), SHARD_LIMITS.sentValidMillis),
+          (response) => response && (response.version ?? request.handledUnder?.version),
+        ),
       askVersion: async (region, asked) => {
-        const told = await this.#call("version", shard(region, 0).tellVersion(asked), SHARD_LIMITS.syncTimeoutMillis);
+        const asking = this.#call("version", shard(region, 0).tellVersion(asked), SHARD_LIMITS.syncTimeoutMillis);
+        const told = await this.#hearing(isolate, asking, (answer) => answer?.version);
         isolate.isTold = told !== undefined;
         return told;
       },
-      readVersion: async (id, content) => readVersion(isolate.compiled, id, content).config,
+      readVersion: async (id, content) => {
+        const { config } = readVersion(isolate.compiled, id, content);
+        const closes = config.routes.some(({ name }) => name.startsWith(CLOSED_ROUTE));
+        for (const one of [isolate.news, news]) one.received(id, closes ? this.site.around.scheduler.now : undefined);
+        return config;
+      },
       ...own,
     });
   }
@@ -197,18 +295,22 @@ export class EdgeNode {
 
   async #serve(isolate: Isolate, client: Client, wish: Wish, signal: Cancellation): Promise<void> {
     const { url, fields } = this.#requestOf(client, wish);
-    const { selector, releases, copies, changes, sharing } = this.#around;
+    const { selector, releases, copies, changes, sharing, answers } = this.#around;
     const { object, visitor: kind = "analytics", customer } = wish;
     const place = customer === undefined || selector === undefined ? undefined : placeOf(customer, selector);
     const { id, askedAt } = client;
     const facts = { requestId: id, assertedAddress: place?.address, countryOf: () => place?.country };
-    const ports = this.#ports(isolate, { signal: () => signal });
+    const journey = this.#journeyOf(isolate, client, wish);
+    const askOrigin: EdgePorts["askOrigin"] = (request, admitted) =>
+      this.#askOrigin(isolate.edge, journey, request, admitted);
+    const ports = this.#ports(isolate, { signal: () => signal, askOrigin }, journey);
     const isNewIsolate = isolate.requests === 1;
     const served = await serveAt(isolate.edge, ports, { method: "GET", url, fields }, facts);
     if (served.kind === "refused") {
       if (client.outcome === "left") return;
       client.outcome = "refused";
       client.detail = served.code;
+      answers.refused(journey, served.code);
       return;
     }
     const { answer, admitted, region = this.site.region } = served;
@@ -216,6 +318,9 @@ export class EdgeNode {
     const dataCentre = this.site.region;
     const visit: Visit = { id, kind, region: dataCentre, object, askedAt, url, fields: asWhole(admitted, fields, id) };
     sharing.answered(visit, answer.status, admitted);
+    const error = errorOf(answer.facts);
+    if (error === undefined) this.#answered(isolate, journey, answer.fields);
+    else if (client.outcome !== "left") answers.refused(journey, error);
     const delivered = (bytes: Uint8Array): void => {
       releases.delivered(id, answer, releasedAt, bytes, admitted.demanded);
       copies.delivered(id, answer);
@@ -247,8 +352,31 @@ export class EdgeNode {
       if (client.outcome === "waiting") client.outcome = "answered";
     } catch (cause) {
       if (client.outcome === "waiting") client.outcome = "broken";
+      if (client.outcome === "broken") answers.broken(journey, String(cause));
       client.detail = String(cause);
     }
+  }
+
+  #journeyOf({ news, deployment, privatePages }: Isolate, { id, askedAt }: Client, wish: Wish): Journey {
+    const { object, visitor = "analytics", minPurge } = wish;
+    const isRecorded = this.#around.answers.isStoreReliable && deployment.news.hasVersion;
+    return {
+      id,
+      object,
+      visitor,
+      askedAt,
+      demandsPurge: minPurge !== undefined,
+      isolate: news,
+      dataCentre: deployment.news,
+      knownAt: isRecorded ? deployment.news.freshAt : Number.NEGATIVE_INFINITY,
+      wasPrivate: privatePages.has(`${object} ${visitor}`),
+    };
+  }
+
+  #answered({ privatePages }: Isolate, journey: Journey, fields: Fields): void {
+    const { object, visitor, lastReply } = journey;
+    this.#around.answers.answered(journey);
+    if (lastReply === "answer" && fields.get("cache-control") === "private") privatePages.add(`${object} ${visitor}`);
   }
 
   #requestOf({ id }: Client, wish: Wish): HttpRequest {
@@ -267,17 +395,25 @@ export class EdgeNode {
   }
 
   /** Stands for the origin's client. */
-  async #askOrigin({ now }: EdgeIsolate, request: UpstreamRequest, { route }: Admitted): Promise<UpstreamResult> {
-    const { origin } = this.#around;
+  async #askOrigin(
+    { now }: EdgeIsolate,
+    journey: Journey,
+    request: UpstreamRequest,
+    { route }: Admitted,
+  ): Promise<UpstreamResult> {
+    const { origin, answers, load } = this.#around;
     const { scheduler, chances, findings } = this.site.around;
     const { requestId } = request.context;
     const sent = asSent(request, route);
     const requestAt = now();
     const fetch = origin.begin(requestId, sent, "direct");
     findings.trace(() => `${this.#life.name}: fetch ${fetch.id} leaves for ${requestId}`);
-    const answer = origin.isFailing ? undefined : origin.read(fetch, sent.fields);
-    const takes = chances.of(`origin ${this.#life.name}`).between(1, 200);
+    if (route.mode !== "bypass") answers.sentDirectly(journey);
+    const done = journey.handover && load?.sentUnder(journey.handover);
+    const answer = origin.refuses() ? undefined : origin.read(fetch, sent.fields);
+    const takes = (answer && origin.timeFor(fetch.object)) ?? chances.of(`origin ${this.#life.name}`).between(1, 200);
     await new Promise<void>((resolve) => scheduler.at(takes, resolve));
+    done?.();
     if (answer === undefined) return ORIGIN_DOWN;
     const body = { kind: "bytes", bytes: answer.pieces[0] as Uint8Array } as const;
     return { kind: "answer", ...answer, body, requestAt, responseAt: now(), timings: {} };
@@ -313,6 +449,8 @@ export class EdgeNode {
     });
     const url = isForm ? new URL(`${FORMS}${object}`, urlOf(object)).href : urlOf(object);
     const served = await serveAt(isolate.edge, ports, { method: "POST", url, fields: new Fields() });
+    const error = served.kind === "refused" ? served.code : errorOf(served.answer.facts);
+    if (error !== undefined) this.#around.answers.refusedWrite(error, isForm ? "forms" : "pages");
     if (served.kind === "refused") return;
     written.version = Number(served.answer.fields.get("x-version"));
     const isUnreported = failures.length === 0 && !isolate.isTold;
@@ -355,8 +493,10 @@ export class EdgeNode {
     const reached = await this.site.reach(this.#life, "request", target, budgetMillis, letGo, patience);
     if (reached.kind === "late") return reached;
     if (reached.kind === "unreachable") return { kind: "lost" };
+    if (reached.kind === "broken") return { kind: "refused" };
     const { answer, from } = reached.value;
     if (answer === undefined) return { kind: "other-release" };
+    if (answer === "overloaded") return { kind: answer };
     if (!("status" in answer)) return { kind: "lost" };
     const body = this.site.around.links.carry(from, this.#life, answer.body);
     return { kind: "answer", answer: received(answer, body, requestAt, now()) };

@@ -1,4 +1,4 @@
-// The kind of run that a seed selects. Half of the seeds mix everything (plan.ts). The others are close calls: each
+// The kind of run that a seed selects. A third of the seeds mix everything (plan.ts). The others are close calls: each
 // family sets up one situation in which a single mechanism prevents an old response (clocks that drift as far as
 // allowed, a hub that forgets its leases, a link that is cut right after a lease), and leaves the exact times and
 // distances to chance. Chance alone would need tens of thousands of runs to come so close.
@@ -13,12 +13,14 @@ import { crowds, followers, outages } from "./crowds.ts";
 import { deployments } from "./deployments.ts";
 import { edgesOf, withPages } from "./edge-plans.ts";
 import { evidence } from "./evidence.ts";
+import { closedPaths, lostRegions, overload } from "./fallbacks.ts";
 import { longLeases } from "./long-leases.ts";
 import { PARTITIONS } from "./partitions.ts";
 import { quiet, quietAndCutOff } from "./pauses.ts";
 import { type Clock, MOST_DRIFT, mixed, type Plan, SAFETY_MILLIS, type Step } from "./plan.ts";
 import { repeatedFills } from "./repeated-fills.ts";
 import { idle, ringChanges, unaware } from "./ring-changes.ts";
+import { fullGates, scarceConnections, withScarceConnections } from "./scarce-connections.ts";
 import { sharedLeases } from "./shared-leases.ts";
 import { apart, asks, BEGINS, FAR, inOrder, NEAR, NOTHING_HERE, purges, regionOf, several } from "./steps.ts";
 import { changedCopies, lateLeases, slowLeases, storedCopies, unstoredCopies } from "./stored-copies.ts";
@@ -72,6 +74,12 @@ export const FAMILIES = [
   "shared-leases",
   "comparisons",
   "repeated-fills",
+  "lost-regions",
+  "closed-paths",
+  "overload",
+  "scarce-connections",
+  "full-gates",
+  "scarce-mixed",
 ] as const;
 
 /**
@@ -109,15 +117,23 @@ export const FAMILIES = [
  * `shared-leases`: isolates with different clocks answer under each other's long leases (shared-leases.ts).
  * `comparisons`: only the content shows that members get another page, or nothing does (comparisons.ts).
  * `repeated-fills`: one fill fails while a crowd waits, or the page is edited after its scout (repeated-fills.ts).
+ * `lost-regions`, `closed-paths`, `overload`: no shard can help, and the origin is well (fallbacks.ts).
+ * `scarce-connections`, `full-gates`, `scarce-mixed`: slow requests take a shard's connections (scarce-connections.ts).
  */
 export type Family = (typeof FAMILIES)[number];
 
 /** These families take even seeds, by their remainder of 50, so that the others keep their seeds. */
 const AMONG_MIXED: Readonly<Record<number, Family>> = {
   0: "deployments",
+  4: "lost-regions",
   12: "comparisons",
+  18: "closed-paths",
   24: "shared-leases",
+  28: "overload",
+  32: "scarce-connections",
   36: "repeated-fills",
+  42: "full-gates",
+  46: "scarce-mixed",
 };
 
 /** The families that share the odd seeds. */
@@ -132,6 +148,7 @@ function familyOf(seed: number): Family {
 /** The plan of seed `seed`, of its own family or of `family`. */
 export function planOf(seed: number, family: Family = familyOf(seed)): Plan {
   if (family === "mixed") return withBusyMachines(withCodings(withPages({ ...mixed(seed), ...edgesOf(seed) })));
+  if (family === "scarce-mixed") return withScarceConnections(planOf(seed, "mixed"));
   const chance = new Chance(seed);
   const plan = { ...common(seed, chance), ...edgesOf(seed), ...SITUATIONS[family](chance) };
   return plan.encodes === undefined ? withCodings(plan) : plan;
@@ -160,7 +177,12 @@ const common = (seed: number, chance: Chance): Plan => ({
 
 type Situation = (chance: Chance) => Partial<Plan>;
 
-const SITUATIONS: Readonly<Record<Exclude<Family, "mixed">, Situation>> = {
+const SITUATIONS: Readonly<Record<Exclude<Family, "mixed" | "scarce-mixed">, Situation>> = {
+  "lost-regions": lostRegions,
+  "closed-paths": closedPaths,
+  overload,
+  "scarce-connections": scarceConnections,
+  "full-gates": fullGates,
   crowds,
   outages,
   customers,

@@ -39,12 +39,23 @@ type OfSharing =
 /** A client gets an avoidable error, waits in vain, or is never answered. */
 type OfService =
   | "never-answered"
+  | "not-answered"
+  | "answered-late"
   | "not-mended"
   | "gave-up-for-nothing"
   | "waits-for-purged"
   | "too-many-errors"
   | "error-replaces-stored"
   | "file-lost";
+
+/** The edge's own way to the origin opens what is closed, or floods the origin. */
+type OfFallbacks =
+  | "residency-left"
+  | "refusal-ignored"
+  | "closed-path-open"
+  | "origin-unprotected"
+  | "overload-passed-on"
+  | "above-max-concurrent";
 
 /** The origin or a node does needless work, or memory is not returned. */
 type OfCost =
@@ -60,7 +71,7 @@ type OfCost =
   | "never-at-rest";
 
 /** The name of a check. */
-export type Check = OfPurges | OfLogs | OfSharing | OfService | OfCost | "a-node-threw";
+export type Check = OfPurges | OfLogs | OfSharing | OfService | OfFallbacks | OfCost | "a-node-threw";
 
 /** One broken guarantee: the check, and what happened. */
 export interface Finding {

@@ -9,6 +9,7 @@ import { GOSSIP_LIMITS } from "../../control-plane/hub/gossip/limits.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { messages } from "../../control-plane/hub/messages.ts";
 import { Chances } from "./chance.ts";
+import { AnswerChecks } from "./checks/answers.ts";
 import { ChangeChecks } from "./checks/changes.ts";
 import { CopyChecks } from "./checks/copies.ts";
 import { FetchChecks } from "./checks/fetches.ts";
@@ -110,6 +111,7 @@ class World {
           config: () => config,
           edges: EDGES,
           coalesces: true,
+          answers: new AnswerChecks(site.around.findings, this.time, this.origin, {}),
           ...checks,
           origin: this.origin,
           shard,

@@ -1,6 +1,8 @@
 // Delivers messages over links that delay, lose, repeat and reorder them according to the seed, or are cut in one
 // direction. A call is a request and its answer. The caller gets an error for a refused or reset connection; otherwise
 // its own timeout applies. When a node instance has ended, it neither sends nor receives.
+// A request for a page may take minutes, so its caller cannot tell a lost message from a slow origin. As in TCP, its
+// connection is reset some seconds after the loss.
 
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Body, ByteSource } from "../../edge/body/source.ts";
@@ -42,7 +44,7 @@ export class Life {
 }
 
 /** The result of a call. Silence has none: it lasts until the caller's own timeout. */
-export type Reply<T> = { readonly kind: "answer"; readonly value: T } | { readonly kind: "refused" };
+export type Reply<T> = { readonly kind: "answer"; readonly value: T } | { readonly kind: "refused" | "reset" };
 
 /** A call's destination: the instance that runs when the message arrives. */
 export interface Target<T> {
@@ -102,6 +104,14 @@ export class Links {
   call<T>(from: Life, path: string, target: Target<T>, dropped: (value: T) => void = () => undefined): Call<T> {
     let waits = true;
     const reply = new Promise<Reply<T>>((resolve) => {
+      const lost = (): void => {
+        if (path !== "request") return;
+        this.#scheduler.at(this.#chances.of(`${from.name} reset`).between(3_000, 15_000), () => {
+          if (!waits || from.ended) return;
+          waits = false;
+          resolve({ kind: "reset" });
+        });
+      };
       const back = (answer: Reply<T>): void => {
         const heard = (): void => {
           if (waits && !from.ended) {
@@ -111,11 +121,12 @@ export class Links {
         };
         const line = target.line ?? `${target.region}>${from.region}`;
         const sent = this.#deliver(line, target.region, from.region, pathOf(from, path), heard, "once");
+        if (!sent) lost();
         if (!sent && answer.kind === "answer") dropped(answer.value);
       };
-      if (this.#isCut(target.region) || (!from.isEdge && this.#isCut(from.region))) return;
+      if (this.#isCut(target.region) || (!from.isEdge && this.#isCut(from.region))) return lost();
       const line = target.line ?? `${from.region}>${target.region}`;
-      this.#deliver(
+      const isSent = this.#deliver(
         line,
         from.region,
         target.region,
@@ -123,6 +134,7 @@ export class Links {
         () => this.#arrive(target, back, dropped),
         "perhaps-twice",
       );
+      if (!isSent) lost();
     });
     return {
       reply,

@@ -76,6 +76,8 @@ export interface Fetch {
   repeatedAt?: number;
   /** Its response is an immutable file. */
   isImmutable?: boolean;
+  /** The origin breaks its body off. */
+  breaks?: boolean;
 }
 
 /** The facts that a body contains about itself. */
@@ -116,6 +118,8 @@ export interface OriginPlan {
   readonly broken: number;
   /** The length of every body; any of a few if absent. */
   readonly size?: number;
+  /** The objects from this index on take so many milliseconds, for shards and edges alike. */
+  readonly slowPages?: { readonly from: number; readonly takes: number };
   /** The one fetch that gets a 503, counted from 0. */
   readonly failedFetch?: number;
   /** The route's setting; its default if absent. */
@@ -141,6 +145,8 @@ export class Origin {
   isFailing = false;
   /** It answers with errors. */
   isErring = false;
+  /** When it last refused a connection. */
+  refusedAt = Number.NEGATIVE_INFINITY;
 
   constructor(plan: OriginPlan, chance: Chance, scheduler: Scheduler) {
     this.#plan = plan;
@@ -151,6 +157,18 @@ export class Origin {
 
   get lags(): boolean {
     return this.#plan.lag > 0;
+  }
+
+  /** Whether it refuses the connection that a tier opens now. */
+  refuses(): boolean {
+    if (this.isFailing) this.refusedAt = this.#scheduler.now;
+    return this.isFailing;
+  }
+
+  /** The time until the header of a slow page; undefined for other objects. */
+  timeFor(object: number): number | undefined {
+    const { slowPages } = this.#plan;
+    return slowPages !== undefined && object >= slowPages.from ? slowPages.takes : undefined;
   }
 
   kindOf(object: number): ObjectKind {
@@ -311,7 +329,8 @@ export class Origin {
     // The body's facts are in one chunk.
     const cut = this.#chance.between(said.length, whole.byteLength - 1);
     const pieces = this.#chance.is(0.5) ? [whole] : [whole.subarray(0, cut), whole.subarray(cut)];
-    return { status, fields, pieces, breaks: !this.#mended && this.#chance.is(this.#plan.broken) };
+    fetch.breaks = !this.#mended && this.#chance.is(this.#plan.broken);
+    return { status, fields, pieces, breaks: fetch.breaks };
   }
 
   /** Parses the first chunk of a body in any coding; undefined if it is not the origin's. */

@@ -54,6 +54,7 @@ export type Step = { readonly at: number } & (
       readonly bypassed: readonly number[];
       /** `edgeLeaseSeconds` of the others. */
       readonly edgeLease?: number;
+      readonly closed?: ClosedPaths;
       readonly trial?: RegionId;
       /** The trial fails after this time. */
       readonly for?: number;
@@ -82,6 +83,8 @@ export type Step = { readonly at: number } & (
   | { readonly kind: "isolate"; readonly region: RegionId; readonly for: number }
   /** Nobody reaches the region's hub and shards. The data centre of its clients still reaches other regions. */
   | { readonly kind: "stop"; readonly region: RegionId; readonly for: number }
+  /** The platform refuses all requests for pages to the region's shards, because they are overloaded. */
+  | { readonly kind: "overload"; readonly region: RegionId; readonly for: number }
   /** The hub's and the shards' messages inside one region are lost. */
   | { readonly kind: "deafen"; readonly region: RegionId; readonly for: number }
   /** Each timer on the machine of these nodes is up to `late` milliseconds late. It needs `holdsClocks`. */
@@ -129,6 +132,12 @@ export type Step = { readonly at: number } & (
   | { readonly kind: "origin-errs"; readonly for: number }
 );
 
+/** Objects that no client may get: an access rule admits none, or a waiting room gives no turns. */
+export interface ClosedPaths {
+  readonly objects: readonly number[];
+  readonly by: "access" | "waiting-room";
+}
+
 export interface Clock {
   /** How far the clock is ahead at the beginning, in milliseconds. */
   readonly skew: number;
@@ -174,6 +183,12 @@ export interface Plan extends OriginPlan {
   readonly shardsApart?: boolean;
   /** Objects that bypass the cache under the deployed configuration. */
   readonly bypassed?: readonly number[];
+  /** `at`: when a step applies the version that closes them. Without it, the deployed configuration does. */
+  readonly closed?: ClosedPaths & { readonly at?: number };
+  /** Shards have six connections, and the production client of the origin with these settings. */
+  readonly gate?: { readonly maxConcurrent?: number; readonly maxQueued?: number; readonly breakerFailures?: number };
+  /** The most milliseconds that a client waits for a header, beyond the time of a slow page. */
+  readonly mostDelay?: number;
   /** How long new owners of keys ask the earlier ones, in milliseconds; as in production if absent. */
   readonly ringOverlap?: number;
   /** The share of requests that an edge sends to another shard than the owner, as if every key were hot. */
@@ -201,8 +216,8 @@ export interface Plan extends OriginPlan {
   readonly isCalm?: boolean;
   /** Requests at an edge wait for each other. Otherwise they meet at their shard, like those of different isolates. */
   readonly coalesces?: boolean;
-  /** The most origin requests in the safety phase: in all, or without those that edges send themselves. */
-  readonly mostFetches?: { readonly all?: number; readonly byShards?: number };
+  /** The most origin requests in the safety phase: in all, without those that edges send, or for object 0. */
+  readonly mostFetches?: { readonly all?: number; readonly byShards?: number; readonly firstObject?: number };
   /** The most clients that may get an origin's error. */
   readonly mostErrors?: number;
   /** From this instant, every shard knows that a version has replaced the compiled one. */

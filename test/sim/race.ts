@@ -307,6 +307,7 @@ class Tier {
     const asker = new ShieldAsker({
       config: CONFIG,
       region,
+      shard: 0,
       now,
       newsSince: (vector) => this.knowledge.purges.newsSince(vector),
       isAlive: async () => true,

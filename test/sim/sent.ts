@@ -13,8 +13,8 @@ import type { HttpRequest } from "./visitors.ts";
 /** A response that its sender has not finished. */
 export type Sent = { readonly answer: ShardAnswer; readonly from: Life };
 
-/** Undefined if the shard declines the request, because of its version. */
-export type ShardAnswer = TierResponse | BehindResponse | undefined;
+/** Undefined if the shard declines the request, because of its version. `overloaded`: the platform refuses it. */
+export type ShardAnswer = TierResponse | BehindResponse | "overloaded" | undefined;
 
 /** The request as the origin receives it. Imitates `ask-origin.worker.ts`. */
 export function asSent(request: UpstreamRequest, route: Route): HttpRequest {
@@ -61,7 +61,7 @@ export function received(
 
 /** Drops an answer without a receiver: the platform cancels its body. */
 export function letGo({ answer }: Sent): void {
-  if (answer !== undefined && "status" in answer) discard(answer.body);
+  if (typeof answer === "object" && "status" in answer) discard(answer.body);
 }
 
 export const ORIGIN_DOWN: UpstreamFailure = {

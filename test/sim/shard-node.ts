@@ -4,7 +4,7 @@
 
 import { bytes, type Millis, millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
-import type { Config, Route } from "../../config/schema/schema.ts";
+import type { Config, Origin as OriginConfig, Route } from "../../config/schema/schema.ts";
 import type { VersionId } from "../../config/version/version.ts";
 import type { KnownVersion } from "../../control-plane/hub/rollout/messages.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
@@ -52,13 +52,16 @@ import type {
   VersionTold,
 } from "../../edge/tier/wire.ts";
 import { KnownVersions } from "../../edge/version/known-versions.ts";
+import type { SlotReport } from "../../origin/lent-slots.ts";
 import { platformOptions } from "../../origin/resolve-origin.ts";
 import type { FetchChecks } from "./checks/fetches.ts";
+import type { LoadChecks } from "./checks/load.ts";
 import type { ReleaseChecks } from "./checks/releases.ts";
 import { BUSY_CODERS, CODERS } from "./codings.ts";
 import { Disk } from "./disk.ts";
 import { Life, type Target } from "./links.ts";
 import { Arriving, digester, type Fetch, type Origin, type OriginAnswer, objectAt, pathOf } from "./origin.ts";
+import { GatedOrigin } from "./origin-client.ts";
 import type { ListsPlan, Plan } from "./plan.ts";
 import { asSent, letGo, ORIGIN_DOWN, received, type Sent, type ShardAnswer } from "./sent.ts";
 import { copy, type NodeClock, type Site } from "./site.ts";
@@ -111,6 +114,8 @@ export interface ShardSurroundings {
   readonly slowObject?: Plan["slowObject"];
   readonly releases: ReleaseChecks;
   readonly fetches: FetchChecks;
+  /** Present if shards have the production client of the origin. */
+  readonly load?: LoadChecks | undefined;
   isolate(region: RegionId, shard: number): Isolate;
   shard(region: RegionId, index: number): ShardNode;
   sync(region: RegionId, request: SyncRequest): Target<SyncResponse>;
@@ -121,6 +126,8 @@ export interface ShardSurroundings {
 export class ShardNode {
   readonly site: Site;
   readonly index: number;
+  /** The true time until which the platform refuses its requests for pages. */
+  overloadedUntil = 0;
   readonly #around: ShardSurroundings;
   /** It outlives instances and isolates. */
   readonly #disk: Disk;
@@ -178,7 +185,19 @@ export class ShardNode {
 
   request(request: TierRequest): Target<Sent> {
     const asked = { ...request, fields: Fields.from(request.fields), context: copy(request.context) };
-    return this.#target(async (instance) => ({ answer: await instance.handle(asked), from: instance.life }));
+    return this.#target(async (instance) => {
+      const isOverloaded = this.site.around.scheduler.now < this.overloadedUntil;
+      return { answer: isOverloaded ? "overloaded" : await instance.handle(asked), from: instance.life };
+    });
+  }
+
+  probe(): Target<unknown> {
+    return this.#target(async () => true);
+  }
+
+  reportSlot(report: SlotReport): Target<void> {
+    const message = copy(report);
+    return this.#target(async ({ gated }) => gated?.connections.lent.take(message));
   }
 
   leaseEdge(request: EdgeLeaseRequest): Target<EdgeLeaseResponse> {
@@ -241,6 +260,7 @@ export class Instance {
   readonly core: ShardCore;
   readonly versions: ShardVersions<Handler>;
   readonly shelf: Shelf;
+  readonly gated: GatedOrigin | undefined;
   readonly memory = new ObjectMemory();
   readonly #site: Site;
   readonly #clock: NodeClock;
@@ -260,6 +280,8 @@ export class Instance {
     this.life = new Life(region, `shard:${region}:${index}`);
     this.#clock = site.clockOf(this.life);
     const { now, after } = this.#clock;
+    this.gated =
+      around.load && new GatedOrigin(config.origins.shop as OriginConfig, this.life, this.#clock, around.load);
     const isolate = around.isolate(region, index);
     this.#isolate = isolate;
     const limits = { records: around.purgeRecords, bytes: PURGE_LIMITS.purgeSetBytes };
@@ -346,9 +368,11 @@ export class Instance {
         return around.version === undefined ? around.config() : config;
       },
       region,
+      shard: index,
+      connections: this.gated?.connections,
       now,
       newsSince: (vector) => this.knowledge.purges.newsSince(vector),
-      isAlive: async () => true,
+      isAlive: (to, patience) => this.#site.isAlive(this.life, around.shard(to.region, to.shard).probe(), patience),
       request: (to, request, patience) => this.#askShield(to, request, patience),
       apply: (to, news) => this.#tell(to, news),
       origin: (request, route) => negotiation.ask(request, route),
@@ -496,8 +520,10 @@ export class Instance {
     const reached = await this.#site.reach(this.life, "request", target, budget, letGo, patience);
     if (reached.kind === "late") return reached;
     if (reached.kind === "unreachable") return { kind: "lost" };
+    if (reached.kind === "broken") return { kind: "refused" };
     const { answer, from } = reached.value;
     if (answer === undefined) return { kind: "other-release" };
+    if (answer === "overloaded") return { kind: answer };
     if (!("status" in answer)) return { kind: "behind", vector: answer.vector };
     const body = this.#site.around.links.carry(from, this.life, answer.body);
     return { kind: "answer", answer: received(answer, body, requestAt, this.#clock.now()) };
@@ -509,21 +535,30 @@ export class Instance {
     return told.kind === "response" ? "applied" : "failed";
   }
 
-  /** Stands for the origin's client: every request ends with a response or a failure. */
   #askOrigin(asked: UpstreamRequest, route: Route): Promise<UpstreamResult> {
     if (asked.method === "POST") return this.#post(asked);
+    const send = (ended: () => void) => this.#fetch(asked, route, ended);
+    return this.gated?.ask(asked, send) ?? send(() => undefined);
+  }
+
+  /** Every fetch ends with a response or a failure. `bodyEnded` is called after a response's last byte. */
+  #fetch(asked: UpstreamRequest, route: Route, bodyEnded: () => void): Promise<UpstreamResult> {
     const request = asSent(asked, route);
     const { origin, fetches } = this.#around;
     const { scheduler, chances } = this.#site.around;
     const chance = chances.of(`origin ${this.life.name}`);
-    const fetch = origin.begin(asked.context.requestId, request, asked.isOwn ? "whole" : "fill");
+    const fetch = origin.begin(
+      asked.context.requestId,
+      request,
+      asked.isOwn || asked.context.passes ? "whole" : "fill",
+    );
     const check = fetches.began(this, asked, request.fields, fetch);
     const requestAt = this.#clock.now();
     return new Promise((resolve) => {
       // An answer after the end of this instance has no receiver.
       this.life.onEnd(() => check.ended());
       scheduler.at(chance.between(1, 40), () => {
-        if (origin.isFailing) {
+        if (origin.refuses()) {
           scheduler.at(chance.between(1, 200), () => {
             check.ended();
             if (!this.life.ended) resolve(ORIGIN_DOWN);
@@ -534,10 +569,13 @@ export class Instance {
         const { thinks, slowObject } = this.#around;
         const usual = chance.is(0.2) ? chance.between(100, 900) : chance.between(1, thinks);
         const slow = slowObject?.object === fetch.object ? slowObject : undefined;
-        scheduler.at(slow?.takes ?? usual, () => {
+        scheduler.at(origin.timeFor(fetch.object) ?? slow?.takes ?? usual, () => {
           if (this.life.ended) return;
           check.landed(answer);
-          const body = this.#bodyFrom(answer, fetch, slow?.pauses ?? chance.between(1, 200), check.ended);
+          const body = this.#bodyFrom(answer, fetch, slow?.pauses ?? chance.between(1, 200), () => {
+            check.ended();
+            bodyEnded();
+          });
           const { status, fields } = answer;
           const responseAt = this.#clock.now();
           resolve({ kind: "answer", status, fields, body, requestAt, responseAt, timings: { origin: millis(0) } });

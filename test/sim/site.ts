@@ -136,7 +136,7 @@ export class Site implements Machine {
     budget: number,
     dropped: (value: T) => void,
     patience: number = LIMITS.aliveProbeAfterMillis,
-  ): Promise<{ kind: "response"; value: T } | { kind: "unreachable" } | { kind: "late" }> {
+  ): Promise<{ kind: "response"; value: T } | { kind: "unreachable" } | { kind: "broken" } | { kind: "late" }> {
     const call = this.around.links.call(life, path, target, dropped);
     const offs: (() => void)[] = [];
     const later = (delay: number): Promise<"time"> =>
@@ -150,7 +150,7 @@ export class Site implements Machine {
     const answer = this.#replyTo(life, call).then((reply) =>
       reply.kind === "answer"
         ? ({ kind: "response", value: reply.value } as const)
-        : ({ kind: "unreachable" } as const),
+        : ({ kind: reply.kind === "reset" ? "broken" : "unreachable" } as const),
     );
     const giveUp = (): void => {
       call.giveUp();

@@ -1,5 +1,5 @@
-// Versions of the configuration in the simulation. A version lets some objects bypass the cache. Hubs log and spread it
-// by the production code, which shards and edges run too.
+// Versions of the configuration in the simulation. A version lets some objects bypass the cache, or closes them. Hubs
+// log and spread it by the production code, which shards and edges run too.
 
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import {
@@ -13,6 +13,7 @@ import { COMPILED, type VersionContent, type VersionId } from "../../config/vers
 import type { HubCore } from "../../control-plane/hub/hub.ts";
 import type { WholeVersion } from "../../edge/version/known-versions.ts";
 import { pathOf } from "./origin.ts";
+import type { ClosedPaths } from "./plan.ts";
 
 /** Reads a version. Throws if it is invalid, because only this file writes any. */
 export function readVersion(compiled: Config, id: VersionId, content: VersionContent): WholeVersion {
@@ -22,9 +23,33 @@ export function readVersion(compiled: Config, id: VersionId, content: VersionCon
   return { config: read.config, content };
 }
 
+type Routes = NonNullable<ConfigInput["routes"]>;
+
 /** The route of the objects that bypass the cache, if there are any. */
-export const bypassing = (objects: readonly number[]): NonNullable<ConfigInput["routes"]> =>
+const bypassing = (objects: readonly number[]): Routes =>
   objects.length === 0 ? [] : [{ name: "live", match: { paths: objects.map(pathOf) }, origin: "shop", mode: "bypass" }];
+
+/** How the names of closed routes begin. */
+export const CLOSED_ROUTE = "closed-";
+
+/** The routes of closed objects. Those among `bypassed` still bypass the cache. */
+const closing = (closed: ClosedPaths | undefined, bypassed: readonly number[]): Routes =>
+  closed?.objects.map((object) => ({
+    name: `${CLOSED_ROUTE}${object}`,
+    match: { paths: [pathOf(object)] },
+    origin: "shop",
+    ...(bypassed.includes(object) && { mode: "bypass" }),
+    actions:
+      closed.by === "access"
+        ? { access: { allow: { addresses: ["192.0.2.0/24"] } } }
+        : { waitingRoom: { visitorsPerMinute: 1 } },
+  })) ?? [];
+
+/** The routes that come before the one for all other pages. */
+export const specialRoutes = (bypassed: readonly number[], closed: ClosedPaths | undefined): Routes => [
+  ...closing(closed, bypassed),
+  ...bypassing(bypassed.filter((object) => !closed?.objects.includes(object))),
+];
 
 /** Applies a version like the control API. `trial`: one region uses it alone, until `endTrial`. */
 export async function applyVersion(
@@ -32,10 +57,12 @@ export async function applyVersion(
   compiled: Config,
   {
     bypassed,
+    closed,
     edgeLease: edgeLeaseSeconds = 1,
     trial,
   }: {
     readonly bypassed: readonly number[];
+    readonly closed?: ClosedPaths;
     readonly edgeLease?: number;
     readonly trial?: Parameters<HubCore["rollout"]["apply"]>[0]["trial"];
   },
@@ -47,7 +74,10 @@ export async function applyVersion(
   const pages = routes
     .filter(({ name }) => name === "pages")
     .map(({ address: _address, ...route }) => ({ ...route, edgeLeaseSeconds }));
-  const settings = settingsText({ origins, routes: [...bypassing(bypassed), ...pages] } as ConfigInput);
+  const settings = settingsText({
+    origins,
+    routes: [...specialRoutes(bypassed, closed), ...pages],
+  } as ConfigInput);
   const next = withSettings(compiled, settings);
   if (next.kind === "invalid") throw new Error(JSON.stringify(next.errors));
   const kept = keptRoutes(config, next.config);

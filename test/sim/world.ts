@@ -2,7 +2,7 @@
 // faults. A run has three phases: safety, with faults; then all faults end; then liveness, when every client must have
 // been answered, all hubs have the same events, and nothing is pending.
 // Not simulated: half-written appends (an append is one transaction) and segments. Imitated, not run: how
-// a call is cancelled, the shard's Durable Object, and the origin's client.
+// a call is cancelled, the shard's Durable Object, and the origin's client unless the plan has a `gate`.
 
 import { LIMITS } from "../../config/limits.ts";
 import { millis, seconds } from "../../config/runtime/units.ts";
@@ -17,10 +17,12 @@ import { messages } from "../../control-plane/hub/messages.ts";
 import { covers, type Dot, parseDot } from "../../control-plane/purge/vector.ts";
 import { flightMemory } from "../../edge/body/flight-memory.ts";
 import { Chances } from "./chance.ts";
+import { AnswerChecks } from "./checks/answers.ts";
 import { ChangeChecks } from "./checks/changes.ts";
 import { CopyChecks, type EdgeCounts } from "./checks/copies.ts";
 import { FetchChecks } from "./checks/fetches.ts";
 import { HubChecks } from "./checks/hubs.ts";
+import { LoadChecks } from "./checks/load.ts";
 import { PurgeChecks } from "./checks/purges.ts";
 import { ReleaseChecks } from "./checks/releases.ts";
 import { SharingChecks } from "./checks/sharing.ts";
@@ -35,7 +37,7 @@ import type { Clock, Plan, RegionPlan, Step } from "./plan.ts";
 import { VirtualTime } from "./scheduler.ts";
 import { type Instance, type Isolate, newIsolate, ShardNode, type ShardSurroundings } from "./shard-node.ts";
 import { Site, type Surroundings } from "./site.ts";
-import { applyVersion, bypassing } from "./versions.ts";
+import { applyVersion, specialRoutes } from "./versions.ts";
 
 /** The result of a run. */
 export interface Result {
@@ -86,6 +88,8 @@ class World {
   readonly #sharing: SharingChecks;
   readonly #changes: ChangeChecks;
   readonly #copies: CopyChecks;
+  readonly #answers: AnswerChecks;
+  readonly #load: LoadChecks;
   readonly #regions = new Map<RegionId, Region>();
   /** The configuration of each region's nodes: a deploy reaches them one after the other. */
   readonly #deployed = new Map<RegionId, Config>();
@@ -118,6 +122,8 @@ class World {
     this.#sharing = new SharingChecks(this.#findings, this.#time, this.#origin, plan);
     this.#changes = new ChangeChecks(this.#findings, this.#time, this.#origin);
     this.#copies = new CopyChecks(this.#findings, this.#origin, plan);
+    this.#load = new LoadChecks(this.#findings, this.#time, plan);
+    this.#answers = new AnswerChecks(this.#findings, this.#time, this.#origin, plan, this.#load);
     const around = {
       scheduler: this.#time,
       links: this.#links,
@@ -203,6 +209,7 @@ class World {
       purgeRecords: this.#plan.purgeRecords,
       releases: this.#releases,
       fetches: this.#fetches,
+      load: this.#plan.gate && this.#load,
       recentScopes: this.#plan.lists?.recentScopes,
       encodes: this.#plan.encodes,
       hasFaithfulDisk: this.#plan.keepsFile !== undefined,
@@ -221,6 +228,8 @@ class World {
       spread: this.#plan.spread,
       edges: this.#plan.edges,
       copies: this.#copies,
+      answers: this.#answers,
+      load: this.#load,
       coalesces: this.#plan.coalesces,
       selector: this.#plan.selector,
       keepsWrites: this.#plan.keepsWrites,
@@ -285,6 +294,9 @@ class World {
       }
       case "stop":
         this.#cutFor([step.region], step.for);
+        return;
+      case "overload":
+        for (const shard of this.#region(step.region).shards) shard.overloadedUntil = this.#time.now + step.for;
         return;
       case "deafen":
         this.#cutFor([`${step.region} hub`], step.for);
@@ -405,6 +417,7 @@ class World {
 
   #reset(instance: Instance | undefined): void {
     if ((instance?.flights ?? 0) > 0) this.#resetBusy = true;
+    if (instance !== undefined) this.#answers.shardLost();
     instance?.reset();
   }
 
@@ -479,13 +492,14 @@ class World {
     for (const step of this.#plan.steps) if (step.kind === "drain") this.#drain(step.region, false);
   }
 
-  /** Each region asks for each object once more, and brings every shard up to date on the way. */
+  /** Each region asks for each open and fast object once more, and brings every shard up to date on the way. */
   #lastRequests(): void {
     const regions = this.#configured();
     const isKept = (id: string): boolean => regions.some(({ hub }) => covers(hub.log.vector(), parseDot(id) as Dot));
     const minPurge = this.#purges.accepted.filter(isKept).at(-1);
     for (const { edge } of regions) {
       this.#plan.objects.forEach((_, object) => {
+        if (this.#plan.closed?.objects.includes(object) || this.#origin.timeFor(object) !== undefined) return;
         this.#asked++;
         edge.ask({ object, language: "en", minPurge, leavesAfter: undefined });
       });
@@ -495,8 +509,12 @@ class World {
   /** A crowd has cost the origin no more than the plan allows. */
   #checkFetches(): void {
     const { fetches } = this.#origin;
-    const counts = { all: fetches.length, byShards: fetches.filter(({ sentAs }) => sentAs !== "direct").length };
-    for (const kind of ["all", "byShards"] as const) {
+    const counts = {
+      all: fetches.length,
+      byShards: fetches.filter(({ sentAs }) => sentAs !== "direct").length,
+      firstObject: fetches.filter(({ object }) => object === 0).length,
+    };
+    for (const kind of ["all", "byShards", "firstObject"] as const) {
       const most = this.#plan.mostFetches?.[kind] ?? Number.POSITIVE_INFINITY;
       if (counts[kind] > most) this.#findings.report("too-many-fetches", `${kind}: ${counts[kind]}, not ${most}`);
     }
@@ -553,16 +571,16 @@ const withRegions = (plan: Plan, names: readonly RegionId[]): Plan => ({
 
 function configOf(plan: Plan, ring: "whole" | "smaller" = "whole"): Config {
   const { regions, shields, whenCutOff, edgeCache, edgeLease = 1, residency, keyCookie, bypassed = [] } = plan;
-  const { ringOverlap, forward, selector, formsIn } = plan;
+  const { ringOverlap, forward, selector, formsIn, closed, gate } = plan;
   const weights = (shards: number): number[] =>
     Array.from({ length: shards }, (_, index) => (ring === "smaller" && index > 0 && index === shards - 1 ? 0 : 1));
   // The rules of the key decide which shard owns an object, and ring-changes.ts counts on the default's owners.
   const key = ringOverlap === undefined ? { query: { except: ["utm_*", "gclid"] } } : {};
   const input: ConfigInput = {
-    origins: { shop: { url: "http://origin.test", shield: [...shields] } },
+    origins: { shop: { url: "http://origin.test", shield: [...shields], ...gate } },
     regions: Object.fromEntries(regions.map(({ region, shards }) => [region, { shards: weights(shards) }])),
     routes: [
-      ...bypassing(bypassed),
+      ...specialRoutes(bypassed, closed?.at === undefined ? closed : undefined),
       ...(formsIn ? [{ name: "forms", match: { paths: [`${FORMS}*`] }, origin: "shop", residency: [formsIn] }] : []),
       {
         name: "pages",

@@ -61,7 +61,7 @@ export function urgencyOf(
   const isFill = purpose === "fill" || purpose === "spare";
   if (offer === undefined) return { priority: isFill ? "high" : "normal" };
   const common = { visitors, lendsSlot: offer.takesSlot };
-  // mutant: crowds-handed-over, with false
+  // mutant: crowds-handed-over
   const isForCrowd = isFill && visitors > 1;
   if (isForCrowd) {
     const patience = millis(Math.min(visitors * VISITOR_PATIENCE_MILLIS, CROWD_PATIENCE_MILLIS));

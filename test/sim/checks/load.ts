@@ -1,0 +1,76 @@
+// Checks that the origin never works on more than `maxConcurrent` requests of one living shard. A request that an edge
+// sends under a lent slot counts for the shard that lent it. The origin works on a request until it sends the header.
+// Only plans with the production client of the origin have such a limit (origin-client.ts).
+
+import type { Handover } from "../../../edge/tier/wire.ts";
+import { LENT_SLOT_LAPSES_MILLIS } from "../../../origin/lent-slots.ts";
+import { ORIGIN_LIMITS } from "../../../origin/limits.ts";
+import type { OriginState } from "../../../origin/origin.ts";
+import type { Findings } from "../findings.ts";
+import type { Life } from "../links.ts";
+import { MOST_DRIFT, type Plan } from "../plan.ts";
+import type { Scheduler } from "../scheduler.ts";
+
+export class LoadChecks {
+  readonly #findings: Findings;
+  readonly #scheduler: Scheduler;
+  readonly #most: number;
+  /** A slot lapses if its renewals are lost (docs/origins.md#when-no-shard-can-help). Calm runs lose none. */
+  readonly #lentFor: number;
+  readonly #running = new Set<{ readonly shard: Life; readonly until: number }>();
+  /** By the shard's name and the slot's id. */
+  readonly #loans = new Map<string, { readonly shard: Life; readonly until: number }>();
+
+  /** For each shard that the origin has refused: when it first answered a request that was sent after that. */
+  readonly #outages = new Map<Life, { until: number }>();
+
+  /** When a gate last refused a request while the share of one page, or more, was in use. */
+  fullAt = Number.NEGATIVE_INFINITY;
+
+  constructor(findings: Findings, scheduler: Scheduler, { gate, isCalm }: Pick<Plan, "gate" | "isCalm">) {
+    this.#findings = findings;
+    this.#scheduler = scheduler;
+    this.#most = gate?.maxConcurrent ?? Number.POSITIVE_INFINITY;
+    this.#lentFor = isCalm ? Number.POSITIVE_INFINITY : LENT_SLOT_LAPSES_MILLIS * (1 - MOST_DRIFT);
+  }
+
+  /** The origin works on a shard's request until the returned function is called. */
+  sent(shard: Life, until = Number.POSITIVE_INFINITY): () => void {
+    const request = { shard, until };
+    this.#running.add(request);
+    const { length } = [...this.#running].filter((one) => one.shard === shard && one.until > this.#scheduler.now);
+    if (length > this.#most && !shard.ended)
+      this.#findings.report("above-max-concurrent", `${shard.name} has ${length} requests at the origin`);
+    return () => void this.#running.delete(request);
+  }
+
+  /** Call it when a shard sends a request. The returned function takes the result. */
+  watch(shard: Life): (result: "answer" | "failure") => void {
+    const before = this.#outages.get(shard);
+    return (result) => {
+      if (result === "failure") this.#outages.set(shard, { until: Number.POSITIVE_INFINITY });
+      else if (before !== undefined) before.until = Math.min(before.until, this.#scheduler.now);
+    };
+  }
+
+  /** Whether some shard, at or after `at`, had not seen the origin work since its last failure. */
+  wasFailingSince(at: number): boolean {
+    return [...this.#outages.values()].some(({ until }) => until >= at);
+  }
+
+  /** A shard's client of the origin has failed a request in this state. */
+  failed({ running, limit }: OriginState): void {
+    if (running >= Math.floor(limit * ORIGIN_LIMITS.largestShare)) this.fullAt = this.#scheduler.now;
+  }
+
+  lent(shard: Life, id: string): void {
+    this.#findings.trace(() => `${shard.name} lends slot ${id}`);
+    this.#loans.set(`${shard.name} ${id}`, { shard, until: this.#scheduler.now + this.#lentFor });
+  }
+
+  /** The same as `sent`, for an edge's request. Undefined if it has no slot. */
+  sentUnder({ region, slot }: Handover): (() => void) | undefined {
+    const loan = this.#loans.get(`shard:${region}:${slot?.shard} ${slot?.id}`);
+    return loan && this.sent(loan.shard, loan.until);
+  }
+}

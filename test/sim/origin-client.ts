@@ -1,0 +1,95 @@
+// The production client of the origin in a simulated shard: its breaker, its gate, and the platform's six connections.
+// Like `edge/upstream/ask-origin.worker.ts`, this file only translates between a tier's requests and the client's.
+// The checks learn when the origin is busy with a request, and which slots the shard lends.
+
+import { addMillis } from "../../config/runtime/units.ts";
+import type { Origin } from "../../config/schema/schema.ts";
+import { discard } from "../../edge/body/source.ts";
+import { originFailed } from "../../edge/tier/failures.ts";
+import type { UpstreamAnswer, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
+import { rankOf } from "../../edge/upstream/demand.ts";
+import { Connections } from "../../origin/connections.ts";
+import { OriginClient } from "../../origin/origin.ts";
+import type { OriginReply, Sending } from "../../origin/ports.ts";
+import type { LoadChecks } from "./checks/load.ts";
+import type { Life } from "./links.ts";
+import type { NodeClock } from "./site.ts";
+
+/** Sends a request once. It calls `ended` when the response's body has ended. */
+type Send = (ended: () => void) => Promise<UpstreamResult>;
+
+/** The client only asks whether there is a body. The whole answer passes it in place of a socket. */
+const SOME_BODY = { read: async () => undefined, cancel: () => undefined };
+
+/** The client of one instance of a shard. */
+export class GatedOrigin {
+  readonly connections: Connections;
+  readonly #client: OriginClient<never, UpstreamAnswer>;
+  readonly #life: Life;
+  readonly #clock: NodeClock;
+  readonly #load: LoadChecks;
+  /** By the request's path, which a number in the query makes unique. */
+  readonly #sends = new Map<string, Send>();
+
+  constructor(origin: Origin, life: Life, clock: NodeClock, load: LoadChecks) {
+    this.#life = life;
+    this.#clock = clock;
+    this.#load = load;
+    this.connections = new Connections({ ...clock, measure: async () => "scarce" });
+    this.#client = new OriginClient<never, UpstreamAnswer>(
+      "shop",
+      origin,
+      {
+        ...clock,
+        gather: (body) => body,
+        count: () => undefined,
+        send: ({ path }) => this.#send(this.#sends.get(path) as Send),
+      },
+      this.connections,
+    );
+  }
+
+  async ask({ method, keyed, context, signal, urgency }: UpstreamRequest, send: Send): Promise<UpstreamResult> {
+    const path = `${keyed.forwardPath}?${this.#sends.size}`;
+    this.#sends.set(path, send);
+    const outcome = await this.#client.request({
+      method,
+      path,
+      fields: [],
+      holdSlot: context.passes ? "header" : "body",
+      signal,
+      rank: rankOf(context.demand),
+      urgency,
+      until: addMillis(this.#clock.now(), context.budgetMillis),
+    });
+    if (outcome.kind === "response") return outcome.socket as UpstreamAnswer;
+    if (outcome.slot !== undefined) this.#load.lent(this.#life, outcome.slot.id);
+    else this.#load.failed(this.#client.state);
+    return originFailed(outcome, "shop");
+  }
+
+  #send(send: Send): Sending<UpstreamAnswer> {
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+    const done = this.#load.sent(this.#life);
+    const note = this.#load.watch(this.#life);
+    const result = send(end);
+    const reply = result.then((answer): OriginReply<UpstreamAnswer> => {
+      done();
+      note(answer.kind);
+      if (answer.kind === "failure") return { kind: "error", error: "connection_refused" };
+      return {
+        kind: "reply",
+        status: answer.status,
+        fields: [...answer.fields],
+        body: SOME_BODY,
+        socket: answer,
+        ended,
+      };
+    });
+    const cancel = (): void => {
+      done();
+      void result.then((answer) => answer.kind === "answer" && discard(answer.body));
+    };
+    return { reply, upload: () => ({ kind: "none" }), cancel };
+  }
+}
