@@ -170,14 +170,18 @@ export class EdgeVersion {
     // mutant: data-centres-version-ignored, with undefined
     const record = store && (await readRecord(store));
     const own = this.#newest;
-    if (record !== undefined && isAtLeast(record, own)) {
+    const later = record && laterOf(record, own);
+    if (record !== undefined && later === "record") {
       const confirmedAt = epochMillis(Math.max(record.confirmedAt, own?.confirmedAt ?? 0));
       const isRecent = this.#isRecent(record) || this.#isRecent(own);
       this.#newest = { ...record, confirmedAt, checkedAt: isRecent ? this.#now() : record.checkedAt };
       if (isRecent) this.#write(this.#newest, ports);
       // A shard's answer to any later question outranks the record.
       await this.#use({ v: 1, ...record }, this.#answered, before, ports);
-    } else if (own !== undefined && this.#isRecent(own)) this.#newest = { ...own, checkedAt: this.#now() };
+    } else if (own !== undefined && this.#isRecent(own)) {
+      // If the record may be the later one, the edge keeps its version but no longer takes it to be in force.
+      this.#newest = { ...own, checkedAt: later === "unknown" ? epochMillis(0) : this.#now() };
+    }
   }
 
   #write(record: VersionRecord, ports: VersionPorts): void {
@@ -223,11 +227,12 @@ export class EdgeVersion {
   }
 }
 
-/** Whether a record has the edge's own version or a later one, even if its writer's clock differs. */
-function isAtLeast(record: VersionRecord, own: VersionRecord | undefined): boolean {
-  if (own === undefined || record.version === own.version) return true;
+/** Which has the later version, although their clocks may differ. For the same version it is the record. */
+function laterOf(record: VersionRecord, own: VersionRecord | undefined): "record" | "own" | "unknown" {
+  if (own === undefined || record.version === own.version) return "record";
   const ahead = record.confirmedAt - own.confirmedAt;
+  if (Math.abs(ahead) > LIMITS.dataCentreSkewMillis) return ahead > 0 ? "record" : "own";
   const [isNext, isPrevious] = [record.follows === own.version, own.follows === record.version];
-  const isClose = Math.abs(ahead) <= LIMITS.dataCentreSkewMillis;
-  return isClose && isNext !== isPrevious ? isNext : ahead > 0;
+  if (isNext === isPrevious) return "unknown";
+  return isNext ? "record" : "own";
 }

@@ -63,6 +63,15 @@ test("an isolate does not go back to an earlier record, even if its writer's clo
   expect((await running.inOutage())[0]).toBe("closed");
 });
 
+test("an isolate does not trust its version if it cannot tell whether the record is later", async () => {
+  const { clock, isolate } = dataCentre();
+  const idle = isolate();
+  await idle.gets("open");
+  clock.now += 1_000;
+  await isolate().gets("closed");
+  expect(await idle.inOutage()).toEqual(["open", "in doubt"]);
+});
+
 test("an isolate that has heard of a version which it could not get does not trust its own", async () => {
   const { clock, isolate } = dataCentre();
   const running = isolate();
