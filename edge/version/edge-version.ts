@@ -126,15 +126,10 @@ export class EdgeVersion {
       0,
       EDGE_LIMITS.regionAttempts,
     );
-    const ask = (region: RegionId) => ({
-      question: ++this.#questions,
-      answer: ports.askVersion(region, { v: 1, handledUnder }),
-    });
     // During an outage the regions are asked together, so that a request waits for only one timeout.
-    const together = this.#isAlone ? regions.map(ask) : [];
-    for (const [index, region] of regions.entries()) {
-      const { question, answer } = together[index] ?? ask(region);
-      const told = await answer;
+    for (const together of this.#isAlone ? [regions] : regions.map((region) => [region])) {
+      const question = ++this.#questions;
+      const told = await firstAnswer(together.map((region) => ports.askVersion(region, { v: 1, handledUnder })));
       if (told === undefined) continue;
       this.#confirm(sentAt);
       await this.#use(told, question, before, ports);
@@ -225,6 +220,14 @@ export class EdgeVersion {
   #confirm(sentAt: EpochMillis): void {
     this.#confirmedAt = Math.min(this.#now(), Math.max(this.#confirmedAt, sentAt));
   }
+}
+
+/** Undefined if no shard answers. */
+function firstAnswer(answers: readonly Promise<VersionTold | undefined>[]): Promise<VersionTold | undefined> {
+  return new Promise((resolve) => {
+    const heard = answers.map((answer) => answer.then((told) => told && resolve(told)));
+    void Promise.all(heard).then(() => resolve(undefined));
+  });
 }
 
 /** Which has the later version, although their clocks may differ. For the same version it is the record. */
