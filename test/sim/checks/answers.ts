@@ -144,7 +144,8 @@ export class AnswerChecks {
     if (code === OPEN_BREAKER) return this.#load?.wasFailingSince(askedAt - TRAVEL_MILLIS) === true;
     if (FULL_GATE.includes(code)) return this.#load !== undefined && askedAt - this.#load.fullAt <= TRAVEL_MILLIS;
     if (code === "purge-unknown") return journey.demandsPurge;
-    if (code === "cut-off") return whenCutOff === "refuse";
+    // The origin would not deliver a file that it has dropped either (docs/consistency.md#files-that-are-not-kept).
+    if (code === "cut-off") return whenCutOff === "refuse" || this.#origin.dropped.has(object);
     if (closed && code === CLOSED[closed.by]) return closed.objects.includes(object);
     const mustNotFallBack = residency !== undefined || !this.#knowsVersion(journey);
     if (OVERLOADED.includes(code)) return mustNotFallBack || !this.#isKnownPrivate(journey);
