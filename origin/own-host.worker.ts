@@ -4,7 +4,8 @@
 // signed field. If one returns to an edge, which is in the zone, the edge sends it on unchanged and without the field.
 // It can therefore return only once, and no client can use the field to get past a route's rules.
 
-import { coversHost, hostPattern, routesIn } from "../config/deployment/public-routes.ts";
+import { deployedAs } from "../config/deployment/own-environment.worker.ts";
+import { coversHost, hostPattern } from "../config/deployment/public-routes.ts";
 import type { Environment } from "../config/runtime/node/environment.worker.ts";
 import { makeMac, verifyMac } from "../config/runtime/node/peer-signature.worker.ts";
 import { isLoopback } from "../config/runtime/spelling/loopback.ts";
@@ -25,7 +26,7 @@ export const OWN_FETCH_FIELD = `${INTERNAL_PREFIX}fetch`;
  */
 export function withKnownHost(env: Environment, origin: Origin, clientHost: string | undefined): Origin {
   if (origin.host !== "client" || clientHost === undefined) return origin;
-  const known = [new URL(origin.url).host, ...routesIn(env.MERIDIAN_ROUTES).map(hostPattern)];
+  const known = [new URL(origin.url).host, ...deployedAs(env, clientHost).routes.map(hostPattern)];
   if (known.includes(clientHost)) return { ...origin, host: clientHost };
   return isLoopback(new URL(origin.url).hostname) ? { ...origin, host: undefined } : origin;
 }
@@ -44,7 +45,8 @@ export async function ownFetchMark(
   clientHost: string | undefined,
 ): Promise<string | undefined> {
   const { host, href } = new URL(url);
-  if (host !== clientHost && !routesIn(env.MERIDIAN_ROUTES).some((route) => coversHost(route, host))) return undefined;
+  if (host !== clientHost && !deployedAs(env, clientHost).routes.some((route) => coversHost(route, host)))
+    return undefined;
   const seal = `${Date.now()};${resolveOverride}`;
   return `${seal};${await makeMac(env.CLUSTER_KEY, signedText(method, href, seal))}`;
 }

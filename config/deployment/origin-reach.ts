@@ -7,6 +7,7 @@ import { parseIpAddress } from "../runtime/world/ip-address.ts";
 import { originBinding } from "../schema/origin-binding.ts";
 import type { Config, Origin } from "../schema/schema.ts";
 import type { ConfigError } from "../schema/schema-errors.ts";
+import type { BuiltEnvironment, OriginKind } from "./environments.ts";
 import { hostPattern, mayShareZone, type PublicRoute, siteRoutes } from "./public-routes.ts";
 
 /** Where a deployment gets its requests. */
@@ -17,40 +18,104 @@ export interface Entrances {
   readonly workersDev: boolean;
 }
 
-/** The faults of the origin with this name, which is a server. */
-export function serverFaults(name: string, origin: Origin, entrances: Entrances): ConfigError[] {
-  return Object.entries({ url: whyNoUrl(origin, entrances), host: whyNoHost(origin, entrances) }).flatMap(
-    ([field, detail]) => (detail === undefined ? [] : [{ path: `origins.${name}.${field}`, detail }]),
+/** Why a setting of an origin cannot work. `lacks` names what would make it work as it is written. */
+interface Obstacle {
+  readonly detail: string;
+  readonly lacks?: "vpc" | "routes";
+}
+
+/** A fault of an origin, with its place in the configuration. */
+export type OriginFault = ConfigError & Obstacle;
+
+/** The faults of the origin with this name. */
+export function originFaults(name: string, origin: Origin, kind: OriginKind, entrances: Entrances): OriginFault[] {
+  return Object.entries(obstaclesOf(origin, kind, entrances)).flatMap(([field, obstacle]) =>
+    obstacle === undefined ? [] : [{ path: `origins.${name}.${field}`, ...obstacle }],
   );
 }
 
-function whyNoUrl({ url }: Origin, { routes }: Entrances): string | undefined {
+function obstaclesOf(origin: Origin, kind: OriginKind, entrances: Entrances): Record<string, Obstacle | undefined> {
+  switch (kind) {
+    case "server":
+      return { url: whyNoUrl(origin, entrances), host: whyNoHost(origin, entrances) };
+    case "certificate":
+      return {
+        url: whyNoCertificate(origin, entrances.routes.map(hostPattern)) ?? whyNoUrl(origin, entrances),
+        host: whyHostMisleads(origin, "a client certificate", entrances),
+      };
+    case "vpc-network":
+      // A fixed name may lead to the same server. A client must not choose among those of a private network.
+      return origin.host === "client" ? { host: whyHostMisleads(origin, "a VPC network", entrances) } : {};
+    case "vpc-service":
+    case "worker":
+    case "bucket":
+      return {};
+  }
+}
+
+/** Cloudflare answers 520 if a Worker presents a certificate to one of the `proxied` names (its documents, "mTLS"). */
+export function whyNoCertificate({ url }: Origin, proxied: readonly string[]): Obstacle | undefined {
+  if (!proxied.includes(new URL(url).hostname)) return undefined;
+  const detail =
+    `${url} is proxied by Cloudflare, which answers a client certificate with 520: ` +
+    "use a name of the server that is not proxied, or replace the certificate's binding with secretHeader";
+  return { detail };
+}
+
+/** Whether the origin gets the name in its `url` as `Host`, on every route. */
+export function sendsOwnHost({ url, host }: Origin, { routes, controlHost }: Entrances): boolean {
+  const own = new URL(url).host;
+  const sent = host === "client" ? siteRoutes(routes, controlHost).map(hostPattern) : [host?.toLowerCase() ?? own];
+  return sent.every((name) => name === own);
+}
+
+/** These bindings connect to the name in `Host`. */
+function whyHostMisleads(origin: Origin, binding: string, entrances: Entrances): Obstacle | undefined {
+  const isClients = origin.host === "client";
+  if (sendsOwnHost(origin, entrances) && !(isClients && entrances.workersDev)) return undefined;
+  const sent = isClients ? "the site's name" : origin.host;
+  return { detail: `must not be set with ${binding}: requests would go to ${sent} itself; remove it` };
+}
+
+function whyNoUrl({ url }: Origin, { routes }: Entrances): Obstacle | undefined {
   const { hostname } = new URL(url);
   const unreachable = whyUnreachable(hostname);
   if (unreachable !== undefined)
-    return `${url} is ${unreachable}: Cloudflare cannot reach it; give the origin a public name`;
+    return {
+      detail: `${url} is ${unreachable}: Cloudflare cannot reach it; give the origin a public name`,
+      lacks: "vpc",
+    };
   return routes.some((route) => route.kind === "domain" && hostPattern(route) === hostname)
-    ? `${url} is a custom domain of this Worker, which would call itself: use a route, "${hostname}/*", or name the origin's own host`
+    ? {
+        detail: `${url} is a custom domain of this Worker, which would call itself: use a route, "${hostname}/*", or name the origin's own host`,
+      }
     : undefined;
 }
 
-function whyNoHost({ url, host }: Origin, { routes, controlHost, workersDev }: Entrances): string | undefined {
+function whyNoHost({ url, host }: Origin, { routes, controlHost, workersDev }: Entrances): Obstacle | undefined {
   if (host === undefined) return undefined;
   const { hostname: server } = new URL(url);
   const sites = siteRoutes(routes, controlHost);
   if (sites.length === 0) {
     return host === "client" && workersDev
-      ? '"client" needs the site\'s routes in wrangler.toml: a Worker cannot send its workers.dev name as Host'
+      ? {
+          detail:
+            '"client" needs the site\'s routes in wrangler.toml: a Worker cannot send its workers.dev name as Host',
+          lacks: "routes",
+        }
       : undefined;
   }
   for (const sent of host === "client" ? sites.map(hostPattern) : [host.toLowerCase().replace(/:\d+$/, "")]) {
     if (sent.startsWith("*"))
-      return `"client" is sent only for hosts that wrangler.toml names in full, and ${sent} is a pattern: list its hosts there`;
+      return {
+        detail: `"client" is sent only for hosts that wrangler.toml names in full, and ${sent} is a pattern: list its hosts there`,
+        lacks: "routes",
+      };
     if (sent === server || sites.some((site) => mayShareZone(site, sent) && mayShareZone(site, server))) continue;
-    return (
+    const detail =
       `cannot be sent: ${sent} and ${server} are not both in the zone of a route, so requests and their secret would go to ` +
-      `${sent} itself; use the site's name as url, or give the server a proxied CNAME in that zone and use that`
-    );
+      `${sent} itself; use the site's name as url, or give the server a proxied CNAME in that zone and use that`;
+    return { detail };
   }
   return undefined;
 }
@@ -67,15 +132,19 @@ function whyUnreachable(hostname: string): string | undefined {
   return host.includes(".") ? undefined : "a name without a domain";
 }
 
-/** The faults of a version of the configuration in a running deployment, which knows its bindings by name only. */
+/** The faults of a version of the configuration in a running deployment. A binding of unknown kind has none. */
 export function deployedFaults(
   config: Config,
   entrances: Entrances,
+  bindings: BuiltEnvironment["bindings"],
   isBound: (name: string) => boolean,
 ): ConfigError[] {
-  const ofOrigins = Object.entries(config.origins).flatMap(([name, origin]) =>
-    isBound(originBinding(name)) ? [] : serverFaults(name, origin, entrances),
-  );
+  const ofOrigins = Object.entries(config.origins).flatMap(([name, origin]) => {
+    const binding = originBinding(name);
+    const kind = isBound(binding) ? bindings[binding] : "server";
+    const faults = kind === undefined ? [] : originFaults(name, origin, kind, entrances);
+    return faults.map(({ path, detail }) => ({ path, detail }));
+  });
   const ofRoutes = config.routes.flatMap(({ actions }, index) => {
     const binding = actions?.rateLimit?.binding;
     if (binding === undefined || isBound(binding)) return [];

@@ -1,5 +1,5 @@
 // Where clients reach a deployment: the routes and custom domains of wrangler.toml, in one form. A Worker cannot ask
-// the platform for them, so `meridian deploy` passes them on in a variable. Patterns follow Cloudflare's documents
+// the platform for them, so they are built into its script (environments.ts). Patterns follow Cloudflare's documents
 // ("Routes", "Matching behavior"): an optional scheme, a host that may begin with `*`, a path that may end with `*`.
 
 import { parseJson } from "../runtime/parse-json.ts";
@@ -14,15 +14,15 @@ export interface PublicRoute {
   readonly zone?: string | undefined;
 }
 
-/** The variable with the JSON of a deployment's `PublicRoute[]`. */
+/** The variable in which `meridian deploy` passes the JSON of a deployment's `PublicRoute[]`. */
 export const ROUTES_VARIABLE = "MERIDIAN_ROUTES";
 
 /** The variable by which an environment of wrangler.toml replaces `controlHost`. */
 export const CONTROL_HOST_VARIABLE = "MERIDIAN_CONTROL_HOST";
 
-/** The routes in that variable; none if the script was deployed by wrangler alone. */
-export function routesIn(variable: string | undefined): readonly PublicRoute[] {
-  const routes = variable === undefined ? undefined : parseJson(variable);
+/** The routes in that variable. */
+export function routesIn(variable: string): readonly PublicRoute[] {
+  const routes = parseJson(variable);
   return Array.isArray(routes) ? routes : [];
 }
 
@@ -42,6 +42,9 @@ export function coversHost(route: Patterned, host: string): boolean {
   const own = hostPattern(route);
   return own.startsWith("*") ? host.endsWith(own.slice(1)) : host === own;
 }
+
+/** Whether a host can have a route. This machine's names and those under workers.dev cannot. */
+export const isRoutable = (host: string): boolean => !/(?:^|\.)localhost$|\.workers\.dev$|^127\./.test(host);
 
 /** Whether a host is the zone's own name, or a name below it. */
 export const isWithin = (host: string, zone: string): boolean => `.${host}`.endsWith(`.${zone}`);

@@ -2,6 +2,7 @@
 // validated where the script is built or launched, and not by the Worker.** Otherwise every new isolate would build the
 // whole schema before it answers its first request.
 
+import type { BuiltEnvironment } from "../deployment/environments.ts";
 import type { Config, ConfigInput } from "../schema/schema.ts";
 import { validate } from "../schema/validate.ts";
 import { withAddresses } from "./settings.ts";
@@ -10,6 +11,8 @@ import { withAddresses } from "./settings.ts";
 export interface CompiledConfig {
   readonly written: ConfigInput;
   readonly config: Config;
+  /** Those of wrangler.toml, in a script that is built for a deployment. */
+  readonly environments?: readonly BuiltEnvironment[];
 }
 
 /** The JSON of a `CompiledConfig`. Throws if the configuration is invalid, with every fault and its field. */
@@ -24,3 +27,7 @@ export function compiledText(written: unknown): string {
   const faults = result.errors.map(({ path, detail }) => `${path}: ${detail}`);
   throw new Error(`invalid configuration: ${faults.join("; ")}`);
 }
+
+/** The JSON of a `CompiledConfig` for a deployment. Throws like `compiledText`. */
+export const deployedText = (written: unknown, environments: readonly BuiltEnvironment[]): string =>
+  JSON.stringify({ ...JSON.parse(compiledText(written)), environments });

@@ -2,7 +2,7 @@
 // token list every token is refused, and the log has the cause.
 
 import { deployedFaults } from "../../config/deployment/origin-reach.ts";
-import { routesIn } from "../../config/deployment/public-routes.ts";
+import { deployedAs } from "../../config/deployment/own-environment.worker.ts";
 import { TokenChecker } from "../../config/runtime/json-web-token.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { Tally } from "../../config/runtime/metrics/tally.ts";
@@ -85,9 +85,9 @@ function build(request: Request, env: Environment, edge: EdgePorts): ControlApp 
 function platformFaultsOf(request: Request, env: Environment): ControlPorts["platformFaults"] {
   const { hostname: controlHost } = new URL(request.url);
   if (ownRegion(env) !== undefined || controlHost.endsWith(".localhost")) return undefined;
-  const routes = routesIn(env.MERIDIAN_ROUTES);
+  const { routes, bindings } = deployedAs(env, controlHost);
   const entrances = { routes, controlHost, workersDev: routes.length === 0 };
-  return (config) => deployedFaults(config, entrances, (name) => Object.hasOwn(env, name));
+  return (config) => deployedFaults(config, entrances, bindings, (name) => Object.hasOwn(env, name));
 }
 
 /** The deployment's own tokens. If the list is unreadable there are none, and the log has the cause. */

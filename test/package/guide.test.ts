@@ -3,7 +3,7 @@
 
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, expect, inject, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, inject, onTestFinished, test } from "vitest";
 import { ROOT } from "../tidy/source-tree.ts";
 import { PAGE, StandInNetwork } from "./cloudflare/network.node.ts";
 import { makeScratch, Project } from "./project.node.ts";
@@ -18,7 +18,8 @@ const commands = (title: string): string[] => blocks(title, "sh").flatMap((block
 
 const [INIT = "", FIRST = "", PURGE = ""] = commands("The first deployment");
 const [PUT_SECRET = "", DEPLOY = ""] = commands("Closing the origin");
-const [ROLLBACK = "", TAKE_OFF = ""] = commands("Going back");
+const [ROLLBACK = ""] = commands("Going back");
+const [TAKE_OFF = ""] = commands("Taking Meridian out");
 const [WORKER, STAGING] = ["meridian-shop", "meridian-shop-staging"];
 const [SITE, CONTROL] = ["www.example.com", "cdn-control.example.com"];
 const KEY = "the-origin-key";
@@ -83,7 +84,7 @@ test("init describes a site that is already proxied, and a deployment needs a lo
   await run(INIT);
   const [, controlHost] = /`(controlHost: .*?)`/.exec(section("The first deployment")) ?? [];
   edit("meridian.config.ts", /^ {2}regions:/m, `${controlHost} regions:`);
-  edit("wrangler.toml", /^# routes = \[[\s\S]*?^# \]\n/m, blocks("The first deployment", "toml").join());
+  edit("wrangler.toml", /^# workers_dev = false\n[\s\S]*?^# \]\n/m, blocks("The first deployment", "toml").join());
   expect(await failing(`env -u CLOUDFLARE_API_TOKEN ${FIRST}`)).toMatch(/You are not logged in.*\nLog in: /);
 });
 
@@ -92,6 +93,12 @@ test("a host of another Worker is left to it, before anything is uploaded", asyn
   expect(await failing(FIRST)).toContain(`${CONTROL} belongs to the Worker blog`);
   expect([hostsOf("blog"), account.workers.size]).toEqual([[CONTROL], 0]);
   account.domains.clear();
+});
+
+test("a pipeline that cannot read DNS uploads nothing, and is told the permission", async () => {
+  account.forbidden = /dns_records/;
+  expect(await failing(FIRST)).toContain('"Zone, DNS, Read"');
+  expect(account.workers.size).toBe(0);
 });
 
 test("a Free plan is named, and leaves neither a Worker nor a token", async () => {
@@ -141,16 +148,63 @@ test("a second deployment asks for the origin's secret, sends it, and can be rol
   expect(network.lastKey).toBeNull();
 });
 
+function apply(origin: object): string {
+  project.write(
+    "change.json",
+    JSON.stringify({ origins: { site: origin }, routes: [{ name: "all", origin: "site" }] }),
+  );
+  return `MERIDIAN_API=https://${CONTROL} MERIDIAN_TOKEN=${adminToken} npx meridian config apply change.json --canary none`;
+}
+
 test("a change at run time is refused if a deployment would refuse it", async () => {
-  const apply = (origin: object): string => {
-    project.write(
-      "change.json",
-      JSON.stringify({ origins: { site: origin }, routes: [{ name: "all", origin: "site" }] }),
-    );
-    return `MERIDIAN_API=https://${CONTROL} MERIDIAN_TOKEN=${adminToken} npx meridian config apply change.json --canary none`;
-  };
   expect(await failing(apply({ url: "https://203.0.113.7" }))).toContain("Cloudflare cannot reach it");
   expect(await failing(apply({ url: "https://app.example.net", host: SITE }))).toContain("not both in the zone");
+});
+
+/** Gives the origin these settings, and wrangler.toml this line, until the test ends. */
+function useOrigin(settings: string, line = ""): void {
+  for (const file of ["meridian.config.ts", "wrangler.toml"]) {
+    const text = project.read(file);
+    onTestFinished(() => void project.write(file, text));
+  }
+  edit("meridian.config.ts", /url: "[^"]*"/, settings);
+  edit("wrangler.toml", /^/, `${line}\n`);
+}
+
+test("a version from a gradual deployment knows its routes, and sends the client's Host", async () => {
+  useOrigin('url: "https://origin.example.com", host: "client"');
+  const [, upload = "", split = ""] = commands("Gradual deployments");
+  const uploaded = /Version ID: (\S+)/.exec(await run(upload))?.[1] ?? "";
+  await run(split.replace("NEW", uploaded).replace("OLD", liveVersion() ?? ""));
+  expect(liveVersion()).toBe(uploaded);
+  expect(await (await visit(SITE)).text()).toBe(PAGE);
+});
+
+test("an origin in a VPC is deployed and reached, and no change lets clients choose its server", async () => {
+  const url = "http://shop.internal";
+  useOrigin(`url: "${url}"`, 'vpc_networks = [{ binding = "ORIGIN_SITE", network_id = "cf1:network" }]');
+  expect(await run(DEPLOY)).not.toContain("warning:");
+  expect(await (await visit(SITE)).text()).toBe(`private ${url}/`);
+  expect(await failing(apply({ url, host: "client" }))).toContain("must not be set with a VPC network");
+  await run(apply({ url }));
+});
+
+test("a client certificate for a name with a proxied record is refused before the upload", async () => {
+  useOrigin(
+    'url: "https://app.example.com"',
+    'mtls_certificates = [{ binding = "ORIGIN_SITE", certificate_id = "1" }]',
+  );
+  account.records.set("app.example.com", true);
+  expect(await failing(DEPLOY)).toMatch(/is proxied by Cloudflare.*\nNothing was deployed/);
+});
+
+test("a pipeline that cannot read DNS learns of a record from Cloudflare's preview", async () => {
+  useOrigin('url: "https://origin.example.com"');
+  edit("wrangler.toml", /\/\*", zone_name = "example.com"/, '", custom_domain = true');
+  account.forbidden = /dns_records/;
+  expect(await failing(DEPLOY)).toContain(
+    `{ pattern = "${SITE}/*", zone_name = "example.com" },\nNothing was deployed`,
+  );
 });
 
 test("staging never takes production's hosts, and has a control API of its own", async () => {
@@ -161,6 +215,8 @@ test("staging never takes production's hosts, and has a control API of its own",
 
   edit("wrangler.toml", /^# inherited\n/m, blocks("Staging", "toml").join());
   await run(putSecret);
+  // New domains without a record need no permission for DNS once the Worker exists.
+  account.forbidden = /dns_records/;
   const said = await run(deploy);
   const [site = "", control = ""] = hostsOf(STAGING);
   expect(said.match(/reaches this deployment/g)).toHaveLength(2);
@@ -178,7 +234,7 @@ test("a record that is not proxied fails the deployment, which is said to be liv
 });
 
 test("a route that is taken out of the file is removed, or the command fails", async () => {
-  edit("wrangler.toml", /^routes = \[[\s\S]*?^\]\n/m, blocks("Going back", "toml").join());
+  edit("wrangler.toml", /^routes = \[[\s\S]*?^\]\n/m, blocks("Taking Meridian out", "toml").join());
   account.forbidden = /^DELETE/;
   expect(await failing(TAKE_OFF)).toContain(
     `${SITE}/* is not removed and still leads to Meridian (Authentication error`,
@@ -195,4 +251,15 @@ test("wrangler's logs have no secret", () => {
   const secrets = [project.variables.CLOUDFLARE_API_TOKEN, account.live(WORKER)?.secrets.CLUSTER_KEY];
   expect(logs.length).toBeGreaterThan(0);
   expect(secrets.filter((secret = "") => logs.some((log) => log.includes(secret)))).toEqual([]);
+});
+
+test("removing the last route never opens workers.dev, and the Worker can then be deleted", async () => {
+  const [deploy = "", remove = ""] = commands("Removing Meridian");
+  edit("wrangler.toml", /^workers_dev = false\nroutes = \[[\s\S]*?^\]\n/m, "routes = []\n");
+  const [line] = /workers_dev = false.*\n/.exec(await failing(deploy)) ?? [""];
+  edit("wrangler.toml", /^/, line);
+  await run(deploy);
+  expect([hostsOf(WORKER), account.workers.get(WORKER)?.workersDev]).toEqual([[], false]);
+  await run(remove);
+  expect([...account.workers.keys()]).toEqual([STAGING]);
 });

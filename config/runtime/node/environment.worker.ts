@@ -37,8 +37,8 @@ export interface Environment {
   /** Local: one HTTP service binding for each other region, PEER_WEUR and so on. */
   readonly [peer: `PEER_${string}`]: Fetcher | undefined;
   /**
-   * How to reach an origin, ORIGIN_SHOP and so on (upper case, `_` for `-`): another Worker, a client certificate or an
-   * R2 bucket. Local: a link, which leads there regardless of the URL's host.
+   * How to reach an origin, ORIGIN_SHOP and so on (upper case, `_` for `-`): another Worker, a client certificate, a
+   * Workers VPC or an R2 bucket. Local: a link, which leads there regardless of the URL's host.
    */
   readonly [origin: `ORIGIN_${string}`]: Fetcher | R2Bucket | undefined;
 }

@@ -34,6 +34,10 @@ export const configOf = (env: Environment): Config => compiledFor(env).config;
 /** The same as it is written, without defaults. */
 export const writtenConfigOf = (env: Environment): ConfigInput => compiledFor(env).written;
 
+/** The environments of wrangler.toml; none unless the script is built for a deployment. */
+export const builtEnvironments = (env: Environment): NonNullable<CompiledConfig["environments"]> =>
+  bundled === undefined ? [] : (compiledFor(env).environments ?? []);
+
 function compiledFor(env: Environment): CompiledConfig {
   const source = env.MERIDIAN_CONFIG ?? bundled;
   if (source === undefined) throw new Error("the script has no configuration");

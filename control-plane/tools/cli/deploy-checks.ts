@@ -2,15 +2,28 @@
 // send, and secrets that are set. Pure: deploy.node.ts gathers the facts and acts. Only what can never work is an
 // error; what may be intended is a warning.
 
-import { type Entrances, serverFaults } from "../../../config/deployment/origin-reach.ts";
-import { hostPattern, siteRoutes } from "../../../config/deployment/public-routes.ts";
+import {
+  type OriginFault,
+  originFaults,
+  sendsOwnHost,
+  whyNoCertificate,
+} from "../../../config/deployment/origin-reach.ts";
+import { hostPattern, isRoutable } from "../../../config/deployment/public-routes.ts";
 import { regionsOf } from "../../../config/runtime/world/places.ts";
 import { REGIONS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import { noMajorityWarning } from "../../../config/schema/majority.ts";
+import { originBinding } from "../../../config/schema/origin-binding.ts";
 import type { Config, Origin } from "../../../config/schema/schema.ts";
 import { REQUIRED_SECRETS } from "../../../config/schema/secrets.ts";
 import { isExampleOrigin } from "../local/prepare/effective-config.ts";
-import { entrancesOf, originKind, type PlatformSettings } from "./platform-settings.ts";
+import {
+  allRoutes,
+  entrancesOf,
+  namedHosts,
+  originKind,
+  type PlatformSettings,
+  sectionOf,
+} from "./platform-settings.ts";
 
 export interface Finding {
   /**
@@ -21,7 +34,18 @@ export interface Finding {
   /** Where in the configuration. */
   readonly path: string;
   readonly detail: string;
+  readonly remedy?: Remedy | undefined;
 }
+
+/** Lines to copy, and the sentence that says where they go. */
+export interface Remedy {
+  readonly advice: string;
+  readonly lines: readonly string[];
+}
+
+/** A finding's remedy as it is printed. */
+export const remedyText = ({ remedy }: Finding): string[] =>
+  remedy === undefined ? [] : [`${remedy.advice}:`, ...remedy.lines.map((line) => `  ${line}`)];
 
 /** A finding that stops a deployment. */
 export const error = (path: string, detail: string): Finding => ({ severity: "error", path, detail });
@@ -46,30 +70,58 @@ const checkPlaces = (config: Config): Finding[] =>
     return [warning(`regions.${region}`, detail)];
   });
 
-/** Errors and warnings about an origin that is a server. */
-function checkServer(name: string, origin: Origin, kind: "server" | "certificate", entrances: Entrances): Finding[] {
+/** The routes of the hosts that the configuration names, or else of an example. wrangler finds a pattern's zone. */
+function routesRemedy(config: Config, settings: PlatformSettings): Remedy {
+  const isMain = settings.environment === undefined;
+  const named = isMain ? namedHosts(config).filter(isRoutable) : [];
+  const { routes, controlHost = "localhost" } = entrancesOf(settings, isMain ? config : {});
+  const example = `{ pattern = "${isMain ? "www" : settings.environment}.example.com/*", zone_name = "example.com" },`;
+  const sites = named.length === 0 ? [example] : named.map((host) => `"${host}/*",`);
+  const where = `${sectionOf(settings)}${named.length === 0 ? ", with your site's name" : ""}`;
+  if (routes.length > 0) return { advice: `List each host in routes ${where}`, lines: sites };
+  const control = isRoutable(controlHost) ? [`{ pattern = "${controlHost}", custom_domain = true },`] : [];
+  const entries = [...sites, ...control].map((line) => `  ${line}`);
+  return { advice: `Set routes ${where}`, lines: ["routes = [", ...entries, "]"] };
+}
+
+const vpcRemedy = (name: string, settings: PlatformSettings): Remedy => ({
+  advice: `To keep the server private, create a service of Workers VPC, and bind it ${sectionOf(settings)}`,
+  lines: [`vpc_services = [{ binding = "${originBinding(name)}", service_id = "YOUR_SERVICE_ID" }]`],
+});
+
+/** Errors and warnings about an origin. */
+function checkOrigin(name: string, origin: Origin, config: Config, settings: PlatformSettings): Finding[] {
+  const [kind, entrances] = [originKind(name, settings), entrancesOf(settings, config)];
   const path = `origins.${name}`;
   const url = new URL(origin.url);
   const severity = isExampleOrigin(origin) ? "example" : "error";
-  const findings: Finding[] = serverFaults(name, origin, entrances).map((fault) => ({ severity, ...fault }));
+  const remedyFor = (lacks: OriginFault["lacks"]): Remedy | undefined => {
+    if (lacks === "routes") return routesRemedy(config, settings);
+    return lacks === "vpc" && kind === "server" ? vpcRemedy(name, settings) : undefined;
+  };
+  const faults = originFaults(name, origin, kind, entrances);
+  const findings: Finding[] = faults.map(({ lacks, ...fault }) => ({ severity, ...fault, remedy: remedyFor(lacks) }));
   const isRefused = (field: string): boolean => findings.some((finding) => finding.path === `${path}.${field}`);
+  const sent = origin.host === "client" ? "the site's name" : origin.host;
+  const hasOtherHost = !sendsOwnHost(origin, entrances) && !isRefused("host");
+  if (kind === "vpc-network" && hasOtherHost)
+    return [warning(`${path}.host`, `selects the server in a VPC network: requests go to ${sent}, not to ${url.host}`)];
+  if (kind !== "server" && kind !== "certificate") return findings;
+  // The hosts of the other environments are proxied too.
+  const proxied = kind === "certificate" && whyNoCertificate(origin, allRoutes(settings).map(hostPattern));
+  if (proxied && !isRefused("url")) findings.push(error(`${path}.url`, proxied.detail));
   if (url.protocol === "http:" && !isRefused("url")) {
     findings.push(
       warning(`${path}.url`, "is not encrypted: anyone between Cloudflare and the origin can read and change it"),
     );
   }
-  const sent = origin.host === "client" ? "the site's name" : origin.host;
-  const sites = siteRoutes(entrances.routes, entrances.controlHost).map(hostPattern);
-  const isOwn = (origin.host === "client" ? sites : [origin.host ?? url.host]).every((host) => host === url.host);
-  if (!isOwn && !isRefused("host")) {
+  if (hasOtherHost) {
     findings.push(
-      kind === "certificate"
-        ? error(`${path}.host`, `must not be set with a client certificate: requests would go to ${sent} itself`)
-        : warning(
-            `${path}.host`,
-            `is sent to ${url.hostname} only if that name is proxied, and both are in this Worker's zone (Cloudflare's resolveOverride); ` +
-              `otherwise requests go to the DNS record of ${sent}, so let that lead to the same server`,
-          ),
+      warning(
+        `${path}.host`,
+        `is sent to ${url.hostname} only if that name is proxied, and both are in this Worker's zone (Cloudflare's resolveOverride); ` +
+          `otherwise requests go to the DNS record of ${sent}, so let that lead to the same server`,
+      ),
     );
   }
   // A certificate and a signature prove as much.
@@ -87,10 +139,9 @@ function checkServer(name: string, origin: Origin, kind: "server" | "certificate
 /** Errors and warnings about deploying this configuration with these settings. */
 export function checkDeployment(config: Config, settings: PlatformSettings = {}): Finding[] {
   const entrances = entrancesOf(settings, config);
-  const findings = Object.entries(config.origins).flatMap(([name, origin]) => {
-    const kind = originKind(name, settings);
-    return kind === "worker" || kind === "bucket" ? [] : checkServer(name, origin, kind, entrances);
-  });
+  const findings = Object.entries(config.origins).flatMap(([name, origin]) =>
+    checkOrigin(name, origin, config, settings),
+  );
   findings.push(...checkPlaces(config));
   const lonely = noMajorityWarning(regionsOf(config).length);
   if (lonely !== undefined) findings.push(warning("regions", lonely));

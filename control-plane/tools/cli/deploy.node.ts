@@ -12,7 +12,7 @@ import { otherApi } from "./deploy/account.node.ts";
 import { isHere } from "./deploy/arrival.node.ts";
 import { publish, wranglerOptions } from "./deploy/publish.node.ts";
 import { readSettings } from "./deploy/read-settings.node.ts";
-import { checkDeployment } from "./deploy-checks.ts";
+import { checkDeployment, remedyText } from "./deploy-checks.ts";
 import { checkOrigins, type OriginFacts } from "./doctor/origin-checks.ts";
 import { originFacts } from "./doctor/origin-facts.node.ts";
 import { EXIT, type ExitCode } from "./exit-codes.ts";
@@ -48,7 +48,10 @@ export async function deploy(options: DeployOptions, config: Config, machine: Ma
   const isExample = findings.some(({ severity }) => severity === "example");
   const errors = findings.filter(({ severity }) => severity === "error");
   // Warnings about the example would only hide what to do.
-  for (const { severity, path, detail } of isExample ? errors : findings) machine.err(`${severity}: ${path} ${detail}`);
+  for (const finding of isExample ? errors : findings) {
+    machine.err(`${finding.severity}: ${finding.path} ${finding.detail}`);
+    for (const line of remedyText(finding)) machine.err(`  ${line}`);
+  }
   if (errors.length > 0) {
     machine.err(`Nothing was deployed. Correct the errors above in ${CONFIG_NAME} or ${shown(wranglerFile())}.`);
     return EXIT.usage;

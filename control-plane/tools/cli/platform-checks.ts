@@ -4,8 +4,8 @@
 import { originBinding } from "../../../config/schema/origin-binding.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { checkHosts } from "./deploy/host-checks.ts";
-import { type Finding, warning } from "./deploy-checks.ts";
-import { originBindings, type PlatformSettings } from "./platform-settings.ts";
+import { error, type Finding, warning } from "./deploy-checks.ts";
+import { originBindings, type PlatformSettings, sectionOf } from "./platform-settings.ts";
 
 /** What origin fetches need to bypass the platform's cache, and the dates from which it is the default. */
 const CACHE_FLAGS = [
@@ -18,15 +18,24 @@ const CACHE_FLAGS = [
   },
 ] as const;
 
-/** The platform's bindings that the configuration names, each with its place. */
-function bindingsOf({ telemetry: { requestLog }, routes }: Config): (readonly [path: string, binding: string])[] {
-  const limits = routes.flatMap(({ name, actions }) => {
-    const binding = actions?.rateLimit?.binding;
-    return binding === undefined ? [] : [[`route ${name}: actions.rateLimit.binding`, binding] as const];
+/** A binding's place in the configuration, its name, and a line of wrangler.toml that declares it. */
+type NamedBinding = readonly [path: string, binding: string, line: string];
+
+/** The platform's bindings that the configuration names. */
+function bindingsOf({ telemetry: { requestLog }, routes }: Config): NamedBinding[] {
+  const limits = routes.flatMap(({ name, actions: { rateLimit } = {} }, index): NamedBinding[] => {
+    if (rateLimit?.binding === undefined) return [];
+    const { binding, requests, perSeconds } = rateLimit;
+    // The platform has only these two periods.
+    const period = perSeconds <= 10 ? 10 : 60;
+    const simple = `{ limit = ${requests * Math.ceil(period / perSeconds)}, period = ${period} }`;
+    const line = `ratelimits = [{ name = "${binding}", namespace_id = "${1001 + index}", simple = ${simple} }]`;
+    return [[`route ${name}: actions.rateLimit.binding`, binding, line]];
   });
-  return typeof requestLog?.to === "object"
-    ? [["telemetry.requestLog.to.bucket", requestLog.to.bucket], ...limits]
-    : limits;
+  if (typeof requestLog?.to !== "object") return limits;
+  const { bucket } = requestLog.to;
+  const line = `r2_buckets = [{ binding = "${bucket}", bucket_name = "YOUR_BUCKET" }]`;
+  return [["telemetry.requestLog.to.bucket", bucket, line], ...limits];
 }
 
 /**
@@ -62,8 +71,10 @@ export function checkPlatform(settings: PlatformSettings, config: Config): Findi
     ...(settings.r2_buckets ?? []).map(({ binding }) => binding),
     ...(settings.ratelimits ?? []).map(({ name }) => name),
   ]);
-  for (const [path, binding] of bindingsOf(config)) {
-    if (!bound.has(binding)) refuse(path, `names the binding ${binding}, which wrangler.toml does not have`);
+  for (const [path, binding, line] of bindingsOf(config)) {
+    if (bound.has(binding)) continue;
+    const remedy = { advice: `Write this ${sectionOf(settings)}, or add its entry to your list`, lines: [line] };
+    findings.push({ ...error(path, `names the binding ${binding}, which wrangler.toml does not have`), remedy });
   }
   const used = new Set([
     ...Object.keys(config.origins).map(originBinding),

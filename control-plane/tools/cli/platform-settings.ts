@@ -1,6 +1,7 @@
 // The settings of wrangler.toml that the checks before a deployment use, and what they make of an origin: the
 // configuration alone does not say whether an origin is a server (docs/origins.md, "Buckets and Workers").
 
+import type { BuiltEnvironment, OriginKind } from "../../../config/deployment/environments.ts";
 import type { Entrances } from "../../../config/deployment/origin-reach.ts";
 import { CONTROL_HOST_VARIABLE, type PublicRoute } from "../../../config/deployment/public-routes.ts";
 import { originBinding } from "../../../config/schema/origin-binding.ts";
@@ -33,6 +34,8 @@ export interface PlatformSettings {
   readonly r2_buckets?: Bindings;
   readonly services?: Bindings;
   readonly mtls_certificates?: Bindings;
+  readonly vpc_services?: Bindings;
+  readonly vpc_networks?: Bindings;
   readonly ratelimits?:
     | readonly { readonly name: string; readonly simple?: { readonly limit: number; readonly period: number } }[]
     | undefined;
@@ -70,11 +73,23 @@ export function entrancesOf(settings: PlatformSettings, config: Pick<Config, "co
   return { routes, controlHost, workersDev: settings.workers_dev ?? routes.length === 0 };
 }
 
-/**
- * `server`: at its `url`. `certificate`: the same, with a client certificate. `worker` and `bucket`: reached by a
- * binding, which `url` only names.
- */
-export type OriginKind = "server" | "certificate" | "worker" | "bucket";
+/** The hosts that the configuration names in full. */
+export const namedHosts = ({ routes, aliases }: Config): string[] =>
+  [...new Set([...routes.flatMap(({ match }) => match.hosts ?? []), ...Object.entries(aliases).flat()])]
+    .map((host) => host.toLowerCase().replace(/:\d+$/, ""))
+    .filter((host) => !host.includes("*"));
+
+/** Where an environment's settings are written, as the end of a sentence. */
+export const sectionOf = ({ environment }: PlatformSettings): string =>
+  environment === undefined ? "at the top of wrangler.toml" : `under [env.${environment}] in wrangler.toml`;
+
+/** What the script is told of this environment and the others. */
+export const environmentsOf = (settings: PlatformSettings): BuiltEnvironment[] =>
+  [settings, ...(settings.others ?? [])].map((one) => ({
+    ownControlHost: entrancesOf(one, {}).controlHost,
+    routes: publicRoutes(one),
+    bindings: Object.fromEntries(originBindings(one)),
+  }));
 
 /** The bindings that can be origins, each with the kind of its origin. */
 export const originBindings = (settings: PlatformSettings): ReadonlyMap<string, OriginKind> =>
@@ -84,6 +99,8 @@ export const originBindings = (settings: PlatformSettings): ReadonlyMap<string, 
         ["bucket", settings.r2_buckets],
         ["worker", settings.services],
         ["certificate", settings.mtls_certificates],
+        ["vpc-service", settings.vpc_services],
+        ["vpc-network", settings.vpc_networks],
       ] as const
     ).flatMap(([kind, bindings = []]) => bindings.map(({ binding }) => [binding, kind] as const)),
   );
@@ -92,6 +109,6 @@ export const originBindings = (settings: PlatformSettings): ReadonlyMap<string, 
 export const originKind = (name: string, settings: PlatformSettings): OriginKind =>
   originBindings(settings).get(originBinding(name)) ?? "server";
 
-/** The origins that answer requests from this machine, too: servers that need no certificate. */
+/** The origins that answer requests from this machine, too: servers that need no binding. */
 export const openOrigins = ({ origins }: Pick<Config, "origins">, settings: PlatformSettings): Config["origins"] =>
   Object.fromEntries(Object.entries(origins).filter(([name]) => originKind(name, settings) === "server"));

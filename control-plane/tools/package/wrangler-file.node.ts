@@ -72,6 +72,7 @@ const wranglerText = (
 ): string => `# How \`npx meridian deploy\` deploys Meridian: see docs/deploying.md
 
 name = "${name}"
+# workers_dev = false
 # routes = [
 #   { pattern = "www.example.com/*", zone_name = "example.com" },
 #   { pattern = "cdn-control.example.com", custom_domain = true },

@@ -83,6 +83,8 @@ export class StandInAccount {
     const name = query.get("name") ?? "";
     const [, list, id] = /^DELETE \/(?:zones\/zone\/workers\/)?(routes|domains)\/(\w+)$/.exec(call) ?? [];
     if (id !== undefined) return this[list as "routes"].delete(Buffer.from(id, "hex").toString()) ? { id } : undefined;
+    // `wrangler delete` looks for what depends on the Worker.
+    if (/^GET .*\/(?:tails\/by-consumer\/.+|storage\/kv\/namespaces)$/.test(call)) return [];
     const account = { id: ACCOUNT_ID, name: "Team" };
     const isProxied = this.records.get(name);
     const answers: Record<string, unknown> = {
@@ -136,9 +138,13 @@ export class StandInAccount {
         return { name: secret.name, type: "secret_text" };
       }
       case "POST scripts/versions":
-        return { id: (await this.#upload(name, request)).id, resources: { script: { etag: "" } } };
+        return { id: (await this.#upload(name, request)).id, metadata: {}, resources: { script: { etag: "" } } };
       case "GET scripts/versions/ID":
-        return { id: rest?.slice(-36), metadata: { created_on: new Date(0).toISOString() } };
+        return {
+          id: rest?.slice(-36),
+          resources: { script_runtime: {}, bindings: [] },
+          metadata: { created_on: new Date(0).toISOString() },
+        };
       case "GET scripts/deployments": {
         const deployments = worker.deployments.map(({ id }, index) => ({
           created_on: new Date(worker.deployments.length - index).toISOString(),
@@ -163,8 +169,16 @@ export class StandInAccount {
         replace(this.routes, name, patterns);
         return [];
       }
-      case "POST scripts/domains/changeset":
-        return { added: [], removed: [], updated: [], conflicting: [] };
+      case "POST scripts/domains/changeset": {
+        const wanted = await json<{ hostname: string }[]>();
+        const taken = wanted.filter(({ hostname }) => (this.domains.get(hostname) ?? name) !== name);
+        const conflicting = wanted.filter(({ hostname }) => this.records.has(hostname));
+        return { added: [], removed: [], updated: taken.map((one) => ({ ...one, modified: true })), conflicting };
+      }
+      case "GET scripts/references":
+        return {};
+      case "DELETE services":
+        return this.workers.delete(name);
       case "PUT scripts/domains/records": {
         const hosts = (await json<{ origins: { hostname: string }[] }>()).origins.map(({ hostname }) => hostname);
         replace(this.domains, name, hosts);

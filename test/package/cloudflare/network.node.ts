@@ -114,6 +114,12 @@ export class StandInNetwork {
             { className: class_name, useSQLite: true },
           ]),
         ),
+        serviceBindings: Object.fromEntries(
+          [...of("vpc_service"), ...of("vpc_network")].map(({ name }) => [
+            name,
+            ({ url }: { url: string }) => new WorkerResponse(`private ${url}`, { headers: PAGE_FIELDS }),
+          ]),
+        ),
         outboundService: ({ url, headers }) => {
           if (!this.account.records.has(new URL(url).hostname)) return new WorkerResponse(null, { status: 530 });
           this.lastKey = headers.get("x-origin-key");

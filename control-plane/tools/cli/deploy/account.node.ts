@@ -18,7 +18,12 @@ export type PlatformAnswer<Value> =
   | { readonly kind: "value"; readonly value: Value }
   | { readonly kind: "failed"; readonly codes: readonly number[]; readonly detail: string };
 
-type PlatformCall = <Value>(path: string, shape: z.ZodType<Value>, method?: "DELETE") => Promise<PlatformAnswer<Value>>;
+type PlatformCall = <Value>(
+  path: string,
+  shape: z.ZodType<Value>,
+  method?: "DELETE" | "POST",
+  content?: object,
+) => Promise<PlatformAnswer<Value>>;
 
 /** An account, and calls of the API by their path. */
 export interface Account {
@@ -82,15 +87,19 @@ async function onlyAccount(call: PlatformCall): Promise<Account | readonly strin
 
 const callerOf =
   (base: string, credentials: Readonly<Record<string, string>>): PlatformCall =>
-  async (path, shape, method) => {
+  async (path, shape, method, content) => {
     const failed = (detail: string, codes: readonly number[] = []) => ({ kind: "failed", codes, detail }) as const;
     const signal = AbortSignal.timeout(CLI_LIMITS.cliTimeoutMillis);
     const agent = proxiedAgent();
     try {
       const { origin, pathname, search } = new URL(base + path);
-      const headers = { ...credentials, "user-agent": USER_AGENT };
+      const headers = {
+        ...credentials,
+        "user-agent": USER_AGENT,
+        ...(content && { "content-type": "application/json" }),
+      };
       const request = { origin, path: pathname + search, method: method ?? "GET", headers, signal };
-      const { statusCode, body } = await agent.request(request);
+      const { statusCode, body } = await agent.request({ ...request, body: content ? JSON.stringify(content) : null });
       const envelope = envelopeShape.safeParse(parseJson(await body.text())).data;
       if (envelope?.success !== true) {
         const errors = envelope?.errors ?? [];

@@ -39,8 +39,12 @@ async function zonesOf({ id, call }: Account, routes: readonly PublicRoute[]): P
   return [...zones.values()].filter((zone) => zone !== undefined);
 }
 
-/** What the account has for the hosts that the Worker has or wants. */
-export async function accountHosts(account: Account, settings: PlatformSettings): Promise<AccountHosts> {
+/** What the account has for the hosts that the Worker has or wants, and the DNS records of `servers` in their zones. */
+export async function accountHosts(
+  account: Account,
+  settings: PlatformSettings,
+  servers: readonly string[] = [],
+): Promise<AccountHosts> {
   const { id, call } = account;
   const wanted = publicRoutes(settings);
   const service = `/accounts/${id}/workers/services/${settings.name}/environments/production`;
@@ -72,21 +76,28 @@ export async function accountHosts(account: Account, settings: PlatformSettings)
   return {
     attachments,
     zones: zones.map(({ name, status = "active", paused }) => ({ name, isActive: status === "active" && !paused })),
-    records: await recordsOf(account, zones, new Set(wanted.map(hostPattern))),
+    ...(await recordsOf(account, zones, new Set([...wanted.map(hostPattern), ...servers]))),
     gaps,
   };
 }
 
-async function recordsOf({ call }: Account, zones: Zone[], hosts: Set<string>): Promise<AccountHosts["records"]> {
+async function recordsOf(
+  { call }: Account,
+  zones: Zone[],
+  hosts: Set<string>,
+): Promise<Pick<AccountHosts, "records" | "lookedUp">> {
+  const lookedUp = [];
   const records = [];
   for (const zone of zones) {
     for (const host of [...hosts].filter((name) => !name.startsWith("*") && isWithin(name, zone.name))) {
       const answer = await call(`/zones/${zone.id}/dns_records?name=${encodeURIComponent(host)}`, recordsShape);
       if (answer.kind === "failed") break;
+      // A host's records are in the nearest zone above it.
+      if (!zones.some(({ name }) => name.length > zone.name.length && isWithin(host, name))) lookedUp.push(host);
       records.push(...answer.value.filter(({ type }) => ["A", "AAAA", "CNAME"].includes(type)));
     }
   }
-  return records.map(({ name, proxied }) => ({ name, isProxied: proxied === true }));
+  return { lookedUp, records: records.map(({ name, proxied }) => ({ name, isProxied: proxied === true })) };
 }
 
 /** Removes what is left over. Returns the account as it is afterwards, and the reasons of refusals. */

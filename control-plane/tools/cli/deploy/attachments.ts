@@ -1,6 +1,7 @@
 // Compares the routes of wrangler.toml with what the account has: hosts of other Workers, routes that are left over,
 // and hosts whose requests cannot arrive. Pure: attachments.node.ts reads the account. A login may not be allowed to
-// read everything (wrangler's own cannot read DNS records), so only what was found counts, and never what is missing.
+// read everything (wrangler's own cannot read DNS records), so only what was found counts here.
+// side-effects.node.ts deals with the custom domains that this leaves open.
 
 import {
   coversHost,
@@ -23,8 +24,10 @@ export interface Attachment extends PublicRoute {
 export interface AccountHosts {
   readonly attachments: readonly Attachment[];
   readonly zones: readonly { readonly name: string; readonly isActive: boolean }[];
-  /** The address records of the hosts that wrangler.toml names in full. */
+  /** The address records of the hosts that wrangler.toml names in full, and of origins with a client certificate. */
   readonly records: readonly { readonly name: string; readonly isProxied: boolean }[];
+  /** The hosts whose records could be read, whether they have any or not. */
+  readonly lookedUp: readonly string[];
   /** Why the Worker may have routes or domains that are not listed: `anywhere`, or only in unnamed zones. */
   readonly gaps: readonly {
     readonly kind: PublicRoute["kind"];
@@ -39,16 +42,33 @@ const isSame = (one: PublicRoute, other: PublicRoute): boolean =>
   pathPattern(one) === pathPattern(other) &&
   /^\w+:/.exec(one.pattern)?.[0] === /^\w+:/.exec(other.pattern)?.[0];
 
-/** Why the routes cannot be set without harm, a line each. */
-export function conflictsIn({ attachments, records, gaps }: AccountHosts, settings: PlatformSettings): string[] {
+/** The lines that refuse a custom domain for a host with a DNS record. */
+export function describeRecord(host: string, { zones }: AccountHosts): string[] {
+  const zone = zones.find(({ name }) => isWithin(host, name))?.name;
+  return [
+    `${host} has a DNS record, which a custom domain would replace. Delete the record, or proxy it and use a route:`,
+    zone === undefined ? `  "${host}/*",` : `  { pattern = "${host}/*", zone_name = "${zone}" },`,
+  ];
+}
+
+/** The custom domains of wrangler.toml that may replace something which could not be read. */
+export const uncheckedDomains = (
+  { attachments, lookedUp, gaps }: AccountHosts,
+  settings: PlatformSettings,
+): PublicRoute[] =>
+  publicRoutes(settings)
+    .filter((route) => route.kind === "domain" && !attachments.some((attachment) => isSame(attachment, route)))
+    .filter((domain) => !lookedUp.includes(hostPattern(domain)) || gaps.some(({ kind }) => kind === "domain"));
+
+/** The lines that say why the routes cannot be set without harm. */
+export function conflictsIn(hosts: AccountHosts, settings: PlatformSettings): string[] {
+  const { attachments, records, gaps } = hosts;
   return publicRoutes(settings).flatMap((route) => {
     const present = attachments.find((attachment) => isSame(attachment, route));
     if (present === undefined) {
       const isKnown = !gaps.some(({ kind }) => kind === "domain");
       return route.kind === "domain" && isKnown && records.some(({ name }) => name === hostPattern(route))
-        ? [
-            `${route.pattern} has a DNS record, which a custom domain would replace. Use a route, "${route.pattern}/*", or delete the record.`,
-          ]
+        ? describeRecord(hostPattern(route), hosts)
         : [];
     }
     if (present.worker === settings.name) return [];

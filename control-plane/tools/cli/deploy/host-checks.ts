@@ -7,6 +7,7 @@ import {
   CONTROL_HOST_VARIABLE,
   coversHost,
   hostPattern,
+  isRoutable,
   mayShareZone,
   type PublicRoute,
   pathPattern,
@@ -15,7 +16,15 @@ import {
 import { whyNoControlHost } from "../../../../config/schema/rules.ts";
 import type { Config } from "../../../../config/schema/schema.ts";
 import { error, type Finding, warning } from "../deploy-checks.ts";
-import { allRoutes, entrancesOf, originKind, type PlatformSettings, publicRoutes } from "../platform-settings.ts";
+import {
+  allRoutes,
+  entrancesOf,
+  namedHosts,
+  originKind,
+  type PlatformSettings,
+  publicRoutes,
+  sectionOf,
+} from "../platform-settings.ts";
 
 /** The size of a variable of a Worker, which the platform limits to 5 KB. */
 const VARIABLE_BYTES = 5_000;
@@ -30,22 +39,31 @@ export function checkHosts(settings: PlatformSettings, config: Config): Finding[
     ...checkControlHost(settings, entrances),
     ...checkSites(settings, config, entrances),
     ...checkOriginsElsewhere(settings, config, entrances),
-    ...checkRouteCount(settings, config),
+    ...checkWorkersDev(settings),
   ];
 }
 
-/** The routes as the Worker is told them; undefined if there are none, or more than a variable holds. */
+/** The value of `ROUTES_VARIABLE`; undefined if there are none, or more than a variable holds. */
 export function routesVariable(settings: PlatformSettings): string | undefined {
   const routes = publicRoutes(settings);
   const text = JSON.stringify(routes);
   return routes.length > 0 && new TextEncoder().encode(text).length <= VARIABLE_BYTES ? text : undefined;
 }
 
-function checkRouteCount(settings: PlatformSettings, { origins }: Config): Finding[] {
-  if (publicRoutes(settings).length === 0 || routesVariable(settings) !== undefined) return [];
-  return Object.entries(origins)
-    .filter(([name, { host }]) => host === "client" && originKind(name, settings) === "server")
-    .map(([name]) => error(`origins.${name}.host`, '"client" cannot be used with so many routes: name the host'));
+/** The two lines of which a file without routes should have one. */
+export const WORKERS_DEV_CHOICE: readonly string[] = [
+  "workers_dev = false  # only routes lead to Meridian",
+  "workers_dev = true   # the site is public on workers.dev",
+];
+
+function checkWorkersDev(settings: PlatformSettings): Finding[] {
+  if (settings.name === undefined || settings.workers_dev !== undefined || publicRoutes(settings).length > 0) return [];
+  const detail = "is not set: without routes, the site is public on workers.dev, where your zone's rules do not apply";
+  const remedy = {
+    advice: `Add routes, or write one of these lines ${sectionOf(settings)}`,
+    lines: WORKERS_DEV_CHOICE,
+  };
+  return [{ ...warning(placeOf(settings, "workers_dev"), detail), remedy }];
 }
 
 const placeOf = ({ environment }: PlatformSettings, field: string): string =>
@@ -73,12 +91,6 @@ function checkSeparation(settings: PlatformSettings, config: Config): Finding[] 
   }
   return [];
 }
-
-/** The hosts that the configuration names in full. */
-export const namedHosts = ({ routes, aliases }: Config): string[] =>
-  [...new Set([...routes.flatMap(({ match }) => match.hosts ?? []), ...Object.entries(aliases).flat()])]
-    .map((host) => host.toLowerCase().replace(/:\d+$/, ""))
-    .filter((host) => !host.includes("*"));
 
 function checkControlHost(settings: PlatformSettings, { routes, controlHost, workersDev }: Entrances): Finding[] {
   if (controlHost === undefined) return [];
@@ -110,7 +122,7 @@ function checkSites(settings: PlatformSettings, config: Config, { routes, contro
   const findings = sites.flatMap((site) => {
     const place = placeOf(settings, "routes");
     if (!isServed(site)) {
-      const detail = `has ${site.pattern}, for which no route of the configuration matches: add its host to a route's match.hosts`;
+      const detail = `has ${site.pattern}, for which no route of the configuration matches: add "${hostPattern(site)}" to a route's match.hosts`;
       return [(settings.hasOwnWorker ? warning : error)(place, detail)];
     }
     const detail = `has ${site.pattern}, which matches only its first page, and only without a query: end it with /*`;
@@ -119,7 +131,7 @@ function checkSites(settings: PlatformSettings, config: Config, { routes, contro
   if (sites.length === 0 || settings.environment !== undefined) return findings;
   const all = allRoutes(settings);
   const unrouted = namedHosts(config).filter(
-    (host) => !/(?:^|\.)localhost$|\.workers\.dev$|^127\./.test(host) && !all.some((route) => coversHost(route, host)),
+    (host) => isRoutable(host) && !all.some((route) => coversHost(route, host)),
   );
   const detail = `lacks ${unrouted.join(", ")}, which the configuration names: Meridian gets no requests for that`;
   return unrouted.length === 0 ? findings : [...findings, warning(placeOf(settings, "routes"), detail)];

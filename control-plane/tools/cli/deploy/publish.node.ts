@@ -5,21 +5,23 @@
 
 import { randomBytes } from "node:crypto";
 import * as z from "zod";
-import { type PublicRoute, ROUTES_VARIABLE } from "../../../../config/deployment/public-routes.ts";
+import { whyNoCertificate } from "../../../../config/deployment/origin-reach.ts";
+import { type PublicRoute, ROUTES_VARIABLE, siteRoutes } from "../../../../config/deployment/public-routes.ts";
 import type { Config } from "../../../../config/schema/schema.ts";
 import { REQUIRED_SECRETS, secretsNeeded } from "../../../../config/schema/secrets.ts";
 import { withDocumentPaths } from "../../package/locations.node.ts";
 import { describeMissingSecrets } from "../deploy-checks.ts";
 import { EXIT, type ExitCode } from "../exit-codes.ts";
 import { makeToken } from "../new-token.node.ts";
-import { entrancesOf, type PlatformSettings, publicRoutes } from "../platform-settings.ts";
+import { entrancesOf, namedHosts, originKind, type PlatformSettings, publicRoutes } from "../platform-settings.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { type Account, LOG_IN, openAccount, type PlatformAnswer } from "./account.node.ts";
 import { arrivalPorts } from "./arrival.node.ts";
 import { type SoughtDeployment, targetsOf, verdictOn } from "./arrival.ts";
 import { accountHosts, removeLeftOver } from "./attachments.node.ts";
 import { type AccountHosts, conflictsIn, leftOver } from "./attachments.ts";
-import { namedHosts, routesVariable } from "./host-checks.ts";
+import { routesVariable } from "./host-checks.ts";
+import { isAttended, whyDomainsAreUnsafe, whyWorkersDevOpens } from "./side-effects.node.ts";
 import { upload } from "./upload.node.ts";
 import { describeFailure, describeToken, type LiveWorker, wayBack } from "./what-is-live.ts";
 
@@ -68,8 +70,7 @@ export async function publish(wanted: Publication, output: Output): Promise<Exit
     ]);
   }
   const before = read.value;
-  const hostsBefore = await accountHosts(account, settings);
-  const obstacles = [...missingSecrets(wanted, before), ...conflictsIn(hostsBefore, settings)];
+  const { hosts: hostsBefore, obstacles } = await inspect(account, { ...wanted, settings }, before);
   if (obstacles.length > 0) return fail([...obstacles, "Nothing was deployed."]);
 
   const secrets = wanted.newSecrets ? createSecrets(before, output) : {};
@@ -118,6 +119,31 @@ export async function publish(wanted: Publication, output: Output): Promise<Exit
   return EXIT.done;
 }
 
+/** The account's hosts, and the lines that say why nothing may be uploaded. */
+async function inspect(
+  account: Account,
+  wanted: Publication,
+  before: LiveWorker,
+): Promise<{ readonly hosts: AccountHosts; readonly obstacles: readonly string[] }> {
+  const { config, settings } = wanted;
+  const { routes, controlHost } = entrancesOf(settings, config);
+  // No origin may keep Meridian from being taken off a site.
+  const origins = siteRoutes(routes, controlHost).length === 0 ? [] : Object.entries(config.origins);
+  const certified = origins.filter(([name]) => originKind(name, settings) === "certificate");
+  const servers = certified.map(([, { url }]) => new URL(url).hostname);
+  const hosts = await accountHosts(account, settings, servers);
+  const proxied = hosts.records.filter(({ isProxied }) => isProxied).map(({ name }) => name);
+  const obstacles = [
+    ...missingSecrets(wanted, before),
+    ...conflictsIn(hosts, settings),
+    ...certified.flatMap(([, origin]) => whyNoCertificate(origin, proxied) ?? []).map(({ detail }) => `${detail}.`),
+    ...(isAttended(process) ? [] : await whyDomainsAreUnsafe(account, settings, hosts)),
+    // A first deployment without routes has no other name.
+    ...(before.migration === undefined ? [] : await whyWorkersDevOpens(account, settings, hosts)),
+  ];
+  return { hosts, obstacles };
+}
+
 function missingSecrets({ config, settings, newSecrets }: Publication, { secrets }: LiveWorker): string[] {
   const present = [...secrets, ...(newSecrets ? REQUIRED_SECRETS : [])];
   const needed = new Set([...secretsNeeded(config), ...(settings.secrets?.required ?? [])]);
@@ -154,7 +180,10 @@ async function settleRoutes(
   if (isLeftToDashboard(settings)) return { hosts: uploaded, faults: [] };
   const { hosts, refusals } = listsRoutes(settings)
     ? await removeLeftOver(account, settings, uploaded)
-    : { hosts: uploaded, refusals: ["wrangler.toml has no routes: list it there, or write routes = []"] };
+    : {
+        hosts: uploaded,
+        refusals: ["wrangler.toml has no routes: list it there, or write routes = [] and workers_dev = false"],
+      };
   const remaining = leftOver(hosts, settings).map(({ pattern }) => pattern);
   const reason = refusals.length === 0 ? "" : ` (${[...new Set(refusals)].join("; ")})`;
   const faults = remaining.map(

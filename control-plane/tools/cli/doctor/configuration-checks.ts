@@ -2,7 +2,7 @@
 // needs a valid one.
 
 import type { Config } from "../../../../config/schema/schema.ts";
-import { checkDeployment } from "../deploy-checks.ts";
+import { checkDeployment, remedyText } from "../deploy-checks.ts";
 import { checkPlatform } from "../platform-checks.ts";
 import type { PlatformSettings } from "../platform-settings.ts";
 import type { CdnFacts } from "./cdn-checks.ts";
@@ -39,14 +39,13 @@ export function checkConfiguration(facts: ConfigurationFacts, runsOn: CdnFacts["
   if (findings.length === 0) return [valid, ok("deployment", "nothing to correct first")];
   return [
     valid,
-    ...findings.map(({ severity, path, detail }) =>
-      warning(
-        "deployment",
-        `${path} ${detail}`,
+    ...findings.map((finding) => {
+      const { severity, path, detail } = finding;
+      const advice =
         severity === "warning"
           ? "Decide before you deploy"
-          : "Correct it before you deploy: npx meridian deploy refuses it",
-      ),
-    ),
+          : "Correct it before you deploy: npx meridian deploy refuses it";
+      return warning("deployment", `${path} ${detail}`, [advice, ...remedyText(finding)].join("\n"));
+    }),
   ];
 }

@@ -59,6 +59,12 @@ describe("a deployment", () => {
     expect(asked).toEqual([]);
   });
 
+  test("prints the routes that the client's Host needs", async () => {
+    const { machine, said } = fakeMachine();
+    expect(await deploy({}, valid({ host: "client" }), machine)).toBe(2);
+    expect(said()).toContain('    routes = [\n      { pattern = "www.example.com/*", zone_name = "example.com" },\n');
+  });
+
   test("warns if the loss of one region would stop the others' leases", async () => {
     const [two, three] = [fakeMachine(), fakeMachine()];
     await deploy({ dryRun: true }, valid({}, { regions: { weur: {}, enam: {} } }), two.machine);

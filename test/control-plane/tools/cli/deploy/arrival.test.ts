@@ -27,7 +27,7 @@ const HOST = "www.example.com";
 async function outcome(answers: HostAnswer[], account: Partial<AccountHosts> = {}, page = proxied(200)) {
   let waited = 0;
   const [target = expect.unreachable()] = targetsOf([{ pattern: `${HOST}/*`, kind: "route" }], [], undefined);
-  const hosts = { attachments: [], zones: [], records: [], gaps: [], ...account };
+  const hosts = { attachments: [], zones: [], records: [], lookedUp: [], gaps: [], ...account };
   const next = (): HostAnswer => (answers.length > 1 ? answers.shift() : answers[0]) ?? expect.unreachable();
   const verdict = await verdictOn(
     target,

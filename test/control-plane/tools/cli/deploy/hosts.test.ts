@@ -4,12 +4,16 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
+import { ownEnvironment } from "../../../../../config/deployment/environments.ts";
+import { deployedFaults } from "../../../../../config/deployment/origin-reach.ts";
+import type { Config } from "../../../../../config/schema/schema.ts";
 import { validate } from "../../../../../config/schema/validate.ts";
 import { type AccountHosts, conflictsIn, leftOver } from "../../../../../control-plane/tools/cli/deploy/attachments.ts";
 import { readSettings } from "../../../../../control-plane/tools/cli/deploy/read-settings.node.ts";
 import { describeFailure, type LiveWorker } from "../../../../../control-plane/tools/cli/deploy/what-is-live.ts";
-import { checkDeployment } from "../../../../../control-plane/tools/cli/deploy-checks.ts";
+import { checkDeployment, type Finding } from "../../../../../control-plane/tools/cli/deploy-checks.ts";
 import { checkPlatform } from "../../../../../control-plane/tools/cli/platform-checks.ts";
+import { entrancesOf, environmentsOf, openOrigins } from "../../../../../control-plane/tools/cli/platform-settings.ts";
 import { ROOT } from "../../../../tidy/source-tree.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "meridian-hosts-"));
@@ -22,6 +26,10 @@ const [SITE, CONTROL] = [route("www.example.com/*"), domain("control.example.com
 const MAIN = routes(SITE, CONTROL);
 const STAGING = `${MAIN}[env.staging]\n`;
 const OWN_CONTROL = 'vars.MERIDIAN_CONTROL_HOST = "c2.example.com"\n';
+const ID = "00000000-0000-4000-8000-000000000000";
+const VPC_SERVICE = `vpc_services = [{ binding = "ORIGIN_SITE", service_id = "${ID}" }]\n`;
+const VPC_NETWORK = `vpc_networks = [{ binding = "ORIGIN_SITE", tunnel_id = "${ID}" }]\n`;
+const CERTIFICATE = `mtls_certificates = [{ binding = "ORIGIN_SITE", certificate_id = "${ID}" }]\n`;
 
 function settingsOf(text: string, environment?: string) {
   const file = join(folder, "wrangler.toml");
@@ -34,21 +42,28 @@ interface Changes {
   readonly origin?: object;
   readonly hosts?: readonly string[];
   readonly aliases?: object;
+  readonly actions?: object;
 }
 
-function findings(text: string, { env, origin, hosts, aliases }: Changes = {}): string[] {
+function configOf({ origin, hosts, aliases, actions }: Changes): Config {
   const checked = validate({
     origins: { site: { url: "https://origin.example.com", secretHeader: { name: "X-Key", secret: "KEY" }, ...origin } },
     regions: { weur: {} },
     controlHost: "control.example.com",
-    routes: [{ name: "all", origin: "site", ...(hosts && { match: { hosts } }) }],
+    routes: [{ name: "all", origin: "site", ...(actions && { actions }), ...(hosts && { match: { hosts } }) }],
     ...(aliases && { aliases }),
   });
   if (checked.kind === "invalid") throw new Error(JSON.stringify(checked.errors));
-  const settings = settingsOf(text, env);
-  const all = [...checkDeployment(checked.config, settings), ...checkPlatform(settings, checked.config)];
-  return all.map(({ severity, path }) => `${severity} ${path.replace("wrangler.toml: ", "")}`);
+  return checked.config;
 }
+
+function check(text: string, changes: Changes): Finding[] {
+  const [config, settings] = [configOf(changes), settingsOf(text, changes.env)];
+  return [...checkDeployment(config, settings), ...checkPlatform(settings, config)];
+}
+
+const findings = (text: string, changes: Changes = {}): string[] =>
+  check(text, changes).map(({ severity, path }) => `${severity} ${path.replace("wrangler.toml: ", "")}`);
 
 describe("staging", () => {
   const NO_CONTROL = "warning env.staging.vars.MERIDIAN_CONTROL_HOST";
@@ -89,7 +104,7 @@ describe("staging", () => {
   });
 
   test("on workers.dev is not sent to production instead of its origin", () => {
-    const on = (origin: object) => findings(STAGING + routes(), { env: "staging", origin });
+    const on = (origin: object) => findings(`${STAGING}workers_dev = true\n${routes()}`, { env: "staging", origin });
     expect(on({ host: "www.example.com" })).toContain("error origins.site.host");
     expect(on({ url: "https://www.example.com" })).toEqual([NO_CONTROL, "warning origins.site.url"]);
   });
@@ -103,7 +118,51 @@ test.each<[string, string, Changes, string[]]>([
     {},
     ["error controlHost"],
   ],
-  ["no routes yet", "", {}, ["warning controlHost"]],
+  ["no routes yet", "", {}, ["warning controlHost", "warning workers_dev"]],
+  ["a site that is meant for workers.dev", "workers_dev = true", {}, ["warning controlHost"]],
+  [
+    "a private name behind a VPC service",
+    MAIN + VPC_SERVICE,
+    { origin: { url: "http://shop.internal", host: "client" } },
+    [],
+  ],
+  ["a private address in a VPC network", MAIN + VPC_NETWORK, { origin: { url: "http://10.0.0.5:8080" } }, []],
+  [
+    "a fixed Host in a VPC network",
+    MAIN + VPC_NETWORK,
+    { origin: { host: "shop.internal" } },
+    ["warning origins.site.host"],
+  ],
+  [
+    "the client's Host in a VPC network",
+    MAIN + VPC_NETWORK,
+    { origin: { host: "client" } },
+    ["error origins.site.host"],
+  ],
+  [
+    "a client certificate for the site's name",
+    MAIN + CERTIFICATE,
+    { origin: { url: "https://www.example.com" } },
+    ["error origins.site.url"],
+  ],
+  [
+    "a client certificate for staging's name",
+    `${CERTIFICATE}${STAGING}${routes(domain("origin.example.com"))}`,
+    {},
+    ["error origins.site.url"],
+  ],
+  [
+    "a client certificate under a wildcard, which need not be proxied",
+    routes(route("*.example.com/*")) + CERTIFICATE,
+    {},
+    [],
+  ],
+  [
+    "the client's Host with more routes than a variable holds",
+    routes(CONTROL, ...Array.from({ length: 100 }, (_, index) => route(`shop${index}.example.com/*`))),
+    { origin: { host: "client" } },
+    ["warning origins.site.host"],
+  ],
   ["routes in the dashboard", "workers_dev = false", {}, []],
   ["a route without a wildcard", routes(route("www.example.com"), CONTROL), {}, ["warning routes"]],
   ["a host that no route matches", MAIN, { hosts: ["shop.example.com"] }, ["error routes", "warning routes"]],
@@ -148,11 +207,60 @@ test.each<[string, string, Changes, string[]]>([
   expect(findings(text, changes)).toEqual(expected);
 });
 
+const errorsIn = (text: string, changes: Changes): Finding[] =>
+  check(text, changes).filter(({ severity }) => severity === "error");
+
+test.each<[string, Changes]>([
+  ["the client's Host", { origin: { host: "client" } }],
+  ["the client's Host for named hosts", { origin: { host: "client" }, hosts: ["shop.example.com", "localhost"] }],
+  ["a private origin", { origin: { url: "http://shop.internal" } }],
+  ["a rate limit's binding", { actions: { rateLimit: { requests: 5, perSeconds: 30, binding: "RATE" } } }],
+])("the lines that are printed with the refusal of %s mend it", (_, changes) => {
+  const errors = errorsIn("", changes);
+  expect(errors).toHaveLength(1);
+  expect(errorsIn(errors[0]?.remedy?.lines.join("\n") ?? "", changes)).toEqual([]);
+});
+
+test.each(["", VPC_SERVICE, VPC_NETWORK, CERTIFICATE])(
+  "config apply refuses the same origins as deploy with %j",
+  (binding) => {
+    const settings = settingsOf(MAIN + binding);
+    const bindings = environmentsOf(settings)[0]?.bindings ?? {};
+    for (const origin of [
+      {},
+      { url: "http://shop.internal" },
+      { url: "https://www.example.com" },
+      { host: "client" },
+    ]) {
+      const config = configOf({ origin });
+      const faults = deployedFaults(config, entrancesOf(settings, config), bindings, (name) => name in bindings);
+      expect(faults).toEqual(errorsIn(MAIN + binding, { origin }).map(({ path, detail }) => ({ path, detail })));
+    }
+  },
+);
+
+test("neither deploy nor doctor asks an origin in a VPC from this machine", () => {
+  for (const binding of [VPC_SERVICE, VPC_NETWORK]) expect(openOrigins(configOf({}), settingsOf(binding))).toEqual({});
+});
+
+test("a script finds its own environment by its control host's variable, or else by the request's host", () => {
+  const all = environmentsOf(
+    settingsOf(
+      `${routes(route("*.example.com/*"))}[env.a]\n${routes(domain("a.example.com"))}[env.b]\n${routes()}[env.c]\n${OWN_CONTROL}`,
+    ),
+  );
+  const hosts = ["www.example.com", "a.example.com", "cdn-b.team.workers.dev"];
+  expect(hosts.map((host) => ownEnvironment(all, undefined, host))).toEqual(all.slice(0, 3));
+  expect(ownEnvironment(all, "c2.example.com", "www.example.com")).toBe(all[3]);
+  expect(ownEnvironment(all.slice(0, 2), undefined, undefined)).toBeUndefined();
+});
+
 describe("the account", () => {
   const holding = (kind: "route" | "domain", pattern: string, worker?: string): AccountHosts => ({
     attachments: [{ kind, pattern, worker, resource: "/" }],
     zones: [],
     records: [],
+    lookedUp: [],
     gaps: [],
   });
 
@@ -167,7 +275,10 @@ describe("the account", () => {
 
   test("keeps a DNS record that a custom domain would replace", () => {
     const records = [{ name: "control.example.com", isProxied: true }];
-    expect(conflictsIn({ ...holding("route", "a/*"), records }, settingsOf(MAIN))).toHaveLength(1);
+    expect(conflictsIn({ ...holding("route", "a/*"), records }, settingsOf(MAIN))).toEqual([
+      expect.stringContaining("has a DNS record"),
+      '  "control.example.com/*",',
+    ]);
     expect(conflictsIn({ ...holding("domain", "control.example.com", "cdn"), records }, settingsOf(MAIN))).toEqual([]);
   });
 
