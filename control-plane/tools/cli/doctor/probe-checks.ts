@@ -143,7 +143,8 @@ function checkDepth({ chain, roundTrips }: Probes): CheckResult {
   );
 }
 
-const MORE_SHARDS = "If cold pages are slow or stay uncached, give the origin's shield region more shards (docs/origins.md)";
+const MORE_SHARDS =
+  "If cold pages are slow or stay uncached, give the origin's shield region more shards (docs/origins.md)";
 
 function checkCalls({ callsAtOnce }: Probes): CheckResult {
   const check = "connections to objects";
