@@ -14,12 +14,10 @@ import { BodyLoans } from "../body/body-loans.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { waitFor } from "../body/in-flight.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import type { DataCentreStore, StoreRecord } from "./data-centre-store.ts";
+import { type DataCentreStore, STORE_RECORD_BYTES, type StoreRecord } from "./data-centre-store.ts";
 import { type Seal, sealed, sealedSize, sealOf, unsealed } from "./record-seal.worker.ts";
 import { StoreHealth } from "./store-health.ts";
 
-/** The largest record, with its head. It is decrypted in one piece. */
-export const STORE_RECORD_BYTES = 3 * MiB;
 /** Records that an isolate is reading, within the flights' share, and as much for writes. Others are skipped. */
 export const STORE_TRANSIT_BYTES = 8 * MiB;
 /** What a call takes of that besides its record, which limits the calls to about 500. */

@@ -2,7 +2,10 @@
 // may return after it was replaced or deleted. So whoever reads one judges it again. It only guarantees that a record
 // is one that an edge of this deployment has put under that name.
 
-import type { Millis } from "../../config/runtime/units.ts";
+import { MiB, type Millis } from "../../config/runtime/units.ts";
+
+/** The largest record, with its head. It is decrypted in one piece. */
+export const STORE_RECORD_BYTES = 3 * MiB;
 
 export interface StoreRecord {
   /** What the writer says about the body. */

@@ -3,9 +3,9 @@
 // closed since. The store may lose a record or return an earlier one, so edges write it again from time to time.
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
-import { type EpochMillis, millis } from "../../config/runtime/units.ts";
+import { type EpochMillis, KiB, millis } from "../../config/runtime/units.ts";
 import type { VersionContent, VersionId } from "../../config/version/version.ts";
-import type { DataCentreStore } from "../store/data-centre-store.ts";
+import { type DataCentreStore, STORE_RECORD_BYTES } from "../store/data-centre-store.ts";
 
 const NAME = "version";
 /** An old record permits no fallback, but its rules are still newer than the deployed ones. */
@@ -15,10 +15,12 @@ const FIRST_PAUSE_MILLIS = 10_000;
 const PAUSE_MILLIS = 60_000;
 /** The hosts whose last write an isolate remembers. One that is forgotten costs a write. */
 const MOST_HOSTS = 1_024;
+/** Leaves room for the head. */
+const CONTENT_BYTES = STORE_RECORD_BYTES - 4 * KiB;
 
 export interface VersionRecord {
   readonly version: VersionId;
-  /** Absent for the compiled version, and for one that the store has not taken. */
+  /** Absent for the compiled version, and for one that is too large for the store. */
   readonly content?: VersionContent | undefined;
   /** The version that the edge used before. The clocks of two isolates cannot order records that are seconds apart. */
   readonly follows?: VersionId | undefined;
@@ -57,9 +59,9 @@ export class RecordWriter {
   }
 }
 
-async function put(store: DataCentreStore, { content, ...head }: VersionRecord): Promise<void> {
-  const body = new TextEncoder().encode(content && JSON.stringify(content));
-  const isWritten = await store.put(NAME, { head: JSON.stringify(head), body }, KEPT_MILLIS);
+function put(store: DataCentreStore, { content, ...head }: VersionRecord): Promise<boolean> {
+  const whole = new TextEncoder().encode(content && JSON.stringify(content));
   // A version that is too large for the store must still replace the one before.
-  if (!isWritten && content !== undefined) await put(store, head);
+  const body = whole.byteLength > CONTENT_BYTES ? new Uint8Array() : whole;
+  return store.put(NAME, { head: JSON.stringify(head), body }, KEPT_MILLIS);
 }
