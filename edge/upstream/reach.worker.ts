@@ -46,6 +46,9 @@ export interface NodeRequest {
   readonly isAnswering?: () => boolean;
 }
 
+/** A node may be lost while its origin is slow, so it is probed again. It has answered before, so it gets more time. */
+const LATER_PROBES = { pause: millis(15_000), patience: millis(5_000) } as const;
+
 const LATE: Reached = { kind: "late" };
 
 /** Calls a node; never rejects. */
@@ -53,7 +56,7 @@ export async function reach(node: () => Node, call: NodeRequest): Promise<Reache
   const { path, init, signal, after, patience = millis(LIMITS.aliveProbeAfterMillis) } = call;
   if (signal?.aborted || call.budgetMillis <= 0) return LATE;
   const { promise: ended, resolve: end, reject } = Promise.withResolvers<Reached>();
-  const probe = (): Promise<boolean> => isAlive(node(), after, patience);
+  const probe = (allowed = patience): Promise<boolean> => isAlive(node(), after, allowed);
   const controller = new AbortController();
   let sent = 0;
   const send = (): Promise<Response> => {
@@ -90,7 +93,7 @@ const mayRepeat = ({ method = "GET", body }: RequestInit): boolean =>
 function watch(
   { budgetMillis, after, isAnswering }: NodeRequest,
   patience: Millis,
-  probe: () => Promise<boolean>,
+  probe: (patience: Millis) => Promise<boolean>,
   giveUp: (reached: Reached) => void,
 ): () => void {
   let left = budgetMillis;
@@ -100,12 +103,13 @@ function watch(
     left -= delay;
     return after(delay, then);
   };
-  const check = async (): Promise<void> => {
-    if (left > 0 && isAnswering?.()) stopTimer = wait(patience, check);
-    else if (!(await probe())) giveUp({ kind: "unreachable", cause: "no sign of life" });
-    else if (!isStopped) stopTimer = wait(left, () => giveUp(LATE));
+  const check = async (allowed: Millis): Promise<void> => {
+    if (left > 0 && isAnswering?.()) stopTimer = wait(patience, () => check(allowed));
+    else if (!(await probe(allowed))) giveUp({ kind: "unreachable", cause: "no sign of life" });
+    else if (!isStopped) stopTimer = wait(LATER_PROBES.pause, checkAgain);
   };
-  let stopTimer = wait(patience, check);
+  const checkAgain = (): unknown => (left > 0 ? check(LATER_PROBES.patience) : giveUp(LATE));
+  let stopTimer = wait(patience, () => check(patience));
   return () => {
     isStopped = true;
     stopTimer();

@@ -40,14 +40,14 @@ test("a call without any time left is not sent", async () => {
 
 describe("a living node that never answers", () => {
   /** Timers end when the test says so. */
-  function callSilentNode(budgetMillis: number) {
+  function callSilentNode(budgetMillis: number, probesAnswered = 1) {
     const asked: string[] = [];
     const timers = new Map<() => void, number>();
     const client = new AbortController();
     const cancelled = Promise.withResolvers<void>();
     const fetch = async (url: string, init?: RequestInit) => {
       asked.push(new URL(url).pathname);
-      if (url.endsWith("/alive")) return new Response(null);
+      if (url.endsWith("/alive")) return new Response(null, { status: asked.length - 1 > probesAnswered ? 502 : 200 });
       init?.signal?.addEventListener("abort", () => cancelled.resolve());
       await cancelled.promise;
       throw new Error("aborted");
@@ -71,6 +71,12 @@ describe("a living node that never answers", () => {
     expect(await reached).toEqual({ kind: "late" });
     await cancelled;
     expect(asked).toEqual(["/request", "/alive"]);
+  });
+
+  test("is probed again during a long wait, and is unreachable if it was lost meanwhile", async () => {
+    const { reached, endTimer } = callSilentNode(100_000, 2);
+    expect([await endTimer(), await endTimer(), await endTimer()]).toEqual([1_000, 15_000, 15_000]);
+    expect(await reached).toMatchObject({ kind: "unreachable" });
   });
 
   test("is not probed because a client has left, and no timer remains", async () => {
