@@ -15,6 +15,8 @@ export interface Probe extends Omit<Exchange, "route" | "cause">, Pick<ObservedM
   readonly cause: string;
   /** The origin has answered two equal requests with different bodies. */
   readonly isUnsteady?: boolean | undefined;
+  /** What `hasFormToken` (form-token.ts) says of its body, if that is HTML. */
+  readonly hasFormToken?: boolean | undefined;
   /** It only shows which cookies a new visitor gets, and counts as no request. */
   readonly isFirstVisit?: boolean | undefined;
   /** The response came through Meridian, so the route's rules may have changed its headers. */

@@ -1,0 +1,36 @@
+// Whether a page has a token that its visitor sends back, as against forgery. A shared copy would give all visitors one
+// token, and their forms would fail. In doubt a value counts as a token, because that only costs a piece of advice.
+// Edges run this too, so it uses no parser, and its time is linear in the page's length.
+
+const FIELD_TAGS = /<(?:input|meta)\s[^<>]*/gi;
+const attribute = (name: string): RegExp => new RegExp(`\\s${name}\\s*=\\s*(?:"([^"]*)|'([^']*)|(\\S+))`, "i");
+const [TYPE, NAME, VALUE] = [attribute("type"), attribute("name"), attribute("(?:value|content)")];
+
+/** For scripts: `csrfToken: "4f1c…"`, `data-csrf="4f1c…"`. */
+const ASSIGNED = /[cx]srf[\w-]{0,24}(?:\\?["']|&quot;)?\s{0,4}[:=]\s{0,4}(?:\\?["']|&quot;)([\w+/=.:-]{16,256})/gi;
+
+/** An editor's text area. From an old copy, its form would undo the edits that others have made since. */
+const FILLED_TEXT = /<textarea(\s[^<>]*)>\s*(?!<\/textarea)\S/gi;
+
+/** Whether this HTML has a form's token, or a form that sends stored text back. */
+export function hasFormToken(html: string): boolean {
+  for (const [tag] of html.matchAll(FIELD_TAGS)) if (isToken(tag)) return true;
+  for (const [, value = ""] of html.matchAll(ASSIGNED)) if (looksRandom(value)) return true;
+  for (const [, attributes = ""] of html.matchAll(FILLED_TEXT)) if (NAME.test(attributes)) return true;
+  return false;
+}
+
+function isToken(tag: string): boolean {
+  const [type = "", name = "", value = ""] = [TYPE, NAME, VALUE].map((one) => one.exec(tag)?.slice(1).join(""));
+  if (value === "") return false;
+  if (/[cx]srf/i.test(name)) return true;
+  if (/^<meta/i.test(tag)) return /^_?token$/i.test(name);
+  // Joomla has the token in the field's name.
+  return type.toLowerCase() === "hidden" && (/token|nonce/i.test(name) || looksRandom(value) || looksRandom(name));
+}
+
+/** True for `9f86d081884c7d65` and a UUID, and false for `green-tea-500g` and a URL. */
+const looksRandom = (text: string): boolean =>
+  text.length >= 16 &&
+  !/\s|^https?:/.test(text) &&
+  (text.match(/\d(?=[a-zA-Z])|[a-zA-Z](?=\d)|[a-z](?=[A-Z])/g) ?? []).length >= 4;

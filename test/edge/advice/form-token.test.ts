@@ -1,0 +1,34 @@
+// Tokens as frameworks write them, and what only resembles one.
+
+import { expect, test } from "vitest";
+import { hasFormToken } from "../../../edge/advice/form-token.ts";
+
+const RANDOM = "9f86d081884c7d659a2feaa0c55ad015";
+
+test.each([
+  '<input type="hidden" name="_token" value="a">',
+  "<INPUT value=a\nname=csrfmiddlewaretoken TYPE=HIDDEN>",
+  `<input type='hidden' name='formularschutz' value='${RANDOM}' />`,
+  `<input type="hidden" name="${RANDOM}" value="1">`,
+  '<meta content="a" name="csrf-token">',
+  `<script>window.app = {"csrfToken": "${RANDOM}"}</script>`,
+  `<body hx-headers="{&quot;X-CSRFToken&quot;: &quot;${RANDOM}&quot;}">`,
+  '<textarea name="text">\nThe page so far</textarea>',
+])("%s belongs to one visitor", (html) => {
+  expect(hasFormToken(`<p>Tea</p>${html}`)).toBe(true);
+});
+
+test.each([
+  '<form><input name="q"><input type="hidden" name="product" value="green-tea-500g-organic"></form>',
+  '<input type="hidden" name="_token" value="">',
+  `<meta name="google-site-verification" content="${RANDOM}"><script data-key="${RANDOM}"></script>`,
+  '<script>const xsrfHeaderName = "X-XSRF-TOKEN-OF-THE-APP"</script>',
+  '<code>&lt;input type="hidden" name="_token" value="a"&gt;</code>',
+  '<textarea name="message">\n</textarea><textarea readonly>Copy this</textarea>',
+])("%s can be shared", (html) => {
+  expect(hasFormToken(html)).toBe(false);
+});
+
+test.each(["<input ", "<textarea ", " name ", " ", "csrf"])("a megabyte of %j is read", (piece) => {
+  expect(hasFormToken(`<input ${piece.repeat(1_000_000 / piece.length)}`)).toBe(false);
+});
