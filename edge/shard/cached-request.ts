@@ -329,6 +329,9 @@ export class CachedRequest {
       return this.#stale(stored.entry, "late");
     }
     const waitedFor = await flights.wait(joined, timeLeft(shardRequest, ports.now()), this.#signal);
+    const isSharedFill = waitedFor?.kind === "kept" && !(joined.isLeader && joined.flight.isWhole);
+    const content = isSharedFill && flights.observer.contentFor(shardRequest);
+    if (content) await waitFor(content, timeLeft(shardRequest, ports.now()), ports.after, this.#signal);
     if (this.#signal?.aborted) return this.#conclude({ ...state, joined, result: waitedFor });
     // 1. A request arrives under a lease and waits here.
     // 2. The lease expires, and a purge completes without this shard.

@@ -4,12 +4,16 @@
 // - It has set guest cookies, to which its body may belong.
 // - A guest got another strong entity tag. Other content alone shows nothing, because many pages have a timestamp.
 
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import type { Sample } from "./comparisons.ts";
+import { uncleared } from "./decide.ts";
 import { isDeletion } from "./guest-cookies.ts";
 import { expectedOf, type Known } from "./known.ts";
 import { agrees, type ContentVerdict, compareContent, haveOtherTags } from "./outline.ts";
+import { headOf } from "./suitability.ts";
 import { CROSS_ORIGIN } from "./traits.ts";
+import type { VisitorFacts } from "./visitor.ts";
 
 /** The responses of which a fill must be like one. A guest's outweighs all others, because a fill is a guest's request. */
 export function expectationOf(known: Known): readonly ResponseOutline[] {
@@ -46,4 +50,12 @@ export function verdictOf({ outline, traits }: Sample, page: ResponseOutline | u
   const lacksCors =
     outline.allowsOrigins && !page.allowsOrigins && traits.some(({ name }) => name === CROSS_ORIGIN.name);
   return lacksCors || !agrees(outline, page) ? "different" : compareContent(outline, page);
+}
+
+/** Whether a visitor may have the arriving response if, and only if, its content turns out to be unchanged. */
+export function awaitsContent(known: Known, visitor: VisitorFacts, now: EpochMillis): boolean {
+  const { page, comparisons } = known;
+  if (page === undefined || !comparisons.isSuspended) return false;
+  const isClearedBy = (state: Known): boolean => uncleared(state, visitor, headOf(page), now).length === 0;
+  return !isClearedBy(known) && isClearedBy({ ...known, comparisons: { ...comparisons, isSuspended: undefined } });
 }

@@ -14,7 +14,10 @@ export const AGREEING_VALUES = 3;
 export const AGREEING_AFTER_DIFFERENCE = 10;
 /** How long a name or a value stays cleared, and a value stays known to differ. */
 export const CLEARED_MILLIS = 3_600_000;
-/** Names that are remembered, and values for each. Browsers have up to 180 cookies, but few are unknown. */
+/**
+ * So many names that have differed are remembered, as many others, and so many values for each. Browsers have up to 180
+ * cookies, but few are unknown.
+ */
 const MOST_NAMES = 48;
 const MOST_VALUES = 16;
 /** The names and values of one clearance, which travels in a header. */
@@ -54,6 +57,8 @@ export interface Comparisons {
   readonly names: readonly Name[];
   /** When a new credential was last tried. */
   readonly sampledAt: EpochMillis;
+  /** Nothing is cleared, because a new response is arriving whose content may not be the one that agreed. */
+  readonly isSuspended?: true | undefined;
 }
 
 /** An uncleared trait, and what is known of it. */
@@ -105,7 +110,7 @@ export function differed(
   });
 }
 
-/** After a purge, only the differences remain. */
+/** After a purge or new content, only the differences remain. */
 export const forgetAgreement = ({ names, sampledAt }: Comparisons): Comparisons => ({
   names: names
     .filter((known) => isSetBack(known) || known.differed?.length)
@@ -117,7 +122,9 @@ export const forgetAgreement = ({ names, sampledAt }: Comparisons): Comparisons 
  * What is cleared for a visitor with these traits. Without `traits`, it is for an edge and all its visitors. Then it lacks
  * secrets, and the names of which a value is known to differ.
  */
-export function clearanceOf({ names, sampledAt }: Comparisons, now: EpochMillis, traits?: readonly Trait[]): Clearance {
+export function clearanceOf(comparisons: Comparisons, now: EpochMillis, traits?: readonly Trait[]): Clearance {
+  const { names, sampledAt, isSuspended } = comparisons;
+  if (isSuspended) return { at: now, sampledAt, tokens: "" };
   const tokens = names.flatMap(({ name, agreed, differed = [], clearedAt }) => {
     const own = traits?.filter((trait) => trait.name === name).map(valueToken);
     const concerns = ([token, at, isSecret]: Value): boolean =>
@@ -182,7 +189,9 @@ function changed(
     news.set(trait.name, change(first ?? nameIn(before, trait.name), first ? { ...trait, proof: "value" } : trait));
   }
   const names = [...news.values(), ...before.names.filter(({ name }) => !news.has(name))];
-  // Invented names push out neither a difference nor a name that visitors really have.
-  const rank = (known: Name): number => (isSetBack(known) ? 0 : isRecent(known.clearedAt, now) ? 1 : 2);
-  return { ...before, names: names.sort((one, other) => rank(one) - rank(other)).slice(0, MOST_NAMES) };
+  // Each group has its own limit. So invented names evict no difference, and members' `basket_1007`, `basket_1008` and so
+  // on evict no harmless name. Among the others, names that several visitors have cleared stay longest.
+  const rank = (known: Name): number => (isRecent(known.clearedAt, now) ? 0 : 1);
+  const others = names.filter((known) => !isSetBack(known)).sort((one, other) => rank(one) - rank(other));
+  return { ...before, names: [...others.slice(0, MOST_NAMES), ...names.filter(isSetBack).slice(0, MOST_NAMES)] };
 }

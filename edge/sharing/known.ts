@@ -43,6 +43,11 @@ export interface Known {
   readonly fills: Fills;
   /** The last shared response. It outlasts its entry, so that a comparison needs no fill. */
   readonly page?: (ResponseOutline & { readonly isPurged?: true }) | undefined;
+  /**
+   * Present while the body of `page` arrives. `agreedOn`: the earlier response to which the agreement in `comparisons`
+   * belongs, if there is one.
+   */
+  readonly arriving?: { readonly agreedOn?: ResponseOutline | undefined } | undefined;
   readonly comparisons: Comparisons;
   /** Visitors' responses that wait for the content of a fill, oldest first. */
   readonly samples: readonly Sample[];

@@ -1,5 +1,7 @@
 // How an observation changes what is known of a URL (known.ts has the diagram). Doubt is never agreement: only equal
 // content clears a trait, a difference outweighs what agreed before, and one response never decides for all.
+// Agreement belongs to one content of a page: `currency=EUR` changes nothing while a product is sold out, but it does
+// once the product has a price.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
@@ -42,10 +44,16 @@ export type Observation =
   /** A fill leaves that no visitor waits for. */
   | { readonly kind: "spare-fill" }
   /**
-   * A response is shared. It is observed with its header, and again with its content. `isWanted`: a visitor could use its
-   * fill. `isHeld`: the origin took as long as for a long poll.
+   * A response is shared. It is observed with its header (`isArriving`), and again with its content. `isWanted`: a visitor
+   * could use its fill. `isHeld`: the origin took as long as for a long poll.
    */
-  | { readonly kind: "shared"; readonly outline: ResponseOutline; readonly isWanted: boolean; readonly isHeld: boolean }
+  | {
+      readonly kind: "shared";
+      readonly outline: ResponseOutline;
+      readonly isWanted: boolean;
+      readonly isHeld: boolean;
+      readonly isArriving?: true | undefined;
+    }
   /** A fill's response is unlike what visitors got. Without `outline`, it is private. */
   | { readonly kind: "fill-differs"; readonly outline?: ResponseOutline | undefined }
   | { readonly kind: "fill-fails" }
@@ -200,9 +208,11 @@ function afterPrivate(known: Known, observed: Observed<"private">, now: EpochMil
   };
 }
 
-function afterShared(known: Known, { outline, isWanted }: Observed<"shared">, now: EpochMillis): Known {
+function afterShared(known: Known, observed: Observed<"shared">, now: EpochMillis): Known {
+  const { outline, isWanted } = observed;
   const shared: Known = {
     ...known,
+    ...agreementAfter(known, observed),
     fills: { kind: "shared" },
     page: outline,
     samples: [],
@@ -213,6 +223,25 @@ function afterShared(known: Known, { outline, isWanted }: Observed<"shared">, no
     retryAfter: isWanted ? RETRY_VISITORS : known.retryAfter,
   };
   return known.samples.reduce((so, sample) => afterContent(so, sample, now), shared);
+}
+
+/** Agreement outlasts a refresh only if the content is the same. Until the body shows that, it is suspended. */
+function agreementAfter(
+  known: Known,
+  { outline, isArriving }: Observed<"shared">,
+): Pick<Known, "comparisons" | "arriving"> {
+  const comparisons = { ...known.comparisons, isSuspended: undefined };
+  const agreedOn = known.arriving === undefined ? known.page : known.arriving.agreedOn;
+  const arriving = isArriving && {};
+  if (agreedOn === undefined || comparisons.names.length === 0) return { comparisons, arriving };
+  const verdict = agrees(outline, agreedOn) ? compareContent(outline, agreedOn) : "different";
+  if (verdict === "same") return { comparisons, arriving };
+  if (verdict === "different" || !isArriving || !hasContent(agreedOn)) {
+    return { comparisons: forgetAgreement(comparisons), arriving };
+  }
+  // A download with the same strong ETag begins at once.
+  const isSameFile = agreedOn.isFile === true && agreedOn.etag === outline.etag;
+  return { comparisons: isSameFile ? comparisons : { ...comparisons, isSuspended: true }, arriving: { agreedOn } };
 }
 
 function afterDifferentFill(known: Known, fill: ResponseOutline | undefined): Fills {

@@ -9,7 +9,7 @@ import { tagsOf } from "../../http/tags.ts";
 import { ttlOf } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
-import { verdictOf } from "../../sharing/agreement.ts";
+import { awaitsContent, verdictOf } from "../../sharing/agreement.ts";
 import { type Lacking, type Sample, triedOf } from "../../sharing/comparisons.ts";
 import { digestOf } from "../../sharing/content.ts";
 import { type SharingDecision, uncleared } from "../../sharing/decide.ts";
@@ -122,6 +122,8 @@ export class Observer {
 
   /** The comparisons under way that clear all these traits if they agree; undefined if there are too few. */
   clearing(request: ShardRequest, traits: readonly Lacking[]): Promise<Ending[]> | undefined {
+    const content = this.contentFor(request);
+    if (content !== undefined) return content;
     const variant = this.#ports.predictor.variantOf(request, presentOf(this.#ports));
     const needed = new Set<Promise<Ending>>();
     for (const { name, token, values } of traits) {
@@ -131,6 +133,14 @@ export class Observer {
       for (const one of same === undefined ? [...underWay.values()].slice(0, values) : [same]) needed.add(one);
     }
     return Promise.all(needed);
+  }
+
+  /** Resolves once a refresh has shown whether a visitor's traits stay cleared; undefined if that is not in question. */
+  contentFor(request: ShardRequest): Promise<Ending[]> | undefined {
+    const fills = request.visitor.unkeyed === "nothing" ? [] : [...this.#fills.of(request.key).values()];
+    if (fills.length === 0 || !awaitsContent(this.#known(request), request.visitor, this.#ports.now()))
+      return undefined;
+    return Promise.all(fills).then(() => ["unknown"]);
   }
 
   /** Resolves once the content of the visitors' responses is known that are arriving for a key. */
@@ -205,12 +215,12 @@ export class Observer {
     if (!isForBrowsers(response, request.visitor, request.policy)) {
       return this.observe(request, { kind: "fill-differs" }, evidence);
     }
-    const shared = (outline: ResponseOutline): Known =>
-      this.observe(request, { kind: "shared", outline, isWanted, isHeld: isHeld(answer) }, evidence);
+    const shared = (outline: ResponseOutline, isArriving?: true): Known =>
+      this.observe(request, { kind: "shared", outline, isWanted, isHeld: isHeld(answer), isArriving }, evidence);
     // Few visitors of a script or an image have a trait that counts, so its digest waits until one does.
     if (request.visitor.wants === "asset" && isTaggedFile(response)) return shared(this.#outlineOf(entry, undefined));
     if (ended === undefined) return shared(this.#outlineOf(entry, entry.body));
-    shared(outlineOf(response));
+    shared(outlineOf(response), true);
     return this.#bounded(ended.then(() => shared(this.#outlineOf(entry, wholeBody?.()))));
   }
 

@@ -38,6 +38,68 @@ describe("a page that has expired", () => {
   });
 });
 
+describe("agreement", () => {
+  test("ends when a refresh brings new content", async () => {
+    let isSoldOut = true;
+    const world = new TwoTiers({}, (seen) => ({
+      fields: PUBLIC,
+      body: isSoldOut ? "out" : (cookieOf(seen, "currency") ?? "USD"),
+    }));
+    for (const cookie of [undefined, "currency=EUR"]) await world.get("/a", visitor(cookie));
+    isSoldOut = false;
+    await world.pass(61_000);
+    expect((await world.get("/a", visitor("currency=EUR"))).text).toBe("EUR");
+  });
+
+  test("with a purged page does not hold for the page that replaces it", async () => {
+    let isFree = true;
+    const world = new TwoTiers({}, (seen) => ({
+      fields: PUBLIC,
+      body: isFree || cookieOf(seen, "reader") ? "text" : "teaser",
+    }));
+    await world.get("/a", visitor());
+    isFree = false;
+    world.purge({ kind: "everything" });
+    const texts = [];
+    for (const cookie of ["reader=1", undefined, "reader=1"]) texts.push((await world.get("/a", visitor(cookie))).text);
+    expect(texts).toEqual(["text", "teaser", "text"]);
+  });
+
+  test.each([
+    ["out", "out", 0],
+    ["USD", "EUR", 2],
+  ])("waits for a refresh that streams %j, and its visitors get %j", async (refreshed, expected, comparisons) => {
+    const world = new ShardWorld();
+    const euros = { cookie: "currency=EUR" };
+    for (const fields of [{}, euros]) {
+      const sent = world.send("/a", fields);
+      (await world.only()).answer(200, PUBLIC, "out");
+      await textOf(await sent);
+      await world.settle();
+    }
+    await world.pass(61_000);
+    const beforeHeader = world.send("/a", euros);
+    const pipe = (await world.only()).stream(200, PUBLIC);
+    await world.settle();
+    const texts = [beforeHeader, world.send("/a", euros)].map(async (sent) => textOf(await sent));
+    await world.settle();
+    pipe.write(refreshed);
+    pipe.end();
+    for (const _ of numbers(comparisons)) (await world.only()).answer(200, PUBLIC, "EUR");
+    await world.settle();
+    expect(world.asked).toHaveLength(0);
+    expect(await Promise.all(texts)).toEqual([expected, expected]);
+  });
+
+  test("is remembered however many other names have differed", async () => {
+    const world = new TwoTiers({}, (seen) => ({ fields: PUBLIC, body: cookieOf(seen, "basket_\\d+") ?? "guest" }));
+    await world.get("/a", visitor());
+    for (const number of numbers(100)) await world.get("/a", visitor(`basket_${number}=full`));
+    await world.get("/a", visitor("banner=closed"));
+    expect((await world.get("/a", visitor("banner=closed"))).cache).toContain(";hit");
+  });
+});
+
 test("a purged page that had hits is cached again for the visitor who returns", async () => {
   const world = new TwoTiers({}, () => ({ fields: PUBLIC, body: "page" }));
   for (const _ of numbers(2)) await world.get("/a", visitor());
