@@ -191,6 +191,7 @@ export const BYPASS_CAUSES: CauseTexts = {
     advice: "Expected for GraphQL mutations. A persisted query needs its document, or has to be a GET.",
   },
   "selecting-value-too-long": { text: "a header in the key has a very long value" },
+  "resumable-upload": { text: "a client asks where to resume an upload, which only the origin knows" },
   ...FALLBACK_CAUSES,
   error: { text: "there was no response", advice: "Search the log for errors of the origin." },
   other: { text: "several other causes" },

@@ -12,7 +12,7 @@ import { purgeTarget } from "../../control-plane/purge/purge-target.ts";
 import { widened } from "../../control-plane/purge/widen.ts";
 import type { OwedChange, OwedResponse } from "../../control-plane/purge/wire.ts";
 import { Fields } from "../http/fields.ts";
-import { invalidatedGroups, invalidatedUrls } from "../http/invalidate.ts";
+import { destinationUrls, invalidatedGroups, invalidatedUrls } from "../http/invalidate.ts";
 import { canonicalUrls, earlierUrls, mayBeStored, readingRoutes } from "../request/cache-key.ts";
 import { endpointOfPost } from "../request/graphql-url.ts";
 import { twinsOfForm } from "../request/twins.ts";
@@ -34,7 +34,7 @@ export function changeOf(
   if (changed.length > 0) {
     const referrer = normaliseUrl(request.get("referer") ?? "");
     const from = referrer.kind === "url" ? purgeSpelling(referrer.url) : undefined;
-    changed.push(...twinsOfForm(purgeSpelling(url), from, request));
+    changed.push(...twinsOfForm(purgeSpelling(url), from, request), ...destinationUrls(method, url, request));
     const endpoint = endpointOfPost(purgeSpelling(url));
     if (endpoint !== purgeSpelling(url)) changed.push(endpoint);
   }

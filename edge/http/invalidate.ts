@@ -40,6 +40,18 @@ export function invalidatedUrls(method: string, status: number, url: string, res
 }
 
 /**
+ * The URL that WebDAV's COPY or MOVE writes to (RFC 4918 section 10.3); none if it belongs to another site. The client
+ * may know the site by an alias, which is then its `Host`.
+ */
+export function destinationUrls(method: string, url: string, request: Fields): string[] {
+  const reference = method === "COPY" || method === "MOVE" ? request.get("destination") : undefined;
+  if (reference === undefined || !URL.canParse(reference, url)) return [];
+  const { host, pathname, search } = new URL(reference, url);
+  const site = new URL(url);
+  return host === site.host || host === request.get("host")?.toLowerCase() ? [site.origin + pathname + search] : [];
+}
+
+/**
  * The groups that a response invalidates with `Cache-Group-Invalidation` (RFC 9875 section 3), which applies to unsafe
  * methods only. A failed request invalidates nothing. More groups than the limit are ignored: such a response is more
  * likely broken than intended.

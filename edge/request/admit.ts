@@ -217,12 +217,17 @@ function sizeOf(fields: Fields): number {
 const isHandshake = (method: string, fields: Fields): boolean =>
   method === "GET" && fields.get("upgrade")?.trim().toLowerCase() === "websocket" && fields.has("sec-websocket-key");
 
+/** A client of tus, or of the IETF's draft, asks with HEAD where to resume an upload. A cached GET lacks `Upload-Offset`. */
+const asksForUploadOffset = (method: string, fields: Fields): boolean =>
+  method === "HEAD" && (fields.has("tus-resumable") || fields.has("upload-draft-interop-version"));
+
 function handlingOf({ method, fields }: Arrival, url: string, route: Route): Pick<Admitted, "handling" | "privateBy"> {
   const allowsSockets = route.websocket ?? route.residency === undefined;
   if (allowsSockets && isHandshake(method, fields)) return { handling: "pipe" };
   const isRead = method === "GET" || method === "HEAD";
   const handling = handlingWithoutCache(method, route);
   if (route.mode !== "cache" || !(isRead || isCachedByContent(method, route))) return { handling };
+  if (asksForUploadOffset(method, fields)) return { handling, privateBy: "resumable-upload" };
   const privateBy = privateByCookies(url, fields, route);
   if (privateBy !== undefined) return { handling, privateBy };
   if (selectsByTooMuch(fields, route)) return { handling, privateBy: "selecting-value-too-long" };

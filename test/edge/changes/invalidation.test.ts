@@ -289,3 +289,17 @@ test("a purge of a part of a page's data finds what this release and earlier one
 test("a form that fails invalidates nothing", () => {
   expect(changedBy("/news?/save", 400)).toBeUndefined();
 });
+
+test.each([
+  ["MOVE", 204, `${SITE}/b%20c`, ["/a", "/b%20c"]],
+  ["COPY", 201, "/b#part", ["/a", "/b"]],
+  ["MOVE", 204, "https://alias.test/b", ["/a", "/b"]],
+  ["MOVE", 204, "http://other.test/b", ["/a"]],
+  ["MOVE", 204, "http://[", ["/a"]],
+  ["MOVE", 412, "/b", undefined],
+  ["POST", 200, "/b", ["/a"]],
+])("a %s that gets %i with Destination: %s invalidates %j", (method, status, destination, expected) => {
+  const request = Fields.from(Object.entries({ destination, host: "alias.test" }));
+  const change = changeOf(method, `${SITE}/a`, { status, fields: new Fields() }, [routeSchema.parse(ROUTE)], request);
+  expect(change?.urls.map((url) => url.slice(SITE.length))).toEqual(expected);
+});

@@ -211,3 +211,8 @@ test.each([
   });
   expect(admitted).toMatchObject({ host: "site.test", alias });
 });
+
+test.each(["tus-resumable", "upload-draft-interop-version"])("only the origin answers a HEAD with %s", (name) => {
+  const ways = [arrive("HEAD", { [name]: "1" }), arrive("GET", { [name]: "1" }), arrive("HEAD")];
+  expect(ways).toEqual(["pass-at-edge", "lookup", "lookup"]);
+});
