@@ -90,6 +90,8 @@ export const EDGE_LIMITS = {
   selfCheckMillis: 600_000,
   /** The least time between an isolate's comparisons of stored responses with their origins. */
   originCheckMillis: 300_000,
+  /** The least hits between them. A comparison costs up to two requests, so they add at most one in a hundred. */
+  originCheckHits: 200,
 
   // --- bodies and keys
   /** Chunk size for reading another node's body: sixteen times the runtime's default, for an eighth of the work. */

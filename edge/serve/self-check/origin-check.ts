@@ -35,7 +35,7 @@ export class OriginSample {
   isDue(now: EpochMillis): boolean {
     this.#responses += 1;
     this.#dueAt ??= this.#next(now);
-    return now >= this.#dueAt;
+    return now >= this.#dueAt && this.#responses >= EDGE_LIMITS.originCheckHits;
   }
 
   /** Takes the response that was counted last. Returns for how many it stands: all since the one before. */

@@ -5,4 +5,4 @@ import { EDGE_LIMITS } from "../../../edge/limits.ts";
 export * from "../../../edge/local/patient.worker.ts";
 export { default } from "../../../edge/local/patient.worker.ts";
 
-Object.assign(EDGE_LIMITS, { originCheckMillis: 0 });
+Object.assign(EDGE_LIMITS, { originCheckMillis: 0, originCheckHits: 0 });

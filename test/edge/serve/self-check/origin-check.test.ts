@@ -14,6 +14,7 @@ import {
 
 const START = epochMillis(1_000);
 const PERIOD = EDGE_LIMITS.originCheckMillis;
+const HITS = EDGE_LIMITS.originCheckHits;
 
 test("the first response is taken after one to two periods, and stands for all that were counted until then", () => {
   for (const [random, periods] of [
@@ -22,10 +23,18 @@ test("the first response is taken after one to two periods, and stands for all t
   ] as const) {
     const sample = new OriginSample(() => random);
     const due = addMillis(START, millis(periods * PERIOD));
+    for (let hit = 0; hit < HITS; hit += 1) sample.isDue(START);
     expect([START, addMillis(due, millis(-1)), due].map((at) => sample.isDue(at))).toEqual([false, false, true]);
-    expect(sample.take(due)).toBe(3);
+    expect(sample.take(due)).toBe(HITS + 3);
+    for (let hit = 0; hit < HITS; hit += 1) sample.isDue(due);
     expect([due, addMillis(due, millis(periods * PERIOD))].map((at) => sample.isDue(at))).toEqual([false, true]);
   }
+});
+
+test("an isolate with one hit an hour checks five of a thousand", () => {
+  const sample = new OriginSample(() => 0);
+  const hours = Array.from({ length: 1_000 }, (_, hour) => addMillis(START, millis(hour * 3_600_000)));
+  expect(hours.filter((at) => sample.isDue(at) && sample.take(at))).toHaveLength(5);
 });
 
 const response = (
