@@ -81,6 +81,10 @@ const UNDERSTOOD: ReadonlySet<number> = new Set([
  */
 export const isOriginError = (status: number): boolean => status >= 500 || status === 429;
 
+/** Whether a status is such an error, and the route gives it a lifetime in `ttl.byStatus`. */
+export const isListedError = (status: number, { byStatus }: Policy): boolean =>
+  isOriginError(status) && (byStatus[status] ?? 0) > 0;
+
 /** Whether an error says that the origin is unavailable, rather than that it refused or failed at one request. */
 export const isOutage = (status: number): boolean => status >= 502 && status <= 504;
 

@@ -12,6 +12,8 @@ import { explain } from "../serve/explain/explain.worker.ts";
 import { answerOwnRequest, isOwnRequest } from "../serve/own-requests.worker.ts";
 import { serve } from "../serve/serve.worker.ts";
 import { purgedUrls, warm } from "../serve/warm.worker.ts";
+import { allowance } from "../shard/isolate.worker.ts";
+import { MOST_EARLY_FILLS } from "../sharing/fill-allowance.ts";
 import { addressReader, namesPublicAddress } from "./addresses.worker.ts";
 import { edgeFor } from "./data-centres.worker.ts";
 import { setClock } from "./local-clock.worker.ts";
@@ -19,6 +21,8 @@ import { setWaits } from "./patience.ts";
 
 export { Internal } from "../worker.ts";
 export { LocalHub as Hub, LocalMeter as Meter, LocalShard as Shard } from "./local-clock.worker.ts";
+
+allowance.add(MOST_EARLY_FILLS);
 
 const nowhere = (): undefined => undefined;
 

@@ -5,6 +5,7 @@
 import { ADVANCE_PATH, FILLS_PATH } from "../../config/runtime/test-run.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { Flights } from "../shard/fetch/flights.ts";
+import { allowance } from "../shard/isolate.worker.ts";
 import { advanceClock } from "./advanced-clock.worker.ts";
 import { Control as LocalControl } from "./local.worker.ts";
 import { bePatient } from "./patience.ts";
@@ -13,6 +14,7 @@ export { Hub, Meter, Shard } from "./advanced-clock.worker.ts";
 export { default, Internal } from "./local.worker.ts";
 
 bePatient();
+allowance.lift();
 // These comparisons come at random times, and would spoil a test's count of origin requests.
 Object.assign(EDGE_LIMITS, { originCheckMillis: Number.POSITIVE_INFINITY });
 

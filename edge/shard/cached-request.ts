@@ -43,9 +43,11 @@ import { type CopyPorts, confirmation, grantCopy, recallIfReplaced } from "./ans
 import type { Relayed, Releaser } from "./answer/releaser.ts";
 import { withShare } from "./answer/share-grant.ts";
 import { COMPARED_FILE_BYTES } from "./fetch/compared-bodies.ts";
+import { recallFirstVisit } from "./fetch/first-visits.ts";
 import { type ErrorMadeFor, type FetchResult, type Flight, isCurrent, withWholeBody } from "./fetch/flight.ts";
 import { type FlightKind, type Flights, hasLooped, type JoinedFlight, joinFailure } from "./fetch/flights.ts";
 import { applyHead } from "./fetch/freshen-by-head.ts";
+import { asGet, fillsAsGet, isSmallEntry } from "./fetch/head-as-get.ts";
 import { lessonOfAnswer } from "./fetch/observations.ts";
 import type { Ending } from "./fetch/observer.ts";
 import { answersFromPart, type HowToFetch, howToFetch } from "./fetch/part-wanted.ts";
@@ -89,6 +91,7 @@ interface FetchState {
 interface FetchOutcome extends FetchState {
   readonly joined: JoinedFlight;
   readonly result: FetchResult | undefined;
+  readonly isHeadAsGet?: boolean;
 }
 
 /** What to do with the result of a fetch. */
@@ -132,6 +135,8 @@ export class CachedRequest {
   readonly #replaced: number;
   #attemptsLeft: number = SHARD_LIMITS.fetchAttempts;
   #unsentFills = 0;
+  /** A later lookup must not take this request for an earlier visitor. */
+  #hasLooked = false;
   /** Where the lookup before the lease found the response, which has been in memory since. */
   #foundIn: Hit["from"] | undefined;
   /** The client whose own input may have caused the last error that this request did not take. */
@@ -181,7 +186,10 @@ export class CachedRequest {
   #look(needs: FlightKind | undefined): RequestState {
     const shardRequest = this.#request;
     const { ports, judge, flights } = this.#parts;
-    const { found, sharing, vary, fallback } = judge.plan(shardRequest);
+    const stored = judge.look(shardRequest);
+    if (stored.kind === "miss" && !this.#hasLooked) recallFirstVisit(ports, shardRequest);
+    this.#hasLooked = true;
+    const { found, sharing, vary, fallback } = judge.plan(shardRequest, stored);
     this.#fallback = fallback;
     this.#vary = ports.store.varyOf(shardRequest.key) ?? [];
     this.#joinableAt = ports.now();
@@ -198,7 +206,8 @@ export class CachedRequest {
       case "fresh":
         return this.#shared(this.#hit(found, reuse.ttl), entry);
       case "stale-while-revalidate":
-        flights.refresh(withDemand(impersonal(shardRequest), { uses: entry.uses, waits: false }), { confirm: entry });
+        if (shardRequest.request.method === "GET" || isSmallEntry(entry))
+          flights.refresh(withDemand(impersonal(shardRequest), { uses: entry.uses, waits: false }), { confirm: entry });
         return this.#stale(entry, "refreshing", reuse.ttl);
       case "revalidate":
       case "unusable":
@@ -255,6 +264,8 @@ export class CachedRequest {
     if (sharing.kind === "private" || needs === "own-request" || judge.hasUnlistedField(shardRequest, this.#learned))
       return as("own-request");
     const mayWait = !this.#mustNotFetch() && !hasLooped(shardRequest);
+    const needsFill = sharing.kind === "compare" || (sharing.kind === "scout" && sharing.awaitsFill);
+    if (mayWait && needsFill) flights.observer.fillIfPutOff(shardRequest);
     if (sharing.kind === "compare") {
       const ended = mayWait && sharing.mayWait ? flights.observer.clearing(shardRequest, sharing.traits) : undefined;
       return ended === undefined ? as("own-request") : { at: "wait", for: "comparison", ended };
@@ -311,7 +322,9 @@ export class CachedRequest {
       return this.#staleOrFail(stored, FAILURES.tooLate, "origin-error");
     // After several lookups the client may have given up, so nothing new is begun for it.
     if (left === 0) return this.#staleOrFail(stored, FAILURES.tooLate, "late");
-    const joined = flights.joinOrBegin(withDemand(shardRequest, { uses: usesOf(found), waits: true }), {
+    const isHeadAsGet = flightKind === "shared-fill" && fillsAsGet(ports, shardRequest, found);
+    const sent = isHeadAsGet ? asGet(shardRequest) : shardRequest;
+    const joined = flights.joinOrBegin(withDemand(sent, { uses: usesOf(found), waits: true }), {
       confirm: judge.entryToConfirm(shardRequest, found),
       flightKind,
       sharing,
@@ -345,7 +358,7 @@ export class CachedRequest {
     // 3. The result still has them, even if the store has evicted the entry.
     const result = waitedFor && withWholeBody(waitedFor);
     // Must run in this task of the event loop: a body that has ended may no longer be readable in the next.
-    return this.#conclude({ ...state, joined, result });
+    return this.#conclude({ ...state, joined, result, isHeadAsGet });
   }
 
   /** The flight got no connection (fetch/handover.ts). Its first request goes back to its edge, and the others begin again. */
@@ -419,7 +432,8 @@ export class CachedRequest {
       case "relay": {
         const isHead = shardRequest.request.method === "HEAD";
         const { isWhole, invalidated } = joined.flight;
-        if (isHead && joined.isLeader && !isWhole && !invalidated) applyHead(ports, shardRequest, decision.result);
+        if (outcome.isHeadAsGet) discardUnused(outcome);
+        else if (isHead && joined.isLeader && !isWhole && !invalidated) applyHead(ports, shardRequest, decision.result);
         const answer = this.#relayed(outcome, decision.result, why);
         // mutant: own-responses-shared
         if (!isForAll || !decision.result.shared) return done(answer);

@@ -15,6 +15,7 @@ import { lastReason } from "../sharing/private-marks.ts";
 import type { Entry } from "../store/entry.ts";
 import { fitsEdge } from "./answer/copy-grant.ts";
 import { siblingOf } from "./coding/siblings.ts";
+import { recallFirstVisit } from "./fetch/first-visits.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import type { Trust } from "./purges/cut-off.ts";
 import type { ShardRequest } from "./request/shard-request.ts";
@@ -80,6 +81,7 @@ export function inspect(
     };
   });
   const own = candidates.find(matches);
+  if (own === undefined && shardRequest.request.method === "GET") recallFirstVisit(ports, shardRequest);
   const whole = whyWhole(ports, judge, shardRequest, own?.entry);
   const lookup = whole?.isPrivate ? "unshared" : own && lookupOf(judge, shardRequest, own.entry);
   const isLarge = own !== undefined && lookup === "fresh" && !fitsEdge(own.entry);

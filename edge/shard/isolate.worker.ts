@@ -11,6 +11,7 @@ import { PurgeSet } from "../../control-plane/purge/purge-set.ts";
 import { flightMemory } from "../body/flight-memory.ts";
 import { CopyPermits } from "../changes/copy-permits.ts";
 import { shardTally } from "../observe/tally.worker.ts";
+import { EARLY_FILLS_OF_SHARD, FillAllowance } from "../sharing/fill-allowance.ts";
 import { Predictor } from "../sharing/predictor.ts";
 import { EntryStore } from "../store/entries.ts";
 import { KnownVersions } from "../version/known-versions.ts";
@@ -40,6 +41,9 @@ export const frequencies = new Frequencies();
 
 /** Which URLs are shareable, by the responses to all shards here. */
 export const predictor = new Predictor();
+
+/** How many new URLs all shards here may fill before their second request. */
+export const allowance = new FillAllowance();
 
 let entries: EntryStore | undefined;
 const byRegion = new Map<RegionId, InIsolate>();
@@ -74,6 +78,15 @@ export function inIsolate(region: RegionId, compiled: Config): InIsolate {
 
 /** Under this key a shard stores the name of the isolate in which it started last. */
 const LAST_ISOLATE = "isolate";
+
+/**
+ * Adds a starting shard's allowance; call it before `dropIfMoved`. A quiet shard has a new isolate for almost every
+ * visit, so it gets one only at its first start, unless it has no disk on which to note its scouts.
+ */
+export function allowEarlyFills(stored: Pick<SyncKvStorage, "get">, { shelfMiB }: Config): void {
+  const last = stored.get<string>(LAST_ISOLATE);
+  if (last === undefined || (shelfMiB === 0 && last !== isolateName())) allowance.add(EARLY_FILLS_OF_SHARD);
+}
 
 /**
  * Call it when a shard starts. If the shard was last in another isolate, this one has missed the changes by unsafe

@@ -68,9 +68,8 @@ export class Judge {
     return trustOf(leaseState, route, request.context.tier, this.#ports.now());
   }
 
-  /** Looks a request up, and decides what it may share. */
-  plan(shardRequest: ShardRequest): LookupPlan {
-    const found = this.look(shardRequest);
+  /** Decides what a request may share, by the result of its lookup. */
+  plan(shardRequest: ShardRequest, found: Found = this.look(shardRequest)): LookupPlan {
     const { sharing, vary } = this.planWith(shardRequest, found.kind === "entry" ? found.entry : undefined);
     if (found.kind !== "entry" || sharing.kind === "stored") return { sharing, vary, found };
     const reason = sharing.kind === "scout" ? "stale" : "vary-miss";

@@ -54,6 +54,8 @@ import { askShard } from "../upstream/ask-shard.worker.ts";
 import { factsForSender } from "../upstream/exactness.ts";
 import { fetchVersion } from "../version/fetch-version.worker.ts";
 import {
+  allowance,
+  allowEarlyFills,
   countFolds,
   dropIfMoved,
   entriesOfIsolate,
@@ -107,6 +109,7 @@ export class Shard extends NodeObject {
     this.#index = index;
     this.#entries = entriesOfIsolate(config);
     this.#isolate = inIsolate(region, config);
+    if (ownRegion(env) === undefined) allowEarlyFills(ctx.storage.kv, config);
     dropIfMoved(this.#name, ctx.storage.kv, this.#isolate);
     this.#isolate.shards.set(index, this.#name);
     const { knowledge, permits, versions: known } = this.#isolate;
@@ -427,6 +430,7 @@ function partsFor(common: CommonParts, config: Config, rules: VersionRules): Ver
     config,
     ...rules,
     predictor,
+    allowance,
     upstream: (request) => upstream.ask(request),
     decode: upstream.coders.decode,
     digester: digesterWith(hold),

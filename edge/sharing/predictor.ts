@@ -14,6 +14,7 @@ import { coversAll, type Vector } from "../../control-plane/purge/vector.ts";
 import { ownNames, variantKey } from "../http/vary.ts";
 import { contentFields } from "../request/withheld.ts";
 import type { CacheKey, TierRequest } from "../tier/tier.ts";
+import type { ResponseOutline } from "../tier/wire.ts";
 import { expectedOf, type Known, NOTHING_KNOWN } from "./known.ts";
 import { learn, type Observation } from "./learn.ts";
 import { withoutContent } from "./outline.ts";
@@ -60,6 +61,13 @@ export interface Evidence {
 interface Kept<Value> extends Omit<Evidence, "vary"> {
   readonly value: Value;
   readonly at: EpochMillis;
+}
+
+/** A URL that waits for its fill. Notes are stored on disk, so later releases must read this form. */
+export interface ScoutNote extends Omit<Evidence, "vary">, Pick<Item, "vary" | "selecting"> {
+  readonly variant: number;
+  readonly scout: ResponseOutline;
+  readonly cookies?: readonly string[] | undefined;
 }
 
 /** The records of a key by variant, or the one of a path. */
@@ -115,6 +123,32 @@ export class Predictor {
     if (pathId && value !== path)
       this.#write(pathId, withVary(undefined, request.route), 0, { value, seen, tags, at: now });
     return known;
+  }
+
+  /** Whether anything was observed at this key lately, in any variant. */
+  knows(request: Predicted, present: Present): boolean {
+    const records = this.#items.peek(idOf(request, present))?.records;
+    const latest = records && this.#read([...records.values()].at(-1));
+    return latest !== undefined && present.now - latest.at < KNOWN_MILLIS;
+  }
+
+  /** What the scouts of a request's variant have shown; undefined unless its fill is due. */
+  noteOf(request: Predicted, present: Present): ScoutNote | undefined {
+    const item = this.#items.peek(idOf(request, present));
+    if (item === undefined) return undefined;
+    const variant = variantOf(item, request);
+    const kept = this.#read<Known>(item.records.get(variant));
+    if (kept?.value.fills.kind !== "scouted" || !kept.value.isFillDue) return undefined;
+    const { scout, cookies } = kept.value.fills;
+    return { vary: item.vary, selecting: item.selecting, variant, scout, cookies, seen: kept.seen, tags: kept.tags };
+  }
+
+  /** Replaces what is known of a key by a note. */
+  restore(request: Predicted, note: ScoutNote, present: Present): void {
+    const { vary, selecting, variant, scout, cookies, seen, tags } = note;
+    const value: Known = { ...NOTHING_KNOWN, fills: { kind: "scouted", scout, cookies }, isFillDue: true };
+    const item = { vary, selecting, records: new Map() };
+    this.#write(idOf(request, present), item, variant, { value, seen, tags, at: present.now });
   }
 
   /** A name for the variant of a request, in any coding. */

@@ -4,7 +4,7 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { Fields } from "../http/fields.ts";
 import { hasRenderedTag } from "../http/freshness.ts";
-import { decideStore, isOriginError, permitsOthers, type StoreResponse } from "../http/store.ts";
+import { decideStore, isListedError, isOriginError, permitsOthers, type StoreResponse } from "../http/store.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import type { Policy, StoredResponse } from "../http/terms.ts";
 import { varyOf } from "../http/vary.ts";
@@ -98,7 +98,15 @@ export type Lesson =
 
 /** What the response to a visitor's GET shows about sharing its URL with such visitors. */
 export function lessonOf(answer: StoreResponse, visitor: VisitorFacts, policy: Policy): Lesson {
-  if (isOriginError(answer.status) || answer.status === 412 || answer.status === 416) return { kind: "nothing" };
+  const { status } = answer;
+  if (!isOriginError(status)) return lessonOfContent(answer, visitor, policy);
+  // An error never shows that its URL is private.
+  const isShareable = isListedError(status, policy) && lessonOfContent(answer, visitor, policy).kind === "shareable";
+  return { kind: isShareable ? "shareable" : "nothing" };
+}
+
+function lessonOfContent(answer: StoreResponse, visitor: VisitorFacts, policy: Policy): Lesson {
+  if (answer.status === 412 || answer.status === 416) return { kind: "nothing" };
   const given = withoutPlatformCookies(answer.fields);
   const unless = cookiesSetBy(given, answer.receivedAt);
   // Deleting a cookie that the visitor lacks changes nothing.

@@ -22,6 +22,7 @@ import { Knowledge } from "../../edge/shard/purges/purge-knowledge.ts";
 import { ShardCore } from "../../edge/shard/shard.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import { digesterWith } from "../../edge/sharing/content.worker.ts";
+import { FillAllowance } from "../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";
 import type { TierRequest, UpstreamAnswer } from "../../edge/tier/tier.ts";
@@ -105,6 +106,7 @@ class LeaseRace implements Case {
     this.#shard = new ShardCore({
       touchStorage: () => undefined,
       predictor: new Predictor(),
+      allowance: new FillAllowance().lift(),
       digester: digesterWith(() => undefined),
       config: CONFIG,
       store: new ShardStore("shard:enam:0", this.#entries, knowledge),

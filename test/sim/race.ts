@@ -19,6 +19,7 @@ import { ShardCore } from "../../edge/shard/shard.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import { ShieldAsker } from "../../edge/shard/upstream/ask-shield.ts";
 import { digesterWith } from "../../edge/sharing/content.worker.ts";
+import { FillAllowance } from "../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";
 import type { ShardReply, TierRequest, TierResponse, UpstreamAnswer, UpstreamRequest } from "../../edge/tier/tier.ts";
@@ -318,6 +319,7 @@ class Tier {
     this.core = new ShardCore({
       touchStorage: () => undefined,
       predictor: new Predictor(),
+      allowance: new FillAllowance().lift(),
       digester: digesterWith(() => undefined),
       config: CONFIG,
       store: new ShardStore(`shard:${region}:0`, this.#entries, this.knowledge),

@@ -39,6 +39,7 @@ import { Frequencies } from "../../edge/shard/shelf/frequencies.ts";
 import { Shelf } from "../../edge/shard/shelf/shelf.ts";
 import { ShardStore } from "../../edge/shard/store/shard-store.ts";
 import { ShieldAsker } from "../../edge/shard/upstream/ask-shield.ts";
+import { FillAllowance } from "../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../edge/sharing/predictor.ts";
 import { EntryStore } from "../../edge/store/entries.ts";
 import type { ShardReply, TierRequest, UpstreamRequest, UpstreamResult } from "../../edge/tier/tier.ts";
@@ -71,6 +72,7 @@ import { readVersion } from "./versions.ts";
 export interface Isolate {
   readonly entries: EntryStore;
   readonly predictor: Predictor;
+  readonly allowance: FillAllowance;
   /** Names it to the hub. */
   readonly name: string;
   readonly permits: CopyPermits;
@@ -86,9 +88,13 @@ let isolates = 0;
 export const newIsolate = (capacity: number, lists: ListsPlan = {}): Isolate => {
   isolates += 1;
   const name = `isolate ${isolates}`;
+  // Runs have few URLs, and should meet both ways to a first fill.
+  const allowance = new FillAllowance();
+  allowance.add(1);
   return {
     entries: new EntryStore(bytes(capacity)),
     predictor: new Predictor(),
+    allowance,
     name,
     permits: new CopyPermits(lists),
     knowledge: undefined,
@@ -380,6 +386,7 @@ export class Instance {
     const ring = new OwnRing({ config, region, shard: index }, () => this.knowledge.isolate.ring);
     const core = new ShardCore({
       predictor: this.#isolate.predictor,
+      allowance: this.#isolate.allowance,
       touchStorage: () => void this.#disk.storage,
       store,
       permits,

@@ -71,7 +71,10 @@ export function disagreementOf(
 ): Disagreement | undefined {
   const { status, facts } = answer;
   if (expects === undefined) return undefined;
-  if (isOriginError(status)) return expects.follows === "scout" || facts?.differs ? "fill-fails" : undefined;
+  if (isOriginError(status)) {
+    const isUnlikeScout = expects.follows === "scout" && !expects.outlines().some((own) => isOriginError(own.status));
+    return isUnlikeScout || facts?.differs ? "fill-fails" : undefined;
+  }
   return verdictOn(ports, expects, answer) === "same" ? undefined : "fill-differs";
 }
 

@@ -158,10 +158,15 @@ export class Flights {
     let flight: Flight | undefined;
     const urgency = (): Urgency => urgencyOf(purpose, weight + (flight?.visitors ?? 0), offer);
     flight = begin((request) => this.#ports.upstream({ ...request, urgency }));
-    this.#onHandover(shardRequest, flight, (reported) => this.observer.ofOwn(shardRequest, begin(reported), sharing));
-    if (flight.isWhole || shardRequest.personal) this.observer.ofOwn(shardRequest, flight, sharing);
-    else this.observer.ofFill(shardRequest, flight.head, !isSpare(shardRequest));
+    this.#onHandover(shardRequest, flight, (reported) => this.#observe(shardRequest, begin(reported), sharing));
+    this.#observe(shardRequest, flight, sharing);
     return { flight, isLeader: true };
+  }
+
+  #observe(sent: ShardRequest, flight: Flight, sharing: SharingDecision | undefined): void {
+    if (sent.request.method === "HEAD") this.observer.ofHead(sent, flight.head);
+    else if (flight.isWhole || sent.personal) this.observer.ofOwn(sent, flight, sharing);
+    else this.observer.ofFill(sent, flight.head, !isSpare(sent));
   }
 
   /**

@@ -21,6 +21,7 @@ import type { CookieComparison } from "../../observe/comparison.ts";
 import { learnable } from "../../request/withheld.ts";
 import { SEGMENT_BYTES, segmentSetOf } from "../../segments/segments.ts";
 import type { BeginDigest } from "../../sharing/content.ts";
+import type { FillAllowance } from "../../sharing/fill-allowance.ts";
 import type { Predictor } from "../../sharing/predictor.ts";
 import { type Entry, isHead, purgeTargetOf } from "../../store/entry.ts";
 import { ORIGIN_FAILURES } from "../../tier/failures.ts";
@@ -35,9 +36,10 @@ import type { LargeObjects } from "../segments/large-objects.ts";
 import type { ShardStore } from "../store/shard-store.ts";
 import { readErrorBody } from "./error-body.ts";
 import type { FetchResult, Flight } from "./flight.ts";
-import { isErrorOfOrigin } from "./observations.ts";
+import { isErrorOfOrigin, isFromOrigin } from "./observations.ts";
 import type { PartWanted } from "./part-wanted.ts";
 import { errorMadeFor, type SentFor, selection } from "./selection.ts";
+import { wouldReplaceByError } from "./stored-errors.ts";
 
 /** One fetch: for which request, and which stored response it may confirm. */
 export interface Fetch extends SentFor, CacheKey, Pick<ShardRequest, "whole" | "visitor"> {
@@ -75,6 +77,7 @@ export interface FetchPorts {
   readonly config: Config;
   readonly store: ShardStore;
   readonly predictor: Predictor;
+  readonly allowance: Pick<FillAllowance, "take" | "countHit">;
   readonly knowledge: Knowledge;
   readonly upstream: Upstream;
   /** Without it, a file that the origin has dropped answers only the clients that accept its coding. */
@@ -149,19 +152,6 @@ export async function relay(
   if (body === "broken") return { kind: "failed", failure: ORIGIN_FAILURES.errorBroken };
   if (body.kind === "stream") return { kind: "relay", answer: { ...answer, body }, seen, shared: false, reason };
   return { ...shared, answer: { ...answer, body } };
-}
-
-/**
- * Whether a response is an origin's error, and its key has a response that is not. Such an error is never stored, even
- * with a lifetime: it would replace that response, or all variants if it has another `Vary`.
- */
-export function wouldReplaceByError({ store, knowledge }: FetchPorts, fetch: Fetch, status: number): boolean {
-  if (!isOriginError(status)) return false;
-  const stored = [fetch.confirm ?? [], store.allAtHand(fetch.key)].flat();
-  return stored.some(
-    ({ response, target, seen }) =>
-      !isOriginError(response.status) && knowledge.purges.verdict(target, seen) !== "hard",
-  );
 }
 
 /** Stores a response. Requests may read along from now on; once the body is complete it becomes an entry. */
@@ -262,7 +252,7 @@ export function listing(
     storedAt: ports.now(),
     checkedVersion: -1,
     uses: inheritedUses(fetch.request.context.demand),
-    // A confirmed response is not written again: after a restart it is stale, and confirmed once more.
+    // A confirmed response has its row already. The shelf decides whether the new age is worth a write.
     isShelved: form.isShelved,
   };
   const isInvalidated = (): boolean =>
@@ -271,9 +261,7 @@ export function listing(
     if (isInvalidated() || wouldReplaceByError(ports, fetch, response.status)) return;
     if (settling || ports.knowledge.purges.verdict(target, entry.seen) === "hard") return;
     const { policy, request, key, url } = fetch;
-    // Only tiers add members to Cache-Status.
-    const isFromOrigin = (answer.facts?.cacheStatus.length ?? 0) === 0;
-    const fetched = { policy, tier: request.context.tier, isFromOrigin };
+    const fetched = { policy, tier: request.context.tier, isFromOrigin: isFromOrigin(answer) };
     ports.store.put({ key, url, vary, variant }, { ...entry, body }, fetched);
   };
   return { entry, vary, variant, settling, isInvalidated: isInvalidated(), withheld: fetch.withheld, store };

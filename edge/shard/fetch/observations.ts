@@ -3,11 +3,13 @@
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { isOriginError } from "../../http/store.ts";
+import { tagsOf } from "../../http/tags.ts";
 import { triedOf } from "../../sharing/comparisons.ts";
 import { isDeletion } from "../../sharing/guest-cookies.ts";
 import type { Known } from "../../sharing/known.ts";
 import type { Observation } from "../../sharing/learn.ts";
 import { outlineOf } from "../../sharing/outline.ts";
+import type { Evidence } from "../../sharing/predictor.ts";
 import type { PrivateResponse } from "../../sharing/private-marks.ts";
 import { doubtedTraits, headOf, type Lesson, lessonOf, standsForWhole } from "../../sharing/suitability.ts";
 import { asFill, type VisitorFacts } from "../../sharing/visitor.ts";
@@ -38,15 +40,19 @@ export function cacheable(visitor: VisitorFacts, outline: ResponseOutline): Obse
   return { kind: "cacheable", visitor, outline: { ...outline, isGuests: isGuest ? true : undefined } };
 }
 
-/** What the answer to a client's whole request shows. */
+/** What the answer to a client's whole request shows. `isTransient`: see stored-errors.ts. */
 export function ofOwnAnswer(
   request: Asked,
   answer: UpstreamAnswer,
-  { known, sentAt }: { readonly known: Known; readonly sentAt: EpochMillis },
+  {
+    known,
+    sentAt,
+    isTransient,
+  }: { readonly known: Known; readonly sentAt: EpochMillis; readonly isTransient: boolean },
 ): Observation | undefined {
   const { visitor } = request;
-  if (isErrorOfOrigin(answer)) return { kind: "error" };
   const lesson = lessonOfAnswer(request, answer);
+  if (isErrorOfOrigin(answer) && (isTransient || lesson.kind !== "shareable")) return { kind: "error" };
   if (lesson.kind === "nothing" || CLIENT_FAULTS.has(answer.status)) return undefined;
   if (lesson.kind === "shareable") return cacheable(visitor, outlineOf(answer, visitor.parameters));
   // A missing page is missing for all, and a missing cookie is not the fault of the others.
@@ -75,6 +81,14 @@ export function ofUnstoredFill(
 /** An error of a shield itself says nothing about a URL. */
 export const isErrorOfOrigin = ({ status, facts }: UpstreamAnswer): boolean =>
   isOriginError(status) && facts?.answered.by !== "none";
+
+/** Whether no other tier has handled an answer. Only tiers add members to Cache-Status. */
+export const isFromOrigin = ({ facts }: UpstreamAnswer): boolean => (facts?.cacheStatus.length ?? 0) === 0;
+
+export function evidenceOf(seen: Evidence["seen"], response: Pick<UpstreamAnswer, "status" | "fields">): Evidence {
+  const vary = isOriginError(response.status) ? undefined : outlineOf(response).vary;
+  return { seen, tags: tagsOf(response.fields), vary };
+}
 
 function privateResponse(
   { reason, unless }: Lesson & { readonly kind: "private" },

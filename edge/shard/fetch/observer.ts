@@ -4,8 +4,8 @@
 
 import { type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import { waitFor } from "../../body/in-flight.ts";
+import { isImmutable } from "../../http/immutable.ts";
 import { isOriginError } from "../../http/store.ts";
-import { tagsOf } from "../../http/tags.ts";
 import { ttlOf } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
@@ -15,22 +15,23 @@ import { digestOf } from "../../sharing/content.ts";
 import { type SharingDecision, uncleared } from "../../sharing/decide.ts";
 import type { Known } from "../../sharing/known.ts";
 import type { Observation } from "../../sharing/learn.ts";
-import { type ContentVerdict, isTaggedFile, outlineOf, withContent } from "../../sharing/outline.ts";
+import { type ContentVerdict, hasContent, isTaggedFile, outlineOf, withContent } from "../../sharing/outline.ts";
 import { type Evidence, presentOf } from "../../sharing/predictor.ts";
 import { doubtedTraits, headOf, isForBrowsers } from "../../sharing/suitability.ts";
 import { isCookie } from "../../sharing/traits.ts";
 import type { Entry } from "../../store/entry.ts";
-import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
+import { noteHead, noteScout } from "./first-visits.ts";
 import { type FetchResult, type Flight, handoverOf } from "./flight.ts";
 import type { FetchPorts } from "./keep.ts";
-import { cacheable, isHeld, ofOwnAnswer, ofUnstoredFill } from "./observations.ts";
+import { cacheable, evidenceOf, isHeld, ofOwnAnswer, ofUnstoredFill } from "./observations.ts";
 import { needsOtherVariant } from "./selection.ts";
+import { isTransientError } from "./stored-errors.ts";
 
 type ObserverPorts = Pick<
   FetchPorts,
-  "predictor" | "store" | "knowledge" | "now" | "after" | "digester" | "countComparison"
+  "predictor" | "allowance" | "store" | "knowledge" | "now" | "after" | "digester" | "countComparison"
 >;
 type Kept = FetchResult & { readonly kind: "kept" };
 type Sent = Pick<Flight, "isWhole"> & { readonly sentAt: EpochMillis };
@@ -72,7 +73,6 @@ export class Observer {
 
   /** Observes a request that goes whole after this decision, or a fill that has its visitor's credentials. */
   ofOwn(request: ShardRequest, { head, isWhole }: Flight, sharing: SharingDecision | undefined): void {
-    if (request.request.method !== "GET") return;
     const { route, visitor } = request;
     const lacking = sharing?.kind === "compare" ? sharing.traits : undefined;
     const sentAt = this.#ports.now();
@@ -91,7 +91,6 @@ export class Observer {
 
   /** Observes a shared fill. `isWanted`: a visitor can use it. */
   ofFill(request: ShardRequest, head: Promise<FetchResult>, isWanted: boolean): void {
-    if (request.request.method !== "GET") return;
     const ended = head.then((result) => {
       if (result.kind === "kept") return this.#kept(request, result, isWanted);
       if (handoverOf(result) !== undefined) return undefined;
@@ -102,16 +101,38 @@ export class Observer {
     this.#fills.add(request.key, head, ended);
   }
 
+  ofHead(request: ShardRequest, head: Promise<FetchResult>): void {
+    void head.then((result) => noteHead(this.#ports, request, result));
+  }
+
+  /**
+   * Begins the fill that a URL's first visitor has left to the second, if cookies keep the second from being that fill.
+   * It leaves beside this visitor's comparison, so that a crowd does not wait for the two in turn.
+   */
+  fillIfPutOff(request: ShardRequest): void {
+    const { fills, isFillDue } = this.#known(request);
+    const { method, fields } = request.request;
+    if (!isFillDue || fills.kind !== "scouted" || method !== "GET" || fields.has("range")) return;
+    const { scout, cookies: ofScouts = [] } = fills;
+    if (!scout.isGuests && !hasContent(scout) && this.#samples.of(request.key).size === 0) return;
+    // The origin may set the first visitor's cookies for the fill (guest-cookies.ts).
+    const cookies = [...new Set([...request.visitor.cookies, ...ofScouts.map((name) => name.slice(0, -1))])];
+    this.#fillForOthers({ ...request, visitor: { ...request.visitor, cookies } }, lengthOf(scout));
+  }
+
   /** An edge has sent a referred request to the origin, and reports that the response was cacheable. */
   ofReport(request: ShardRequest, outline: ResponseOutline): void {
+    if (isTransientError(this.#ports, request, outline.status)) return;
+    const wasNew = isNew(this.#known(request));
     const evidence = { seen: this.#ports.knowledge.vector, tags: [], vary: outline.vary };
     // Without the body it clears no trait. The visitor's next request is a comparison.
     const known = this.observe(request, cacheable(request.visitor, outline), evidence);
-    if (known.isFillDue) this.#fillForOthers(request, lengthOf(outline));
+    if (known.isFillDue && (!wasNew || this.#mayFillEarly(request))) this.#fillForOthers(request, lengthOf(outline));
   }
 
   /** Only a client's own request counts, and only the first. */
   ofHit(request: ShardRequest): void {
+    this.#ports.allowance.countHit(request.key);
     const { page, hasHit } = this.#known(request);
     if (page !== undefined && !hasHit && !request.visitor.isFill) this.observe(request, { kind: "hit" });
   }
@@ -128,7 +149,7 @@ export class Observer {
     const needed = new Set<Promise<Ending>>();
     for (const { name, token, values } of traits) {
       const underWay = this.#comparisons.of(`${variant} ${name}`);
-      const same = underWay.get(token);
+      const same = underWay.get(token) ?? this.#awaitingFill(request, token);
       if (same === undefined && underWay.size < values) return undefined;
       for (const one of same === undefined ? [...underWay.values()].slice(0, values) : [same]) needed.add(one);
     }
@@ -141,6 +162,13 @@ export class Observer {
     if (fills.length === 0 || !awaitsContent(this.#known(request), request.visitor, this.#ports.now()))
       return undefined;
     return Promise.all(fills).then(() => ["unknown"]);
+  }
+
+  /** An earlier visitor had the same value, and that response is compared as soon as the fill under way has ended. */
+  #awaitingFill(request: ShardRequest, token: string): Promise<Ending> | undefined {
+    const fills = [...this.#fills.of(request.key).values()];
+    const isSampled = this.#known(request).samples.some(({ traits }) => traits.some((one) => one.token === token));
+    return isSampled && fills.length > 0 ? Promise.all(fills).then(() => "unknown") : undefined;
   }
 
   /** Resolves once the content of the visitors' responses is known that are arriving for a key. */
@@ -158,6 +186,11 @@ export class Observer {
     return this.#ports.predictor.recall(request, presentOf(this.#ports)).known;
   }
 
+  /** A shield leaves that fill to the shard which has sent the request. */
+  #mayFillEarly({ request, key }: ShardRequest): boolean {
+    return request.context.tier === "shard" && this.#ports.allowance.take(key);
+  }
+
   /** All that the header shows is observed before the first `await`, and so before any request that waited continues. */
   async #ownEnded(request: ShardRequest, result: FetchResult, { sentAt, isWhole }: Sent): Promise<Ending> {
     if (result.kind === "failed") return handoverOf(result) === undefined ? "failed" : "unknown";
@@ -165,7 +198,9 @@ export class Observer {
     const { answer, seen, content } = result;
     const evidence = evidenceOf(seen, answer);
     this.#recallStored(request, evidence);
-    const observation = ofOwnAnswer(request, answer, { known: this.#known(request), sentAt });
+    const before = this.#known(request);
+    const isTransient = isTransientError(this.#ports, request, answer.status);
+    const observation = ofOwnAnswer(request, answer, { known: before, sentAt, isTransient });
     if (observation === undefined) return isOriginError(answer.status) ? "failed" : "unknown";
     this.observe(request, observation, evidence);
     if (observation.kind !== "cacheable") return observation.kind === "error" ? "failed" : "different";
@@ -176,7 +211,11 @@ export class Observer {
     // The origin may set this visitor's cookie for the fill, whose body must then equal a visitor's (agreement.ts). So
     // the fill stays due until a response has a whole body.
     const isTooEarly = answer.status === 206 && !isTaggedFile(answer) && traits.some(isCookie);
+    // The next deployment may delete an immutable file at the origin, so that is always filled.
+    const needsAllowance = isNew(before) && this.#known(request).isFillDue && !isImmutable(answer);
+    const isPutOff = needsAllowance && !this.#mayFillEarly(request);
     const fillIfDue = (): void => {
+      if (isPutOff) return;
       // A fill with credentials would only be repeated.
       if (isWhole && !isTooEarly && this.#known(request).isFillDue) this.#fillForOthers(request, lengthOf(outline));
     };
@@ -184,6 +223,7 @@ export class Observer {
       const sample = { traits, outline: withContent(outline, answer, digest), sentAt };
       this.observe(request, { kind: "content", sample }, evidence);
       fillIfDue();
+      noteScout(this.#ports, request, answer);
       return sample;
     };
     const arriving = content?.then(sampled);
@@ -201,7 +241,7 @@ export class Observer {
   /** A whole request gets a shared response if the next tier has cleared it. */
   #clearedAbove(request: ShardRequest, result: Kept): Ending {
     const { response, seen } = result.entry;
-    if (isOriginError(response.status)) return "failed";
+    if (isTransientError(this.#ports, request, response.status)) return "failed";
     this.#fills.add(request.key, result, Promise.resolve(this.#kept(request, result, true)));
     const traits = uncleared(this.#known(request), request.visitor, response, this.#ports.now()).map(triedOf);
     if (traits.length > 0) this.observe(request, { kind: "cleared", traits }, evidenceOf(seen, response));
@@ -211,7 +251,7 @@ export class Observer {
   #kept(request: ShardRequest, { entry, answer, ended, wholeBody }: Kept, isWanted: boolean): unknown {
     const { response, seen } = entry;
     const evidence = evidenceOf(seen, response);
-    if (isOriginError(response.status)) return undefined;
+    if (isTransientError(this.#ports, request, response.status)) return undefined;
     if (!isForBrowsers(response, request.visitor, request.policy)) {
       return this.observe(request, { kind: "fill-differs" }, evidence);
     }
@@ -246,8 +286,8 @@ export class Observer {
     const vary = store.varyOf(request.key) ?? [];
     if (needsOtherVariant(request, named, vary)) return undefined;
     const entry = store.atHand(request.key, variantKey(vary, request.request.fields));
-    if (entry === undefined || store.verdictOf(entry) !== "alive" || isOriginError(entry.response.status))
-      return undefined;
+    if (entry === undefined || store.verdictOf(entry) !== "alive") return undefined;
+    if (isTransientError(this.#ports, request, entry.response.status)) return undefined;
     return ttlOf(entry.response.terms, now()) > 0 ? entry : undefined;
   }
 
@@ -257,10 +297,8 @@ export class Observer {
   }
 }
 
-function evidenceOf(seen: Evidence["seen"], response: Pick<UpstreamAnswer, "status" | "fields">): Evidence {
-  const vary = isOriginError(response.status) ? undefined : outlineOf(response).vary;
-  return { seen, tags: tagsOf(response.fields), vary };
-}
+/** Whether no fill has succeeded yet, and no scout has prepared one. */
+const isNew = ({ fills, page }: Known): boolean => page === undefined && fills.kind !== "scouted";
 
 const lengthOf = ({ length }: ResponseOutline): number | undefined =>
   length === undefined ? undefined : Number(length);

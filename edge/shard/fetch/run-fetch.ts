@@ -16,10 +16,11 @@ import { staysCurrent } from "../shelf/row.ts";
 import { digested, disagreementOf, onceComparable } from "./compared-bodies.ts";
 import { fromDroppedFile, isDropped, wouldEvictFile } from "./dropped-file.ts";
 import type { FetchResult } from "./flight.ts";
-import { type Fetch, type Fetched, type FetchPorts, keep, listing, relay, wouldReplaceByError } from "./keep.ts";
+import { type Fetch, type Fetched, type FetchPorts, keep, listing, relay } from "./keep.ts";
 import { lessonOfAnswer } from "./observations.ts";
 import { concludePart } from "./part-fill.ts";
 import { ownByVary, selection, withheldOf, withheldToReport, withWithheld } from "./selection.ts";
+import { wouldReplaceByError } from "./stored-errors.ts";
 
 /** Runs one fetch until the head of its answer is known. Never rejects. */
 export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchResult> {

@@ -1,7 +1,7 @@
-// Fills that no visitor waits for. One follows the first cacheable response for a URL, so that its second visitor already
-// gets a hit. While many scouts are still under way, as after a cold start, they are postponed: visitors wait for the
-// scouts, and these fills would double the work of the shard and of its origin. All regions share a URL's spare fills: a
-// shield declines one that it would not have sent itself.
+// Fills that no visitor waits for. Within an allowance (sharing/fill-allowance.ts), one follows the first cacheable response
+// for a URL, so that its second visitor already gets a hit. While many scouts are still under way, as after a cold start,
+// they are postponed: visitors wait for the scouts, and these fills would double the work of the shard and of its origin.
+// All regions share a URL's spare fills: a shield declines one that it would not have sent itself.
 
 import type { After } from "../../../config/runtime/timers.ts";
 import { millis } from "../../../config/runtime/units.ts";

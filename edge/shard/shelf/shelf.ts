@@ -14,6 +14,7 @@ import type { Fields } from "../../http/fields.ts";
 import type { Policy } from "../../http/terms.ts";
 import { variantKey } from "../../http/vary.ts";
 import { SEGMENT_BYTES } from "../../segments/segments.ts";
+import type { ScoutNote } from "../../sharing/predictor.ts";
 import { type Entry, isHead } from "../../store/entry.ts";
 import { bytesHeld } from "../../store/held-bytes.ts";
 import type { CacheKey } from "../../tier/tier.ts";
@@ -37,6 +38,7 @@ import {
   type ShelfRow,
   type ShelfRows,
 } from "./row.ts";
+import { ScoutNotes } from "./scout-notes.ts";
 
 /**
  * Entries that a shard may write at once, and a second in the long run: the platform bills every row, and a flood of
@@ -47,7 +49,7 @@ export const SHELF_WRITES_PER_SECOND = 5;
 /** The same for segments: a disk of the default size at once, and then a fifth of the shard's time. */
 export const SHELF_SEGMENT_BURST = 1_024;
 const SHELF_SEGMENTS_PER_SECOND = 10;
-/** The same for entries that a shield writes though they were requested once: most are never requested again. */
+/** The same for what only a quiet shard needs on disk: entries that were requested once, and the new age after a 304. */
 export const SHELF_FIRST_WRITE_BURST = 60;
 export const SHELF_FIRST_WRITES_PER_SECOND = 0.1;
 /** How often a busy shard writes: while it does, its responses wait until the disk has confirmed it. */
@@ -125,6 +127,7 @@ const isLarge = (entry: Entry): boolean => kindOf(entry) === "segment" || isHead
 export class Shelf {
   readonly #rows: ShelfRows;
   readonly #eviction: Eviction;
+  readonly #notes: ScoutNotes;
   readonly #ports: ShelfPorts;
   readonly #offers = new Map<number, Offer>();
   /** By the hash of a key, the request that has used it last. */
@@ -141,6 +144,7 @@ export class Shelf {
   constructor(rows: ShelfRows, capacity: Bytes, ports: ShelfPorts) {
     this.#rows = rememberAbsent(rows);
     this.#eviction = new Eviction(rows, capacity, ports.frequencies);
+    this.#notes = new ScoutNotes(rows, capacity);
     this.#ports = ports;
   }
 
@@ -196,6 +200,14 @@ export class Shelf {
       .map(({ head }) => ({ rowKey: head, entry: entryOf(head, undefined, undefined) }));
   }
 
+  keepNote(key: string, note: ScoutNote): void {
+    if (this.#notes.offer(key, note, this.#ports.now())) this.#ports.onOffer?.();
+  }
+
+  findNote(key: string): ScoutNote | undefined {
+    return this.#try(() => this.#notes.find(key, this.#ports.now()));
+  }
+
   /** A row that cannot be read is a miss. */
   #try<Found>(read: () => Found | undefined): Found | undefined {
     try {
@@ -221,15 +233,29 @@ export class Shelf {
 
   /**
    * An entry was stored in memory. It replaces an older one here, and is written if memory has lacked its key before,
-   * or if it belongs to a large object. A shield writes some others as well, so all of a quiet site survives a restart.
-   * An immutable file from the origin is always written, because the next deployment may delete it there.
+   * or if it belongs to a large object. The tier that asks the origin writes some others as well, so all of a quiet site
+   * survives a restart. It always writes an immutable file, because the next deployment may delete it at the origin.
    */
   stored(rowKey: RowKey, entry: Entry, { policy, tier, isFromOrigin }: FetchedFor): void {
-    if (!entry.isShelved) this.outdate(rowKey);
+    this.#notes.withdraw(rowKey.key);
+    const isLastTier = tier === "shield" || isFromOrigin;
+    if (entry.isShelved) {
+      if (isLastTier) this.#renew(rowKey, entry, policy);
+      return;
+    }
+    this.outdate(rowKey);
     const wasLacked = this.#ports.frequencies.of(keyHash(rowKey)) > 1;
     const isOnlyCopy = isFromOrigin && entry.target.isImmutable;
     const isNeeded = wasLacked || isLarge(entry) || isOnlyCopy;
-    if (isNeeded || (tier === "shield" && this.#mayWriteFirst())) this.#offer(rowKey, entry, policy);
+    if (isNeeded || (isLastTier && this.#mayWriteFirst())) this.#offer(rowKey, entry, policy);
+  }
+
+  /** After a 304, the row still has the old age. Each new isolate would find it expired, and ask the origin again. */
+  #renew(rowKey: RowKey, entry: Entry, policy: Policy): void {
+    const { freshFor, alwaysRevalidate } = entry.response.terms;
+    if (alwaysRevalidate || freshFor <= SHELF_LIFE_MILLIS || !this.#mayWriteFirst()) return;
+    entry.isShelved = false;
+    this.#offer(rowKey, entry, policy);
   }
 
   #mayWriteFirst(): boolean {
@@ -275,7 +301,7 @@ export class Shelf {
 
   /** The entries that wait to be written. A full batch takes no more. */
   get batch(): "empty" | "open" | "full" {
-    if (this.#offers.size === 0) return "empty";
+    if (this.#offers.size === 0 && !this.#notes.hasUnwritten) return "empty";
     return this.#offeredBytes < SHELF_BATCH_BYTES ? "open" : "full";
   }
 
@@ -301,6 +327,7 @@ export class Shelf {
       batch.push(rowOf(rowKey, entry, policy));
       total += size;
     }
+    batch.push(...this.#notes.takeUnwritten());
     if (batch.length === 0) return;
     this.#rows.write(batch);
     this.#counts.written += batch.length;
@@ -331,12 +358,13 @@ export class Shelf {
   /** Deletes everything. */
   clear(): void {
     this.dropBatch();
-    this.#rows.deleteRange({ first: 0, last: Number.MAX_SAFE_INTEGER });
+    this.#rows.deleteRange({ first: Number.MIN_SAFE_INTEGER, last: Number.MAX_SAFE_INTEGER });
   }
 
   /** Gives up the entries that wait. Each is offered again at its next use. */
   dropBatch(): void {
     for (const id of this.#offers.keys()) this.#withdraw(id);
+    this.#notes.takeUnwritten();
   }
 
   #withdraw(id: number): void {

@@ -56,7 +56,7 @@ test("a stored response is described with its tier, age, freshness, size and tag
   expect(lookup).toBe("fresh");
   expect(found).toEqual([
     {
-      tiers: ["memory"],
+      tiers: ["memory", "disk"],
       matches: true,
       selectedBy: {},
       status: 200,
@@ -70,7 +70,8 @@ test("a stored response is described with its tier, age, freshness, size and tag
 });
 
 test("looking is not a use: the order of eviction and the uses stay the same", async () => {
-  const world = new ShardWorld();
+  const world = await new ShardWorld().busy();
+  world.store.clear();
   await stored(world, "/old");
   await stored(world, "/new");
   const state = () => [...world.entries.of("shard:weur:0")].map(({ target, uses }) => [target.url, uses]);

@@ -65,7 +65,7 @@ describe("after a restart", () => {
   });
 
   test("a page that was requested twice answers from the disk, and says so", async () => {
-    const world = new ShardWorld();
+    const world = await new ShardWorld().busy();
     await written(world, "/a", "one");
     const again = restarted(world);
     const answer = await again.send("/a");
@@ -78,7 +78,7 @@ describe("after a restart", () => {
   });
 
   test("a prefetched page answers, although no visitor had requested it", async () => {
-    const world = new ShardWorld();
+    const world = await new ShardWorld().busy();
     const answer = world.send("/a", {}, PREFETCH);
     (await world.only()).answer(200, FRESH, "one");
     await answer;
@@ -90,7 +90,7 @@ describe("after a restart", () => {
     [200, "two"],
     [304, "one"],
   ])("a page is fresh that a prefetch has renewed after a soft purge, with status %i", async (status, text) => {
-    const world = new ShardWorld();
+    const world = await new ShardWorld().busy();
     const fields = { "cache-control": "max-age=600, stale-while-revalidate=600", etag: '"1"' };
     await written(world, "/a", "one", fields);
     await world.pass(1_000);
@@ -101,10 +101,20 @@ describe("after a restart", () => {
     expect(await stored(restarted(world), "/a")).toBe(text);
   });
 
-  test("a page that was requested once was not worth a write", async () => {
+  test("a page that was requested once answers, unless its shard was busy", async () => {
+    const worlds = [new ShardWorld(), await new ShardWorld().busy()];
+    for (const world of worlds) await fetched(world, "/a", "one");
+    expect(await Promise.all(worlds.map((world) => stored(restarted(world), "/a")))).toEqual(["one", "fetch"]);
+  });
+
+  test("a page is fresh that a 304 has renewed", async () => {
     const world = new ShardWorld();
-    await fetched(world, "/a", "one");
-    expect(await stored(restarted(world), "/a")).toBe("fetch");
+    await written(world, "/a", "one", { etag: '"1"' });
+    await world.pass(601_000);
+    const answer = world.send("/a");
+    (await world.only()).answer(304, { ...FRESH, etag: '"1"' });
+    await answer;
+    expect(await stored(restarted(world), "/a")).toBe("one");
   });
 
   test.each([
@@ -242,7 +252,7 @@ describe("an older response does not return", () => {
     ["a HEAD that forbids storing it", "HEAD", 200, { "cache-control": "private", etag: '"1"' }],
     ["a confirmation with a shorter lifetime", "GET", 304, { "cache-control": "max-age=1", etag: '"1"' }],
   ])("after %s", async (_, method, status, fields) => {
-    const world = new ShardWorld();
+    const world = await new ShardWorld().busy();
     await written(world, "/a", "one", { etag: '"1"' });
     const reload = world.send("/a", RELOAD, {}, method);
     (await world.only()).answer(status, fields, method === "HEAD" || status === 304 ? "" : "two");
@@ -251,7 +261,7 @@ describe("an older response does not return", () => {
   });
 
   test("once a purge by a new tag has invalidated the newer one", async () => {
-    const world = new ShardWorld();
+    const world = await new ShardWorld().busy();
     await written(world, "/a", "one");
     await fetched(world, "/a", "two", { "cache-tag": "news" }, RELOAD);
     world.purge({ kind: "tag", tag: "news" });
@@ -260,7 +270,7 @@ describe("an older response does not return", () => {
   });
 
   test("that still waited to be written", async () => {
-    const world = new ShardWorld();
+    const world = await new ShardWorld().busy();
     await written(world, "/other", "page");
     await fetched(world, "/a", "one");
     await world.send("/a");
@@ -271,7 +281,7 @@ describe("an older response does not return", () => {
   });
 
   test("while the disk does not delete it", async () => {
-    const world = new ShardWorld();
+    const world = await new ShardWorld().busy();
     await written(world, "/a", "one");
     world.rows.isBroken = true;
     expect(await textOf(await fetched(world, "/a", "two", { "cache-tag": "news" }, RELOAD))).toBe("two");
@@ -280,8 +290,8 @@ describe("an older response does not return", () => {
     expect(await stored(world, "/a")).toBe("fetch");
   });
 
-  test("but one that the origin has confirmed stays on disk, and is not written again", async () => {
-    const world = new ShardWorld();
+  test("but one that the origin has confirmed stays on disk, and a busy shard does not write it again", async () => {
+    const world = await new ShardWorld().busy();
     await written(world, "/a", "one", { etag: '"1"' });
     const reload = world.send("/a", RELOAD);
     (await world.only()).answer(304, { ...FRESH, etag: '"1"' });

@@ -10,6 +10,7 @@ import { BURST_SCOUTS, POSTPONED_MILLIS } from "../../../../edge/shard/fetch/spa
 import { Judge } from "../../../../edge/shard/judge.ts";
 import { type ShardRequest, shardRequestOf } from "../../../../edge/shard/request/shard-request.ts";
 import { digesterWith } from "../../../../edge/sharing/content.worker.ts";
+import { FillAllowance } from "../../../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../../../edge/sharing/predictor.ts";
 import { navigationFields } from "../../../fixtures/browser-fields.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
@@ -23,6 +24,7 @@ function begin() {
     config: world.config,
     store: world.store,
     predictor: new Predictor(),
+    allowance: new FillAllowance().lift(),
     digester: digesterWith(() => undefined),
     knowledge: world.knowledge,
     upstream: (request) => world.upstream(request),

@@ -1,8 +1,11 @@
-// RFC 9111 section 4.3.5: the effect of a HEAD response on the stored response to a GET.
+// RFC 9111 section 4.3.5: the effect of a HEAD response on the stored response to a GET. Only a large one is
+// renewed that way (head-as-get.ts).
 
 import { describe, expect, test } from "vitest";
+import { HEAD_FILL_BYTES } from "../../../../edge/shard/fetch/head-as-get.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
 
+const LARGE = "x".repeat(HEAD_FILL_BYTES + 1);
 const DATE = "Thu, 01 Jan 2026 00:00:00 GMT";
 const FRESH = { "cache-control": "max-age=60", etag: '"a"' };
 
@@ -10,7 +13,7 @@ const FRESH = { "cache-control": "max-age=60", etag: '"a"' };
 async function worldWith(fields: Record<string, string>, age = 61_000): Promise<ShardWorld> {
   const world = new ShardWorld();
   const first = world.send("/a");
-  (await world.only()).answer(200, fields, "body");
+  (await world.only()).answer(200, fields, LARGE);
   await first;
   await world.pass(age);
   return world;
@@ -43,7 +46,7 @@ describe("a HEAD with the stored validators", () => {
     const answer = await world.send("/a");
     expect(statusOf(answer)).toContain(";hit;ttl=60");
     expect(answer.fields.get("x-new")).toBe("1");
-    expect(await textOf(answer)).toBe("body");
+    expect(await textOf(answer)).toBe(LARGE);
   });
 
   test("deletes the entry if it must no longer be stored", async () => {
@@ -85,7 +88,7 @@ describe("a HEAD with other validators", () => {
     ["that it is gone", 410, {}],
     ["that it is not there", 404, {}],
   ])("makes a fresh GET stale: %s", async (_name, status, fields) => {
-    const world = await worldWith({ ...FRESH, "content-length": "4" }, 1_000);
+    const world = await worldWith({ ...FRESH, "content-length": `${LARGE.length}` }, 1_000);
     await head(world, status, fields);
     expect(await isHit(world)).toBe(false);
   });
@@ -114,7 +117,7 @@ describe("a HEAD that proves nothing", () => {
   });
 
   test("is one for other bytes: another coding has another length", async () => {
-    const world = await worldWith({ ...FRESH, "content-length": "4", "content-encoding": "br" }, 1_000);
+    const world = await worldWith({ ...FRESH, "content-length": `${LARGE.length}`, "content-encoding": "br" }, 1_000);
     await head(world, 200, { etag: '"a"', "content-length": "9" });
     expect(await isHit(world)).toBe(true);
   });

@@ -60,7 +60,7 @@ test.each([
 
 describe("the disk", () => {
   test("has a file from its first use, and a restarted shard spares it", async () => {
-    const before = new ShardWorld();
+    const before = await new ShardWorld().busy();
     await stored(before, "/file", FILE);
     await stored(before, "/other", { "cache-control": "max-age=31536000" });
     const world = restarted(before);

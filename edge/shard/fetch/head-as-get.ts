@@ -1,0 +1,52 @@
+// When the fill for a HEAD is a GET, as in nginx. A response to HEAD cannot be stored, so an uptime monitor would
+// otherwise reach the origin every time. Unlike in nginx, the response must be known to be cacheable and small: a HEAD
+// never downloads a large file, and the first request for a URL never spends a link that works once.
+
+import { MiB } from "../../../config/runtime/units.ts";
+import { expectedOf, type Known } from "../../sharing/known.ts";
+import { outlineOf } from "../../sharing/outline.ts";
+import { presentOf } from "../../sharing/predictor.ts";
+import type { Entry } from "../../store/entry.ts";
+import type { TierRequest, UpstreamAnswer } from "../../tier/tier.ts";
+import type { ResponseOutline } from "../../tier/wire.ts";
+import type { JudgePorts } from "../judge.ts";
+import type { Found } from "../request/lookup-result.ts";
+import { type ShardRequest, withoutRange } from "../request/shard-request.ts";
+
+/** The largest body that is fetched for a HEAD. */
+export const HEAD_FILL_BYTES = 1 * MiB;
+
+/** Rendered pages often have no length. A file without one may be an export of any size. */
+const isSmall = ({ status, type, length }: ResponseOutline): boolean =>
+  length === undefined ? status !== 200 || type === "text/html" : Number(length) <= HEAD_FILL_BYTES;
+
+/** Some servers send `Content-Length: 0` in response to every HEAD. */
+export function isSmallByHeader(answer: UpstreamAnswer): boolean {
+  const length = answer.fields.get("content-length");
+  const outline = outlineOf(answer);
+  return isSmall(outline) && isSmall({ ...outline, length: length === "0" ? undefined : length });
+}
+
+export const isSmallEntry = ({ body, segments, part }: Entry): boolean =>
+  segments === undefined && part === undefined && (body?.byteLength ?? 0) <= HEAD_FILL_BYTES;
+
+/** Whether a request is a HEAD whose shared fill is a GET. */
+export function fillsAsGet(ports: JudgePorts, asked: ShardRequest, found: Found): boolean {
+  if (asked.request.method !== "HEAD") return false;
+  if (found.kind === "entry") return isSmallEntry(found.entry);
+  const present = presentOf(ports);
+  return ports.predictor.knows(asked, present) && isExpectedSmall(ports.predictor.recall(asked, present).known);
+}
+
+function isExpectedSmall(known: Known): boolean {
+  const expected = expectedOf(known);
+  if (expected === undefined) return false;
+  if (expected !== known.page || expected.length !== undefined) return isSmall(expected);
+  // A shared response has a digest if it was stored in one piece, as an API's is before a purge.
+  return expected.digest !== undefined && (isSmall(expected) || expected.type === "application/json");
+}
+
+export function asGet(head: ShardRequest): ShardRequest {
+  const get = (request: TierRequest): TierRequest => ({ ...withoutRange(request), method: "GET" });
+  return { ...head, request: get(head.request), whole: get(head.whole) };
+}

@@ -1,0 +1,80 @@
+// What scouts have shown, on disk. A quiet shard loses its isolate between two visits of a page. Without a note, every
+// visitor would be the first, and the page would never be filled. Notes are hints: a lost one costs one more scout.
+// They are rows of the shelf with negative ids, which no look-up of an entry and no eviction reads. Their number is
+// fixed, and a note overwrites the one in its slot.
+
+import { hash32, shortHash } from "../../../config/runtime/hash.ts";
+import { type Bucket, takeFrom } from "../../../config/runtime/token-bucket.ts";
+import { type Bytes, type EpochMillis, KiB } from "../../../config/runtime/units.ts";
+import type { ScoutNote } from "../../sharing/predictor.ts";
+import type { ShelfRow, ShelfRows } from "./row.ts";
+
+const MOST_NOTES = 16_384;
+/** A note has about 400 characters, and more if its response has many tags. */
+const NOTE_BYTES = 4 * KiB;
+/** The most that notes take of the disk. */
+const SHARE_OF_DISK = 1 / 16;
+/** Rows are billed. A shard that sees more new URLs than this is busy, and keeps its isolate. */
+export const NOTE_RATE = { burst: 100, perSecond: 0.05 } as const;
+/** After a week, the page has probably changed. */
+export const NOTE_MILLIS = 7 * 86_400_000;
+
+/** The JSON in `ShelfRow.head`. */
+interface NoteHead {
+  readonly keyHash: string;
+  readonly at: EpochMillis;
+  readonly note: ScoutNote;
+}
+
+export class ScoutNotes {
+  readonly #rows: ShelfRows;
+  readonly #slots: number;
+  /** By id, the rows that wait for the shelf's next batch. */
+  readonly #unwritten = new Map<number, ShelfRow>();
+  #budget: Bucket | undefined;
+
+  constructor(rows: ShelfRows, capacity: Bytes) {
+    this.#rows = rows;
+    this.#slots = Math.min(MOST_NOTES, Math.ceil((capacity * SHARE_OF_DISK) / NOTE_BYTES));
+  }
+
+  get hasUnwritten(): boolean {
+    return this.#unwritten.size > 0;
+  }
+
+  /** Returns whether the note will be written. */
+  offer(key: string, note: ScoutNote, now: EpochMillis): boolean {
+    const head = JSON.stringify({ keyHash: shortHash(key), at: now, note } satisfies NoteHead);
+    if (head.length > NOTE_BYTES) return false;
+    const { kind, bucket } = takeFrom(this.#budget, NOTE_RATE, now);
+    this.#budget = bucket;
+    if (kind === "refused") return false;
+    const id = this.#idOf(key);
+    this.#unwritten.set(id, { id, head, body: undefined });
+    return true;
+  }
+
+  /** A fill has followed its scout before the note was written. */
+  withdraw(key: string): void {
+    this.#unwritten.delete(this.#idOf(key));
+  }
+
+  takeUnwritten(): ShelfRow[] {
+    const rows = [...this.#unwritten.values()];
+    this.#unwritten.clear();
+    return rows;
+  }
+
+  /** Throws if the row cannot be read. */
+  find(key: string, now: EpochMillis): ScoutNote | undefined {
+    const id = this.#idOf(key);
+    const [row] = this.#rows.rowsIn({ first: id, last: id });
+    if (row === undefined) return undefined;
+    const { keyHash, at, note } = JSON.parse(row.head) as NoteHead;
+    return keyHash === shortHash(key) && now - at < NOTE_MILLIS ? note : undefined;
+  }
+
+  #idOf(key: string): number {
+    return -1 - (hash32(key) % this.#slots);
+  }
+}

@@ -1,0 +1,193 @@
+// What a URL's first requests cost the origin once the allowance for early fills is used up.
+
+import { describe, expect, test } from "vitest";
+import { FILL_AGENT } from "../../../../config/runtime/browser-fields.ts";
+import { HEAD_FILL_BYTES } from "../../../../edge/shard/fetch/head-as-get.ts";
+import { NOTE_MILLIS, NOTE_RATE } from "../../../../edge/shard/shelf/scout-notes.ts";
+import { FillAllowance, HITS_PER_EARLY_FILL, MOST_EARLY_FILLS } from "../../../../edge/sharing/fill-allowance.ts";
+import { navigationFields, withCookie } from "../../../fixtures/browser-fields.ts";
+import { TwoTiers } from "../../../fixtures/two-tiers.ts";
+
+const HOUR = 3_600_000;
+const HTML = { "content-type": "text/html" };
+const PAGE = { ...HTML, "cache-control": "max-age=3600" };
+const BROWSER = navigationFields(1);
+const MONITOR = { "user-agent": "Monitor/1.0", accept: "*/*" };
+const page = () => ({ fields: PAGE, body: "page" });
+const isFill = ({ fields }) => fields.get("user-agent") === FILL_AGENT;
+const sentTo = (site) => site.seen.map((seen) => (seen.method === "GET" && isFill(seen) ? "fill" : seen.method));
+
+function siteOf(respond = page, route = {}) {
+  const site = new TwoTiers(route, respond);
+  site.shard.allowance = new FillAllowance();
+  return site;
+}
+
+function loseIsolates(site) {
+  site.moveToColdRegion();
+  site.restartShield();
+}
+
+async function inTurn(count, visit) {
+  const results = [];
+  for (let index = 0; index < count; index += 1) results.push(await visit(index));
+  return results;
+}
+
+describe("a new URL", () => {
+  test("costs a crawler one request, beyond the allowance", async () => {
+    const site = siteOf();
+    site.shard.allowance.add(2 * MOST_EARLY_FILLS);
+    await inTurn(40, (index) => site.get(`/${index}`, BROWSER));
+    expect(site.seen).toHaveLength(40 + MOST_EARLY_FILLS);
+  });
+
+  test("is a hit for its second visitor as long as early fills are used", async () => {
+    const site = siteOf();
+    site.shard.allowance.add(1);
+    for (const path of ["/a", "/b", "/c"]) {
+      await site.get(path, BROWSER);
+      expect((await site.get(path, BROWSER)).cache).toContain(";hit");
+    }
+  });
+
+  test("is filled early again after many hits on others", () => {
+    const allowance = new FillAllowance();
+    for (let hit = 1; hit < HITS_PER_EARLY_FILL; hit += 1) allowance.countHit("popular");
+    expect(allowance.take("a")).toBe(false);
+    allowance.countHit("popular");
+    expect([allowance.take("a"), allowance.take("b")]).toEqual([true, false]);
+  });
+
+  test("is always filled if it is an immutable file", async () => {
+    const site = siteOf(() => ({
+      fields: { "content-type": "text/css", "cache-control": "max-age=31536000, immutable" },
+    }));
+    await site.get("/app.1a2b.css", BROWSER);
+    expect(sentTo(site)).toEqual(["GET", "fill"]);
+  });
+
+  test.each([
+    ["in the same region", () => undefined],
+    ["in another region", (site) => site.moveToColdRegion()],
+    ["after all isolates were lost", loseIsolates],
+  ])("is filled by its second visitor %s", async (_, between) => {
+    const site = siteOf();
+    const costs = await inTurn(4, async () => {
+      await site.get("/a", BROWSER);
+      between(site);
+      return site.seen.length;
+    });
+    expect(costs).toEqual([1, 2, 2, 2]);
+  });
+
+  test.each([
+    ["without cookies", () => BROWSER],
+    ["with the same cookie", () => withCookie(BROWSER, "theme=dark")],
+  ])("costs a crowd %s two requests", async (_, fieldsOf) => {
+    const site = siteOf();
+    await Promise.all(Array.from({ length: 20 }, (_, index) => site.get("/a", fieldsOf(index))));
+    expect(sentTo(site)).toEqual(["GET", "fill"]);
+  });
+
+  test.each([
+    ["the same cookie", withCookie(BROWSER, "theme=dark")],
+    ["none", BROWSER],
+  ])("costs two requests if its first visitor has a cookie, and the next ones have %s", async (_, next) => {
+    const site = siteOf();
+    await site.get("/a", withCookie(BROWSER, "theme=dark"));
+    await inTurn(3, () => site.get("/a", next));
+    expect(sentTo(site)).toEqual(["GET", "fill"]);
+  });
+});
+
+describe("a scout's note on disk", () => {
+  test("still keeps a fill in the wrong language from visitors", async () => {
+    const site = siteOf((seen) => {
+      const body = isFill(seen) ? "hello" : "hallo";
+      return { fields: { ...PAGE, etag: `"${body}"` }, body };
+    });
+    await site.get("/a", BROWSER);
+    loseIsolates(site);
+    expect((await site.get("/a", BROWSER)).text).toBe("hallo");
+  });
+
+  test.each([
+    ["old", (site) => site.pass(NOTE_MILLIS)],
+    ["damaged", ({ shield: { rows } }) => rows.write([...rows.rows.keys()].map((id) => ({ id, head: "{" })))],
+  ])("costs one more scout if it is %s", async (_, spoil) => {
+    const site = siteOf();
+    await site.get("/a", BROWSER);
+    loseIsolates(site);
+    await spoil(site);
+    await site.get("/a", BROWSER);
+    expect(sentTo(site)).toEqual(["GET", "GET"]);
+  });
+
+  test("is not written for each URL of a flood", async () => {
+    const site = siteOf();
+    await inTurn(NOTE_RATE.burst + 20, (index) => site.get(`/${index}`, BROWSER));
+    loseIsolates(site);
+    expect(site.shield.rows.rows.size).toBeLessThanOrEqual(NOTE_RATE.burst);
+  });
+});
+
+describe("HEAD", () => {
+  const heads = (site, count) => inTurn(count, () => site.get("/a", MONITOR, "HEAD"));
+
+  test("is a hit at the third time, and has stored the whole page", async () => {
+    const site = siteOf();
+    const [, second, third] = await heads(site, 3);
+    expect([second.text, third.cache]).toEqual(["", expect.stringContaining(";hit")]);
+    expect((await site.get("/a", BROWSER)).text).toBe("page");
+    expect(sentTo(site)).toEqual(["HEAD", "fill"]);
+  });
+
+  test.each([
+    ["expiry", (site) => site.pass(2 * HOUR)],
+    ["purge", (site) => site.purge({ kind: "everything" })],
+  ])("costs a monitor one request after each %s", async (_, end) => {
+    const site = siteOf();
+    await inTurn(3, () => heads(site, 5).then(() => end(site)));
+    expect(sentTo(site)).toEqual(["HEAD", "fill", "fill", "fill"]);
+  });
+
+  test("is cached although each one meets new isolates", async () => {
+    const site = siteOf();
+    await inTurn(4, () => heads(site, 1).then(() => loseIsolates(site)));
+    expect(sentTo(site)).toEqual(["HEAD", "fill"]);
+  });
+
+  test("leaves a link that works once to its visitor's own request", async () => {
+    const site = new TwoTiers({}, page);
+    await heads(site, 1);
+    await site.get("/a", BROWSER);
+    expect(sentTo(site).slice(0, 2)).toEqual(["HEAD", "GET"]);
+  });
+
+  test.each([
+    ["a large page", { "content-length": `${HEAD_FILL_BYTES + 1}` }],
+    ["a large compressed page", { "content-length": `${HEAD_FILL_BYTES + 1}`, "content-encoding": "gzip" }],
+    ["a file without a length", { "content-type": "application/zip" }],
+    ["a file that seems empty", { "content-type": "application/zip", "content-length": "0" }],
+    ["a private page", { "cache-control": "private" }],
+  ])("never downloads %s", async (_, fields) => {
+    const site = siteOf(() => ({ fields: { ...PAGE, ...fields } }));
+    await heads(site, 3);
+    expect(sentTo(site)).toEqual(["HEAD", "HEAD", "HEAD"]);
+  });
+
+  test.each(["max-age=60", "max-age=60, stale-while-revalidate=86400"])(
+    "never renews a large file with %s by a GET",
+    async (lifetime) => {
+      const site = siteOf(() => ({
+        fields: { ...HTML, "cache-control": lifetime },
+        body: "x".repeat(HEAD_FILL_BYTES + 1),
+      }));
+      await inTurn(2, () => site.get("/a", BROWSER));
+      await site.pass(HOUR);
+      await heads(site, 2);
+      expect(sentTo(site).filter((sent) => sent !== "HEAD")).toEqual(["GET", "fill"]);
+    },
+  );
+});
