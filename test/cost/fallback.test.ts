@@ -141,7 +141,7 @@ test.each([
 ])("expired pages are served while an origin %s that has taken all connections", async (_, failure) => {
   let page = { cacheControl: "max-age=10, stale-if-error=3600" };
   const site = await siteWith({ pageAt: () => page });
-  for (let index = 0; index < 24; index += 1) await site.until(site.visit(`/${index}`, anywhere(index)));
+  for (let index = 0; index < 48; index += 1) await site.until(site.visit(`/${index % 24}`, anywhere(index)));
   await site.pass(30_000);
   page = failure;
   const visits = await site.until(many(24, (index) => site.visit(`/${index}`, anywhere(index))));

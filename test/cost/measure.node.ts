@@ -2,9 +2,9 @@
 // bill. `npm run cost` can take an hour. With `-- --lease 60`, it only prints two bills for that `edgeLeaseSeconds`.
 // Assumed: an event takes 1 ms, a durable write 10, an origin 80 and a response to a client 18. Messages travel as
 // config/runtime/world/distance.ts says. Requests come in visits, and a hit is in its data centre as often as an object
-// of that model at the same rate (visits.ts). The other hits are, as far as there are such, for objects that the region
-// fetched a moment before, which it then writes to disk. Half of the misses are for new pages, which cost a scout and a
-// fill. The others are for static files, which cost the same. Disks are full, so each written row also deletes
+// of that model at the same rate (visits.ts). The other hits are, as far as there are such, for objects that were first
+// requested a moment before. Such a request is usually the fill, and writes a row, so it costs more than a real hit. Half
+// of the misses are for new pages, and the others for new static files. Disks are full, so each written row also deletes
 // one, and both are billed. Purges, large objects and slow clients are left out.
 
 import { writeFileSync } from "node:fs";

@@ -198,14 +198,14 @@ export class Run {
   }
 
   #newPath({ colo }: Edge): string {
-    // Every second miss is for a new page, and the others are for static files. Each costs a scout and a fill.
+    // Every second miss is for a new page, and the others are for static files.
     const path = `unique/${this.#unique}${this.#unique++ % 2 === 0 ? "" : ".jpg"}`;
     const before = this.#requestedOnce.get(colo) ?? [];
     this.#requestedOnce.set(colo, [...before, { path, at: this.time.now }]);
     return path;
   }
 
-  /** An object that the region stored a while ago: only what is requested again is written to disk. */
+  /** An object that was first requested a while ago. Its second request is usually its fill, and writes it to disk. */
   #pathAgain({ colo }: Edge): string | undefined {
     const [oldest, ...others] = this.#requestedOnce.get(colo) ?? [];
     if (oldest === undefined || this.time.now - oldest.at < AGAIN_AFTER) return undefined;
