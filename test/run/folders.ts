@@ -41,6 +41,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/tools/cli/deploy/": ["package/guide"],
   "control-plane/tools/cli/doctor/": [...scenarios("local/doctor local/doctor-site"), "platform/doctor"],
   "control-plane/tools/cli/init/": ["package/tutorial", ...sites("better-auth django express nginx")],
+  "control-plane/tools/cli/site/": ["scenario/local/doctor-site", "package/tutorial", ...sites("express nginx")],
   "control-plane/tools/latency/": scenarios("latency/report-page"),
   "control-plane/tools/local/": [
     ...scenarios("local/busy-edge local/check-origins local/data-centres local/door local/held-ports local/launcher"),

@@ -20,6 +20,8 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
   "control-plane": ["control-plane/", "edge/advice/", "config/"],
   test: ["test/", "edge/", "origin/", "control-plane/", "config/", ".ci/"],
 };
+/** The command line asks the cache's own rules, so that it needs no copies. `runtimeSplit` keeps it to pure files. */
+const CACHE_RULES = ["edge/http/", "edge/request/", "edge/route/", "edge/sharing/"];
 /** Exceptions from the arrows: the deployed script's entries mount the control plane. */
 const EXCEPTIONS: ReadonlySet<string> = new Set([
   "edge/worker.ts -> control-plane/worker.ts",
@@ -38,8 +40,9 @@ const targetsOf = (file: SourceFile): string[] =>
 
 export const importArrows: Rule = (files) =>
   files.flatMap((file) => {
-    const allowed = ARROWS[file.path.split("/")[0] as string];
-    if (allowed === undefined) return [];
+    const ofArea = ARROWS[file.path.split("/")[0] as string];
+    if (ofArea === undefined) return [];
+    const allowed = file.path.startsWith("control-plane/tools/cli/") ? [...ofArea, ...CACHE_RULES] : ofArea;
     return targetsOf(file)
       .filter((target) => !allowed.some((area) => target.startsWith(area)))
       .filter((target) => !EXCEPTIONS.has(`${file.path} -> ${target}`))
@@ -148,6 +151,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   "world-atlas": ["config/"],
   "i18n-iso-countries": ["config/"],
   papaparse: ["control-plane/lists/table.ts"],
+  parse5: ["control-plane/tools/cli/site/html.ts"],
   preact: ["control-plane/dashboard/"],
   uplot: ["control-plane/dashboard/"],
 };

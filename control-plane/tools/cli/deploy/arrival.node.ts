@@ -4,9 +4,8 @@
 
 import { setTimeout } from "node:timers/promises";
 import { type Dispatcher, ProxyAgent } from "undici";
-import { connectionFault } from "../../connection-faults.ts";
 import { isLoopback } from "../common-options.node.ts";
-import { CLI_LIMITS } from "../limits.ts";
+import { fetchResponse } from "../site/fetch-response.node.ts";
 import { otherApi, proxiedAgent } from "./account.node.ts";
 import type { ArrivalPorts, HostAnswer } from "./arrival.ts";
 
@@ -21,20 +20,8 @@ export function arrivalPorts(): ArrivalPorts {
   return { ask: connect && ((url, fields) => ask(connect(), url, fields)), now: Date.now, pause: setTimeout };
 }
 
-async function ask(agent: Dispatcher, url: string, sent: Readonly<Record<string, string>>): Promise<HostAnswer> {
-  const signal = AbortSignal.timeout(CLI_LIMITS.cliTimeoutMillis);
-  const { origin, pathname: path } = new URL(url);
-  const headers = { "user-agent": "meridian-deploy", ...sent };
-  try {
-    const response = await agent.request({ origin, path, method: "GET", headers, signal });
-    // Only the head matters. Leaving the body raises an error that means nothing.
-    response.body.on("error", () => undefined).destroy();
-    const fields = Object.entries(response.headers).map(([name, value]) => [name, [value].flat().join(", ")]);
-    return { status: response.statusCode, fields: Object.fromEntries(fields) };
-  } catch (error) {
-    const { code = "", message } = error as NodeJS.ErrnoException;
-    return { code, fault: connectionFault(signal.aborted ? "UND_ERR_HEADERS_TIMEOUT" : code, message) };
-  } finally {
-    await agent.destroy();
-  }
+async function ask(dispatcher: Dispatcher, url: string, sent: Readonly<Record<string, string>>): Promise<HostAnswer> {
+  const request = { server: url, path: new URL(url).pathname, fields: { "user-agent": "meridian-deploy", ...sent } };
+  const response = await fetchResponse(request, { dispatcher, bodyMillis: 0 });
+  return "status" in response ? response : { code: response.code, fault: response };
 }

@@ -7,10 +7,11 @@ import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../../../co
 import { ROUTES } from "../../../api/routes.ts";
 import type { ApiClient } from "../client.node.ts";
 import { CLI_LIMITS } from "../limits.ts";
+import { fetchResponse } from "../site/fetch-response.node.ts";
+import { mediaTypeOf } from "../site/response.ts";
 import type { ClockReading } from "./edge-clocks.ts";
 import type { DirectReplies, PlatformFacts } from "./probe-checks.ts";
-import { fetchResponse } from "./site/fetch-response.node.ts";
-import { hostAtOrigin, mediaTypeOf, type ObservedUrl } from "./site/observation.ts";
+import { hostAtOrigin, type ObservedUrl } from "./site/observation.ts";
 import type { SiteFacts } from "./site/site-checks.ts";
 
 /** Readings of edges' clocks. They are requested at once, so each has its own connection and may reach another machine. */

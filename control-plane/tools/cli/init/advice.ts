@@ -3,13 +3,16 @@
 // the same for all visitors: files, and the pages that WordPress shows to guests.
 
 import { isFromFileServer } from "../../../../config/runtime/file-server.ts";
-import { FRAMEWORKS, type Framework } from "../../../../config/schema/frameworks.ts";
+import { FRAMEWORKS, type Framework, withFramework } from "../../../../config/schema/frameworks.ts";
 import { whyReserved } from "../../../../config/schema/reserved-fields.ts";
 import type { ConfigInput } from "../../../../config/schema/schema.ts";
+import { type Route, routeSchema } from "../../../../config/schema/schema.ts";
+import { FILE_ENDINGS, isFile } from "../site/page-links.ts";
+import { cookieNamesOf, htmlOf, pathOnly, variesBy } from "../site/response.ts";
 import { isPrivate, purgeWarnings, saysHowLong } from "./lifetimes.ts";
 import { type OriginAdvice, originAdvice } from "./origin-advice.ts";
 import { type Recognized, recognize } from "./programs.ts";
-import { cookiesSetBy, FILE_ENDINGS, isFile, listed, pathOnly, type Seen, variesBy } from "./seen.ts";
+import { listed, type Seen } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 
 type RouteInput = ConfigInput["routes"][number];
@@ -20,17 +23,14 @@ interface AdvisedRoute {
   readonly notes: readonly string[];
 }
 
-/** A site's routes, and the responses of the look whose lifetime they change. */
-interface RouteAdvice {
+/** The origin `site` and its routes, for a site that is made with the programs in `names`. */
+export interface Advice extends OriginAdvice, Pick<Recognized, "names"> {
   readonly routes: readonly AdvisedRoute[];
-  /** These get the short lifetime. */
-  readonly shortLived: readonly Seen[];
-  /** These lose theirs. */
-  readonly capped: readonly Seen[];
 }
 
-/** The origin `site` and its routes, for a site that is made with the programs in `names`. */
-export interface Advice extends OriginAdvice, RouteAdvice, Pick<Recognized, "names"> {}
+/** The routes as the cache will have them. */
+export const routesInUse = ({ routes }: Advice): Route[] =>
+  routes.map(({ route }) => withFramework(routeSchema.parse(route)));
 
 /** Short enough for a site that does not purge yet. */
 const SHORT_LIFE_SECONDS = 300;
@@ -47,29 +47,24 @@ export function adviceOn(survey: SiteSurvey): Advice {
   const origin = originAdvice(survey, site);
   return {
     ...origin,
-    ...(isForge ? routesForForge(seen) : routesFor(survey, site.framework)),
+    routes: isForge ? routesForForge() : routesFor(survey, site.framework),
     names: site.names,
     warnings: [...origin.warnings, ...(isForge ? [] : purgeWarnings(seen, site))],
   };
 }
 
 /** Gitea gives six hours to raw files, which no first page links to. */
-function routesForForge(seen: readonly Seen[]): RouteAdvice {
-  const folders = ["/assets/", "/avatars/"];
-  const match = { paths: folders.map((folder) => `${folder}*`) };
+function routesForForge(): AdvisedRoute[] {
+  const match = { paths: ["/assets/*", "/avatars/*"] };
   const why =
     "The site gives raw files a lifetime of hours, and never purges. Without maxSeconds, guests would get them after a push, and after their repository has become private.";
-  return {
-    routes: [
-      { route: { name: "files", match, origin: "site", key: KEY }, notes: ["These get another URL when they change."] },
-      { route: { name: "all", origin: "site", key: KEY, ttl: { maxSeconds: 0 } }, notes: [why] },
-    ],
-    shortLived: [],
-    capped: seen.filter(({ path }) => !folders.some((folder) => path.startsWith(folder))),
-  };
+  return [
+    { route: { name: "files", match, origin: "site", key: KEY }, notes: ["These get another URL when they change."] },
+    { route: { name: "all", origin: "site", key: KEY, ttl: { maxSeconds: 0 } }, notes: [why] },
+  ];
 }
 
-function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Framework | undefined): RouteAdvice {
+function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Framework | undefined): AdvisedRoute[] {
   const silent = seen.filter((one) => one.status === 200 && !saysHowLong(one));
   const isSilentWordPress = framework === "wordpress" && silent.some((one) => one === seen[0]);
   const onDisk = isSilentWordPress ? [] : silent.filter(isPageOnDisk);
@@ -125,7 +120,7 @@ function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Fr
     seen.some((one) => variesBy(one).includes("user-agent")) &&
       "Responses vary by User-Agent, but Meridian stores one for all browsers. If telephones get other pages, set key.device.",
   );
-  return { routes, shortLived: silent.filter((one) => !unknown.includes(one)), capped: [] };
+  return routes;
 }
 
 const mayBeStored = (one: Seen): boolean =>
@@ -133,14 +128,14 @@ const mayBeStored = (one: Seen): boolean =>
 
 /** File servers know nothing of cookies. */
 const isPageOnDisk = (one: Seen): boolean =>
-  one.text !== "" &&
+  htmlOf(one) !== "" &&
   isFromFileServer({ get: (name) => one.fields[name] }) &&
-  cookiesSetBy(one).length === 0 &&
+  cookieNamesOf(one).length === 0 &&
   !variesBy(one).includes("cookie");
 
 /** Patterns for pages that are files. If no other kind of page was seen, those with the same endings count too. */
 function pathsOnDisk(onDisk: readonly Seen[], seen: readonly Seen[]): string[] {
-  const isStatic = seen.every((one) => one.status !== 200 || one.text === "" || isPageOnDisk(one));
+  const isStatic = seen.every((one) => one.status !== 200 || htmlOf(one) === "" || isPageOnDisk(one));
   const paths = onDisk.map(({ path }) => pathOnly(path).replaceAll("*", "%2A"));
   return [...new Set(isStatic ? ["*.html", ...paths.map((path) => path.replace(/^.+(\/|\.html)$/, "*$1"))] : paths)];
 }

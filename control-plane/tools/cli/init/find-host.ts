@@ -5,7 +5,8 @@
 import { isLoopback } from "../../../../config/runtime/spelling/loopback.ts";
 import { originSchema } from "../../../../config/schema/origin-schema.ts";
 import { CLI_LIMITS } from "../limits.ts";
-import { type AskSite, mentions, redirectOf, resolved, type Seen } from "./seen.ts";
+import { resolved } from "../site/response.ts";
+import { type AskSite, mentions, redirectOf, type Seen } from "./seen.ts";
 
 /** A first page, the redirects that led to it, and the `Host` with which they were requested. */
 export interface FirstPage {

@@ -3,40 +3,32 @@
 
 import type { Advice as HitAdvice } from "../../../../config/runtime/advice.ts";
 import { NAVIGATION_LINES } from "../../../../config/runtime/browser-fields.ts";
-import { epochMillis } from "../../../../config/runtime/units.ts";
-import { withFramework } from "../../../../config/schema/frameworks.ts";
-import { routeSchema } from "../../../../config/schema/schema.ts";
 import { adviseOnProbes, type Probe } from "../../../../edge/advice/probes.ts";
+import { probeOf } from "../site/probe.ts";
 import type { Advice } from "./advice.ts";
+import { routesInUse } from "./advice.ts";
 import { isPurgedByItself } from "./lifetimes.ts";
-import { cookiesSetBy, type Seen } from "./seen.ts";
+import type { Seen } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 
-const BROWSER = NAVIGATION_LINES.map((line) => line.split(": ") as [string, string]);
+const BROWSER = Object.fromEntries(NAVIGATION_LINES.map((line) => line.split(": ") as [string, string]));
 
 /** The advice on the responses of a look, under the routes that `init` has chosen. */
-export function hitAdvice({ seen, byLanguage, door }: SiteSurvey, { routes, names }: Advice): HitAdvice[] {
-  return adviseOnProbes(
-    seen.flatMap((one) => probesOf(one, door, byLanguage.includes(one) ? ["accept-language"] : undefined)),
-    {
-      routes: routes.map(({ route }) => withFramework(routeSchema.parse(route))),
-      isPurged: isPurgedByItself(seen, names),
-    },
+export const hitAdvice = (survey: SiteSurvey, advice: Advice): HitAdvice[] =>
+  adviseOnProbes(
+    survey.seen.flatMap((one) => probesOf(one, survey)),
+    { routes: routesInUse(advice), isPurged: isPurgedByItself(survey.seen, advice.names) },
   );
-}
 
-/** A look keeps no cookies. A returning guest is assumed to have those that were set, and not to get them again. */
-function probesOf(one: Seen, door: string, needs: Probe["needs"]): Probe[] {
-  const { path, status, fields } = one;
-  const response = Object.entries(fields).flatMap(([name, value]) =>
-    value === undefined || name === "set-cookie" ? [] : [[name, value] as const],
-  );
-  const at = epochMillis(Date.parse(fields.date ?? "") || 0);
-  const common = { url: `http://${door}${path}`, status, cause: "new", at, needs };
-  const pairs = cookiesSetBy(one).map((name) => `${name}=1`);
-  const setCookies = pairs.map((pair) => ["set-cookie", pair] as const);
+/** A guest's first request for a URL, and the next one. */
+export function probesOf(one: Seen, { door, byLanguage }: SiteSurvey): readonly [first: Probe, next: Probe] {
+  const { path, returning } = one;
+  const url = `http://${door}${path}`;
+  const needs = byLanguage.includes(one) ? ["accept-language"] : undefined;
+  const first = probeOf(url, BROWSER, one);
+  const next = returning && probeOf(url, { ...BROWSER, cookie: returning.cookie }, returning.response);
   return [
-    { ...common, request: BROWSER, response: [...response, ...setCookies], isFirstVisit: true },
-    { ...common, request: [...BROWSER, ["cookie", pairs.join("; ")]], response },
+    { ...first, needs, isFirstVisit: true },
+    { ...(next ?? first), needs },
   ];
 }

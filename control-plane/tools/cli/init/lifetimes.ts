@@ -1,37 +1,47 @@
-// How long the responses of a look would be cached, as far as their headers show, and the warning that follows if that
-// is long and nothing purges. The cache decides by more than this: `doctor` reports what it really does.
+// What the cache's rules make of the lifetimes in a look, and the warning that follows if one is long and nothing purges.
 
 import { tagsIn } from "../../../../config/runtime/tag-fields.ts";
+import { configSchema, type Route, routeSchema } from "../../../../config/schema/schema.ts";
+import type { Directives } from "../../../../edge/http/cache-control.ts";
+import { type Lifetime, lifetimeOf } from "../../../../edge/http/freshness.ts";
+import { selectDirectives } from "../../../../edge/http/targeted.ts";
+import { ageAt, bornAt, policyOf, targetsOf } from "../../../../edge/http/terms.ts";
+import { longTimeText, staysOldForLong } from "../site/long-lifetimes.ts";
+import { titleOf } from "../site/page-facts.ts";
+import { fieldsOf, sentAt } from "../site/response.ts";
 import type { Recognized } from "./programs.ts";
-import { controlOf, listed, pathOnly, type Seen } from "./seen.ts";
+import { listed, type Seen } from "./seen.ts";
 
-/** A change that stays unseen for this long is taken for a fault. */
-const LONG_LIFE_SECONDS = 3600;
+/** A route without settings, on which only the origin's headers count. */
+const PLAIN_ROUTE = routeSchema.parse({ name: "plain", origin: "site" });
+const RETENTION_SECONDS = configSchema.shape.maxRetentionSeconds.parse(undefined);
 
-/** Whether a response has a lifetime, or refuses one. */
-export const saysHowLong = (one: Seen): boolean =>
-  one.fields.expires !== undefined || /max-?age|no-store|no-cache|private/i.test(controlOf(one));
+const directivesOf = (one: Seen): Directives => selectDirectives(fieldsOf(one), targetsOf(PLAIN_ROUTE)).directives;
 
-/** Whether a response forbids a CDN to store it. */
-export const isPrivate = (one: Seen): boolean => /no-store|private/i.test(controlOf(one));
+/** Whether a response forbids Meridian to store it. */
+export const isPrivate = (one: Seen): boolean => directivesOf(one).private || directivesOf(one).noStore;
 
-/** The seconds for which a response lets a CDN answer without asking (RFC 9111 section 4.2.1). */
-export function lifetimeOf(one: Seen): number {
-  const control = controlOf(one);
-  if (isPrivate(one) || /no-cache/i.test(control)) return 0;
-  const [, seconds] = /s-maxage="?(\d+)/i.exec(control) ?? /max-age="?(\d+)/i.exec(control) ?? [];
-  const { expires = "", date = "" } = one.fields;
-  return Number(seconds ?? Math.max(0, (Date.parse(expires) - Date.parse(date)) / 1000 || 0));
+/** A response's lifetime on a route, and whether its `Age` shows that this has passed already. */
+export function lifetimeOn(route: Route, one: Seen): Lifetime & { readonly isUsedUp: boolean } {
+  const [fields, at, policy] = [fieldsOf(one), sentAt(one), policyOf(route, RETENTION_SECONDS)];
+  const head = { status: one.status, fields, bornAt: bornAt({ fields, requestAt: at, responseAt: at }) };
+  const lifetime = lifetimeOf(head, selectDirectives(fields, policy.targets), policy, one.path);
+  const age = ageAt(at, head.bornAt);
+  return { ...lifetime, isUsedUp: age > 0 && age >= lifetime.freshFor };
 }
 
-/** Whether a file gets another URL when it changes: it says so, or has a query or a hash in its name. */
-const isVersioned = (one: Seen): boolean =>
-  /immutable/i.test(controlOf(one)) ||
-  (one.text === "" && (one.path.includes("?") || /[./-](?=\w*\d)\w{8,}\.\w+$/.test(pathOnly(one.path))));
+/** The seconds for which the origin lets Meridian answer without asking; undefined if it says nothing. */
+export function ownSeconds(one: Seen): number | undefined {
+  if (isPrivate(one) || directivesOf(one).noCache) return 0;
+  const { source, freshFor } = lifetimeOn(PLAIN_ROUTE, one);
+  return source === "origin" ? freshFor / 1000 : undefined;
+}
 
-/** Tags, and a lifetime for Meridian alone, show that the site was prepared for purges. */
-const expectsPurges = ({ fields }: Seen): boolean =>
-  fields["meridian-cdn-cache-control"] !== undefined || tagsIn({ get: (name) => fields[name] }).length > 0;
+/** Whether a response has a lifetime, or refuses one. */
+export const saysHowLong = (one: Seen): boolean => ownSeconds(one) !== undefined;
+
+/** Tags show that the site was prepared for purges. */
+const expectsPurges = (one: Seen): boolean => tagsIn(fieldsOf(one)).length > 0;
 
 /** Whether a site purges what it changes. Ghost does so with a header that Meridian obeys. */
 export const isPurgedByItself = (seen: readonly Seen[], names: readonly string[]): boolean =>
@@ -41,11 +51,11 @@ export const isPurgedByItself = (seen: readonly Seen[], names: readonly string[]
 export function purgeWarnings(seen: readonly Seen[], { framework, names }: Recognized): readonly string[] {
   if (isPurgedByItself(seen, names)) return [];
   const good = seen.filter(({ status }) => status === 200);
-  const long = good.filter((one) => lifetimeOf(one) >= LONG_LIFE_SECONDS && !isVersioned(one));
+  const long = good.filter((one) => staysOldForLong(one.path, one, ownSeconds(one) ?? 0));
   const byHand = "After a change, run: npx meridian purge --prefix /";
   const warnings: string[] = [];
   if (long.length > 0) {
-    const longest = inWords(Math.max(...long.map(lifetimeOf)));
+    const longest = longTimeText(Math.max(...long.map((one) => ownSeconds(one) ?? 0)));
     const remedy = `${byHand} (docs/purging.md). Or limit the lifetime with ttl.maxSeconds on their route.`;
     const own = [
       framework === "next" && " Next.js purges by itself with the cache handler (control-plane/client/README.md).",
@@ -56,16 +66,10 @@ export function purgeWarnings(seen: readonly Seen[], { framework, names }: Recog
     );
   }
   // A listing leads to more files than a look can request.
-  if (good.some(({ text }) => /<title>\s*(?:Index of|Directory listing for) \//i.test(text))) {
+  if (good.some((one) => /^(?:Index of|Directory listing for) \//i.test(titleOf(one)))) {
     warnings.push(
       `A download without Cache-Control is cached for a tenth of its age, up to a day. ${byHand} (docs/purging.md). Or set ttl.fileSeconds on the last route.`,
     );
   }
   return warnings;
-}
-
-function inWords(seconds: number): string {
-  const hours = Math.round(seconds / 3600);
-  if (hours >= 48) return `${Math.round(hours / 24)} days`;
-  return hours === 1 ? "an hour" : `${hours} hours`;
 }

@@ -2,8 +2,10 @@
 // visitors follow them. If they are relative, any other mention of the server's address does: a canonical URL, a feed
 // or a script's setting. A site makes the links in its mails in the same way.
 
-import { type AskServer, loginHostOf } from "../doctor/site/login-library.ts";
-import { type AskSite, mentions, referencesIn, resolved, type Seen } from "./seen.ts";
+import { type AskServer, loginHostOf } from "../site/login-library.ts";
+import { referencesIn, titleOf } from "../site/page-facts.ts";
+import { htmlOf, resolved } from "../site/response.ts";
+import { type AskSite, mentions, type Seen } from "./seen.ts";
 
 /**
  * What the addresses of a site name: nothing (`relative`), the name in `X-Forwarded-Host` (`forwarded`) or in `Host`
@@ -29,8 +31,6 @@ export function namesOf(origin: string): readonly string[] {
 
 const linksTo = (page: Seen, host: string): boolean =>
   referencesIn(page).some((link) => resolved(link, "http://relative.invalid")?.host === host);
-
-const titleOf = ({ text }: Seen): string | undefined => /<title[^<>]*>([^<]*)/i.exec(text)?.[1];
 
 const pathsIn = (page: Seen): readonly string[] =>
   referencesIn(page).flatMap((link) => resolved(link, "http://relative.invalid")?.pathname ?? []);
@@ -59,7 +59,7 @@ export async function namingOf(
   const [page] = seen;
   const askAs = (name: string, { path }: Seen): Promise<Seen | undefined> =>
     ask(path, { host: name, "x-forwarded-host": door }).catch(() => undefined);
-  if (page.text === "")
+  if (htmlOf(page) === "")
     return { naming: "relative", namedIn: "links", takesDoor: isAlike(page, await askAs(door, page)) };
   const namedIn = linksTo(page, host) ? "links" : "text";
   const witness = namedIn === "links" ? page : seen.find((one) => namesOf(origin).some((name) => mentions(one, name)));

@@ -3,8 +3,11 @@
 // costs some hits, whereas a wrong "yes" gives the guests' page to a visitor whose cookie changes it.
 
 import { isFromFileServer } from "../../../../config/runtime/file-server.ts";
+import { elementsNamed, hasForm, hasLogin } from "../site/page-facts.ts";
+import { linksOfPage } from "../site/page-links.ts";
+import { cookieNamesOf, htmlOf, pathOnly, variesBy } from "../site/response.ts";
 import { isPrivate } from "./lifetimes.ts";
-import { cookiesSetBy, hasForm, hasLogin, pathOnly, type Seen, variesBy } from "./seen.ts";
+import type { Seen } from "./seen.ts";
 
 /** No site has this file. An application that gives its first page for every path shows itself here. */
 const MISSING_PATH = "/meridian-init-missing";
@@ -14,14 +17,26 @@ const BUCKET_FIELDS: readonly string[] = ["x-amz-request-id", "x-goog-generation
 
 const isFromBucket = ({ fields }: Seen): boolean => BUCKET_FIELDS.some((name) => fields[name] !== undefined);
 
+/** A folder, or a name with another ending than a script's. */
+const LIKE_A_FILE = /(?:\/|\.(?!php|aspx?|jsp|cgi|pl)\w+)$/i;
+
+/** No action is requested, so only its URL can show that a program answers it, as `/search` or `/vote.php` does. */
+function leadsToProgram(one: Seen): boolean {
+  const page = new URL(`http://relative.invalid${one.path}`);
+  return linksOfPage(one, page).some(
+    ({ url, isAction }) => isAction && url.host === page.host && !LIKE_A_FILE.test(url.pathname),
+  );
+}
+
 const showsProgram = (one: Seen): boolean =>
-  cookiesSetBy(one).length > 0 ||
+  cookieNamesOf(one).length > 0 ||
   variesBy(one).some((name) => name === "cookie" || name === "*") ||
   isPrivate(one) ||
   one.fields["x-powered-by"] !== undefined ||
   hasLogin(one) ||
   hasForm(one) ||
-  /\bfetch\(|document\.cookie|["']\/api\//.test(one.text);
+  leadsToProgram(one) ||
+  /\bfetch\(|document\.cookie|["']\/api\//.test(htmlOf(one));
 
 function isFileOrFolder(one: Seen): boolean {
   if (one.status === 200) return isFromBucket(one) || isFromFileServer({ get: (name) => one.fields[name] });
@@ -29,7 +44,8 @@ function isFileOrFolder(one: Seen): boolean {
 }
 
 /** The pages of a single-page application are empty, and its scripts call a program that no look sees. */
-const isWholePage = ({ text }: Seen): boolean => text !== "" && (!/<script/i.test(text) || /<a\s/i.test(text));
+const isWholePage = (one: Seen): boolean =>
+  htmlOf(one) !== "" && (elementsNamed(one, "script").length === 0 || elementsNamed(one, "a").length > 0);
 
 /** Whether the site that gave `seen` serves only files. `tryTo` is used once, and only if all of `seen` agrees. */
 export async function servesOnlyFiles(

@@ -9,9 +9,10 @@ import { parseIpAddress } from "../../../../config/runtime/world/ip-address.ts";
 import { READS_FORWARDED_HOST } from "../../../../config/schema/frameworks.ts";
 import { originSchema } from "../../../../config/schema/origin-schema.ts";
 import type { ConfigInput } from "../../../../config/schema/schema.ts";
+import { hasForm, hasLogin } from "../site/page-facts.ts";
 import { namesOf } from "./naming.ts";
 import type { Recognized } from "./programs.ts";
-import { hasForm, hasLogin, mentions, redirectOf, type Seen } from "./seen.ts";
+import { mentions, redirectOf, type Seen } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 
 /** The origin `site`, sentences for the comment above it, and what the user has to change elsewhere. */

@@ -2,17 +2,22 @@
 // The others are listed if they have a preset, if the advice depends on them, or if many sites are built with them.
 
 import type { Framework } from "../../../../config/schema/frameworks.ts";
-import { cookiesSetBy, type Seen, tagsOf } from "./seen.ts";
+import { generatorOf } from "../site/page-facts.ts";
+import { cookieNamesOf, htmlOf } from "../site/response.ts";
+import type { Seen } from "./seen.ts";
+
+/** A response with the source of its page, because programs also show in scripts and comments. */
+type Sample = Seen & { readonly text: string };
 
 /** A program that `init` knows, and its preset. */
 export interface Program {
   readonly name: string;
   readonly framework?: Framework;
-  readonly made: (seen: Seen) => boolean;
+  readonly made: (seen: Sample) => boolean;
 }
 
 /** Wagtail leaves its editor's keys in rich text, and the size of an image in its file name. */
-const isFromWagtail = ({ text }: Seen): boolean =>
+const isFromWagtail = ({ text }: Sample): boolean =>
   /<(?:p|h\d|li) data-block-key="\w+"|Welcome to your new Wagtail site/.test(text) ||
   /\/images\/[^"'\s/]+\.(?:[0-9a-f]{8}\.fill-\d+x\d+|(?:max|min)-\d+x\d+|(?:width|height)-\d+)[.-]/.test(text);
 
@@ -46,7 +51,7 @@ const PROGRAMS = [
     name: "Django",
     made: (seen) =>
       isFromWagtail(seen) ||
-      cookiesSetBy(seen).includes("csrftoken") ||
+      cookieNamesOf(seen).includes("csrftoken") ||
       /name=["']csrfmiddlewaretoken/.test(seen.text) ||
       /\/login\/\?next=\//.test(seen.fields.location ?? ""),
   },
@@ -68,7 +73,8 @@ export interface Recognized {
 }
 
 /** The programs that made these responses, of which the site's first page is the first. */
-export function recognize(seen: readonly Seen[]): Recognized {
+export function recognize(responses: readonly Seen[]): Recognized {
+  const seen = responses.map((one) => ({ ...one, text: htmlOf(one) }));
   const first = seen.slice(0, 1);
   // A linked page may belong to another program, such as a blog beside a shop. WordPress's lifetime must not spread.
   const found = PROGRAMS.filter(({ name, made }) => (name === "WordPress" ? first : seen).some(made));
@@ -84,12 +90,11 @@ export function recognize(seen: readonly Seen[]): Recognized {
 
 /** The names in a page's generator tag, `X-Powered-By` and `Server`, without versions. */
 function ownNames(page: Seen): readonly string[] {
-  const generator = tagsOf(page, "meta").find(({ name }) => name?.toLowerCase() === "generator")?.content;
-  return [generator, page.fields["x-powered-by"], page.fields.server].flatMap(
+  return [generatorOf(page), page.fields["x-powered-by"], page.fields.server].flatMap(
     (text) => /^[a-z][\w.-]{0,30}(?: (?!v?\d)[a-z][\w.-]{0,30})?/i.exec(text ?? "")?.[0] ?? [],
   );
 }
 
 /** The path below which Vite's development server serves this page's modules, if it does. */
-export const viteBaseOf = ({ text }: Seen): string | undefined =>
-  /src="(\/(?:[\w-]+\/)*)@vite\/client"/.exec(text)?.[1];
+export const viteBaseOf = (page: Seen): string | undefined =>
+  /src="(\/(?:[\w-]+\/)*)@vite\/client"/.exec(htmlOf(page))?.[1];

@@ -1,16 +1,30 @@
 // A look at a site: its first page under the right `Host`, some of what that links to, and the same pages in other
 // languages. It collects facts, and advice.ts decides what follows from them. The number of requests is bounded.
 
-import { connectionFault } from "../../connection-faults.ts";
-import { looksLikeAction } from "../doctor/site/page-links.ts";
+import { CookieJar } from "../../cookie-jar.ts";
 import { CLI_LIMITS } from "../limits.ts";
+import { crawl, someOfEachKind } from "../site/crawl.ts";
+import { elementsOf } from "../site/html.ts";
+import { languageOf } from "../site/page-facts.ts";
+import {
+  cookieNamesOf,
+  htmlOf,
+  type NoResponse,
+  pathAndQuery,
+  pathOnly,
+  redirectTarget,
+  sentAt,
+  variesBy,
+} from "../site/response.ts";
 import { type FirstPage, findHost } from "./find-host.ts";
 import { fixedLoginHost, namingOf, type SiteNaming } from "./naming.ts";
 import { servesOnlyFiles } from "./only-files.ts";
-import { type AskSite, cookiesSetBy, feedOf, isFile, linksIn, redirectOf, type Seen, variesBy } from "./seen.ts";
+import { type AskSite, redirectOf, type Seen } from "./seen.ts";
 
 /** How many linked pages `init` requests, each up to four times: enough for a site's main navigation. */
 const LOOKED_AT_PAGES = 12;
+/** All URLs of a look, with files and the targets of redirects. */
+const LOOKED_AT_URLS = 32;
 
 /** What a look has found. */
 export interface SiteSurvey extends SiteNaming {
@@ -45,8 +59,9 @@ export async function survey(ask: AskSite, start: URL, door: string, host?: stri
   try {
     visit = await findHost(ask, start, host);
   } catch (error) {
-    const { name, code = "", message } = error as Error & { readonly code?: string };
-    const { clause, advice } = connectionFault(name === "TimeoutError" ? "UND_ERR_HEADERS_TIMEOUT" : code, message);
+    const { cause } = error as { readonly cause?: NoResponse };
+    if (cause === undefined) throw error;
+    const { code, clause, advice } = cause;
     const remedy = ["ERR_TLS_CERT_ALTNAME_INVALID", "UND_ERR_SOCKET"].includes(code) ? NAME_IT : advice;
     return { kind: "failed", reason: `${start.origin} cannot be looked at: ${clause}${remedy ? `. ${remedy}` : ""}` };
   }
@@ -54,29 +69,14 @@ export async function survey(ask: AskSite, start: URL, door: string, host?: stri
   const site = `${start.protocol}//${visit.host}`;
   if (page.status >= 300) return { kind: "failed", reason: `${start.href} ${whyNoPage(page, site, start, host)}` };
   const tryTo: Try = (path, fields) => ask(path, { host: visit.host, ...fields }).catch(() => undefined);
+  const { linked, feed } = await followLinks(tryTo, page, new URL(site + page.path));
   const seen: Seen[] = [];
   const byLanguage: Seen[] = [];
-  const note = async (one: Seen | undefined): Promise<void> => {
-    if (one === undefined) return;
+  for (const first of [page, ...visit.redirects, ...linked]) {
+    const one = await withReturn(tryTo, first);
     seen.push(one);
     if (await hidesLanguage(tryTo, one)) byLanguage.push(one);
-  };
-  for (const one of [page, ...visit.redirects]) await note(one);
-  const links = linksIn(page, site).filter((path) => path !== page.path);
-  const files = links.filter(isFile);
-  // Files of one folder are usually served alike.
-  const samples = new Set([...new Map(files.map((path) => [path.split("/")[1], path])).values(), ...files]);
-  const pages = links
-    .filter((path) => !isFile(path) && !looksLikeAction(new URL(site + path), "document"))
-    .slice(0, LOOKED_AT_PAGES);
-  for (const path of [...[...samples].slice(0, CLI_LIMITS.lookedAt), ...pages]) {
-    const one = await tryTo(path);
-    // File servers redirect a link to a folder to its name with a slash.
-    const isFolder = one !== undefined && redirectOf(one, site)?.pathname === `${path}/`;
-    await note(isFolder ? await tryTo(`${path}/`) : one);
   }
-  const feedPath = feedOf(page, site);
-  const feed = feedPath === undefined ? undefined : await tryTo(feedPath);
   const names = { origin: start.origin, host: visit.host, door };
   const bodies = [...seen.slice(1), ...(feed ? [feed] : [])].filter(({ status }) => status === 200);
   const naming = await namingOf(ask, names, [page, ...bodies]);
@@ -87,6 +87,37 @@ export async function survey(ask: AskSite, start: URL, door: string, host?: stri
 
 /** Like `AskSite`, for a request without which the look continues. */
 type Try = (...request: Parameters<AskSite>) => Promise<Seen | undefined>;
+
+/** The pages and files to which the first page leads, and its feed. */
+async function followLinks(tryTo: Try, page: Seen, pageUrl: URL): Promise<{ linked: Seen[]; feed: Seen | undefined }> {
+  const linked: Seen[] = [];
+  let feed: Seen | undefined;
+  await crawl(pageUrl, {
+    mostUrls: LOOKED_AT_URLS,
+    linksOf: "first-page",
+    choose: (links) => someOfEachKind(links, { pages: LOOKED_AT_PAGES, files: CLI_LIMITS.lookedAt, feeds: 1 }),
+    async visit({ url, destination }) {
+      const response = url.href === pageUrl.href ? page : await tryTo(pathAndQuery(url));
+      if (response === undefined) return "skip";
+      // A file server redirects a folder to its name with a slash, and may name its own port there.
+      const target = redirectTarget(response, url);
+      if (target?.pathname === `${url.pathname}/`) return { response, hosts: [target.host] };
+      if (destination === "empty") feed = response;
+      else if (response !== page) linked.push(response);
+      return { response, hosts: [url.host] };
+    },
+  });
+  return { linked, feed };
+}
+
+/** Requests a URL again with the cookies that it has set. Only that shows whether it sets them for every request. */
+async function withReturn(tryTo: Try, first: Seen): Promise<Seen> {
+  const [jar, path] = [new CookieJar(), pathOnly(first.path)];
+  jar.receive(first.setCookies, path, sentAt(first));
+  const cookie = jar.pairsFor(path).join("; ");
+  const response = cookie === "" || first.status !== 200 ? undefined : await tryTo(first.path, { cookie });
+  return response === undefined ? first : { ...first, returning: { cookie, response } };
+}
 
 const NAME_IT = "If the server knows the site by another name, give that to init: --host www.my-site.example";
 
@@ -110,15 +141,18 @@ function whyNoPage(page: Seen, site: string, start: URL, given?: string): string
 /** Asked for in addition to the translations that a page names. */
 const COMMON_LANGUAGES: readonly string[] = "de fr es pt it nl pl sv tr ru ar ja ko zh en".split(" ");
 
-const languageOf = ({ fields, text }: Seen): string | undefined =>
-  (fields["content-language"] ?? /<html[^<>]*\slang=["']?([\w-]+)/i.exec(text)?.[1])?.toLowerCase();
-
 /** Whether a page or redirect changes for a visitor who accepts every language but its own, without a `Vary` for it. */
 async function hidesLanguage(tryTo: Try, page: Seen): Promise<boolean> {
-  const isPage = page.status < 400 && (page.text !== "" || page.fields.location !== undefined);
+  const isPage = page.status < 400 && (htmlOf(page) !== "" || page.fields.location !== undefined);
   if (!isPage || variesBy(page).includes("accept-language")) return false;
-  const own = (languageOf(page) ?? /\/([a-z]{2})\b/.exec(page.fields.location ?? "")?.[1] ?? "en").split("-")[0];
-  const named = `${page.fields.link} ${page.text}`.toLowerCase().match(/(?<=hreflang=["']?)[a-z]{2,3}\b/g) ?? [];
+  const own = (languageOf(page)?.toLowerCase() ?? /\/([a-z]{2})\b/.exec(page.fields.location ?? "")?.[1] ?? "en").split(
+    "-",
+  )[0];
+  const tags = [
+    ...(page.fields.link?.match(/(?<=hreflang="?)[\w-]+/gi) ?? []),
+    ...elementsOf(page).flatMap(({ attributes }) => attributes.hreflang ?? []),
+  ];
+  const named = tags.flatMap((tag) => /^[a-z]{2,3}\b/.exec(tag.toLowerCase()) ?? []);
   const others = [...new Set([...named.slice(0, CLI_LIMITS.lookedAt), ...COMMON_LANGUAGES])].filter(
     (one) => one !== own,
   );
@@ -127,9 +161,9 @@ async function hidesLanguage(tryTo: Try, page: Seen): Promise<boolean> {
   const aspects: readonly ((seen: Seen) => unknown)[] = [
     ({ status }) => status,
     ({ fields }) => fields.location,
-    ({ text }) => text,
+    htmlOf,
     languageOf,
-    (seen) => cookiesSetBy(seen).join(),
+    (seen) => cookieNamesOf(seen).join(),
   ];
   const changed = aspects.filter((of) => of(foreign) !== of(page));
   if (changed.length === 0) return false;

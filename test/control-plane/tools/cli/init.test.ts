@@ -21,14 +21,17 @@ import { askerOf } from "../../../../control-plane/tools/cli/init/look.node.ts";
 import type { AskSite, Seen } from "../../../../control-plane/tools/cli/init/seen.ts";
 import { summaryOf } from "../../../../control-plane/tools/cli/init/summary.ts";
 import { type SiteSurvey, survey } from "../../../../control-plane/tools/cli/init/survey.ts";
+import { htmlOf } from "../../../../control-plane/tools/cli/site/response.ts";
 import { runCommand } from "./run-command.ts";
 
 const SITE = "https://site.test";
 const seen = (text: string, fields: Seen["fields"] = { "cache-control": "max-age=60" }, path = "/"): Seen => ({
   path,
   status: 200,
-  fields,
-  text,
+  fields: { ...(text !== "" && { "content-type": "text/html" }), ...fields },
+  setCookies: fields["set-cookie"]?.split(", ") ?? [],
+  body: text,
+  isWhole: true,
 });
 
 /** The configuration that the text exports. */
@@ -70,11 +73,16 @@ async function lastRoute(page: Seen) {
 }
 
 const redirect = (location: string): Seen => ({ ...seen("", { location }), status: 307 });
+/** A site that gives the page's cookies only to visitors without any. */
+const settingOnce =
+  (page: Seen): Site =>
+  ({ cookie }) =>
+    cookie === undefined ? page : { ...page, setCookies: [] };
 const refusal: Seen = { ...seen(""), status: 403 };
 const linking = (host = ""): Seen => seen(`<a href="https://${host}/a">`);
 const wordPress = (home: string, fields = {}): Seen => ({
   ...linking(home),
-  fields: { link: `<https://${home}/?rest_route=/>; rel="https://api.w.org/"`, ...fields },
+  fields: { "content-type": "text/html", link: `<https://${home}/?rest_route=/>; rel="https://api.w.org/"`, ...fields },
 });
 
 describe("the origin's host", () => {
@@ -135,7 +143,9 @@ describe("the addresses of a site on this machine", () => {
     [
       "a feed from Host",
       ({ host }, path) =>
-        path === "/feed?a=1&b=2" ? { ...seen(""), xml: `<link>http://${host}/</link>` } : seen(FEED),
+        path === "/feed?a=1&b=2"
+          ? seen(`<link>http://${host}/</link>`, { "content-type": "application/rss+xml" })
+          : seen(FEED),
       CLIENT,
     ],
     ["a canonical URL that is fixed", () => canonical("127.0.0.1:3000"), OWN, /canonical URLs.*mails.*base URL/],
@@ -153,7 +163,7 @@ describe("the addresses of a site on this machine", () => {
     ["a login", () => seen('<a href="/users/sign_in">'), CLIENT, /base URL.*8787.*refuse logins/],
     [
       "a login and a public name",
-      () => seen(`${canonical("www.test").text}<a href="/login">`),
+      () => seen(`${canonical("www.test").body}<a href="/login">`),
       CLIENT,
       /refuse logins/,
     ],
@@ -221,7 +231,7 @@ describe("a long lifetime", () => {
     ["a page of Next.js", () => seen("/_next/", DAY), /cache handler/],
     ["a file with Expires", withFile("/logo.png", EXPIRES), /7 days: \/logo\.png/],
     ["the files of a listing", () => seen("<title>Index of /pool/</title>", {}), /up to a day.*fileSeconds/],
-    ["a page with less than an hour", () => seen("<p>", { "cache-control": "max-age=3599" })],
+    ["a page with less than two hours", () => seen("<p>", { "cache-control": "max-age=7199" })],
     ["a private page", () => seen("<p>", { "cache-control": "private, max-age=86400" })],
     ["a page with tags", () => seen("<p>", { ...DAY, "surrogate-key": "home" })],
     ["a file with a hash", withFile("/app-4f9a1c2e.js", DAY)],
@@ -254,11 +264,32 @@ test("the summary names the programs, the host, and what is cached", async () =>
     "Site:       https://site.test: Astro, Express, nginx",
     "Host:       the site gets its own name, site.test",
     "Cached:     / (for as long as the site says)",
-    "Cached:     /a.png (for five minutes, because the site gives no lifetime)",
-    "Checked:    /b.css (with the site for each request)",
     "Not cached: /me (the site forbids it)",
     "Not cached: /new (the site gives no lifetime)",
+    "Cached:     /a.png (for five minutes, because the site gives no lifetime)",
+    "Checked:    /b.css (with the site for each request)",
   ]);
+});
+
+const lasting = (fields: Seen["fields"]): Seen => seen("<p>", { "cache-control": "max-age=600", ...fields });
+
+test.each<[string, Site, RegExp]>([
+  ["starts a session", settingOnce(lasting({ "set-cookie": "PHPSESSID=1" })), /^Not cached: (?!.*returning).*cookie/i],
+  ["sets a cookie each time", () => lasting({ "set-cookie": "ab=1" }), /^Not cached: (?!.*returning).*cookie/i],
+  ["sets a cookie once", settingOnce(lasting({ "set-cookie": "ab=1" })), /^Not cached: .*new visitors.*returning/],
+  ["is older than its lifetime", () => lasting({ age: "600" }), /^Checked: .*Age/],
+  ["is younger", () => lasting({ age: "599" }), /^Cached/],
+  ["has an invalid lifetime", () => lasting({ "cache-control": "max-age=600s" }), /^Checked/],
+  ["has an invalid Vary", () => lasting({ vary: "Accept Cookie" }), /^Not cached/],
+  ["has no lifetime in Surrogate-Control", () => lasting({ "surrogate-control": 'content="ESI/1.0"' }), /^Cached/],
+  [
+    "is private only for others",
+    () => lasting({ "cache-control": "private", "meridian-cdn-cache-control": "max-age=9" }),
+    /^Cached/,
+  ],
+])("the summary follows the cache's rules for a page that %s", async (_, site, line) => {
+  const found = await surveyed(site);
+  expect(summaryOf(found, adviceOn(found))[2]).toMatch(line);
 });
 
 describe("the project's folder", () => {
@@ -380,13 +411,14 @@ describe("unknown cookies", () => {
     ["a private file", files({ "/about": seen("<p>", { ...FILE, "cache-control": "private" }) })],
     ["files from Express", files({ "/": seen("<p>", { ...FILE, "x-powered-by": "Express" }) })],
     ["a form", files({ "/about": seen('<form action="/cart" method="POST">', FILE) })],
+    ["a search", files({ "/about": seen('<form action="/search.php">', FILE) })],
     ["a login", files({ "/about": seen('<a href="/login">', FILE) })],
     ["a page for members", files({ "/about": refusal })],
     ["a redirect", files({ "/about": redirect("/en/about") })],
     ["a script that calls a program", files({ "/about": seen('<script>fetch("/me")</script>', FILE) })],
     ["an empty page with a script", files({ "/": seen('<script src="/a.js">', FILE) })],
     ["a page for every path", files({}, HOME)],
-    ["a program behind the files", files({}, { ...MISSING, fields: { "set-cookie": "a=1" } })],
+    ["a program behind the files", files({}, { ...MISSING, setCookies: ["a=1"] })],
     ["only one download", files({ "/": seen("", FILE) })],
   ])("are still compared for a site with %s", async (_, site) => {
     expect((await routesOf(site)).filter((route) => "unknownCookies" in route)).toEqual([]);
@@ -474,7 +506,7 @@ describe("a look at a site", () => {
     [{ "set-cookie": "ab=2" }, /sends no lifetime. No setting helps/],
     [{ "set-cookie": "session=1; Path=/, ab=2" }, /Set-Cookie for ab, session, which counts as a login/],
   ])("says what would give hits to a page with %j", async (fields, expected) => {
-    const found = await surveyed(() => seen("", { "content-type": "text/html", ...fields }));
+    const found = await surveyed(settingOnce(seen("<p>", fields)));
     expect(adviceLines(hitAdvice(found, adviceOn(found))).join("\n")).toMatch(expected);
   });
 
@@ -549,12 +581,12 @@ describe("the command", () => {
 
   test("reads a feed, and does not take it for a page", async () => {
     const feed = await askerOf(`http://${address}`, new AbortController().signal)("/feed");
-    expect(feed).toMatchObject({ text: "", xml: "<rss>" });
+    expect([feed.body, htmlOf(feed)]).toEqual(["<rss>", ""]);
   });
 
   test("judges a page that never ends by its beginning", async () => {
     const page = await askerOf(`http://${address}`, new AbortController().signal, 50)("/endless");
-    expect(page).toMatchObject({ status: 200, text: "<p>" });
+    expect(page).toMatchObject({ status: 200, body: "<p>", isWhole: false });
   });
 
   test("gives `up --origin` its routes, under the example's names", async () => {
@@ -596,7 +628,8 @@ test("a look at a site follows no link that may change something", async () => {
   const asked = new Set<string>();
   await advised((_, path) => {
     asked.add(path);
-    return seen('<a href="/about"><a href="/logout"><a href="/?add-to-cart=7">');
+    return seen(`<a href="/about"></a><a href="/logout"></a><a href="/?add-to-cart=7"></a><!-- <a href="/rebuild"> -->
+      <form method="post" action="/news"></form><a href="/n/7">7</a><a href="/n/7" data-method="delete">x</a>`);
   });
   expect([...asked]).toEqual(["/", "/about", "/api/auth/ok"]);
 });

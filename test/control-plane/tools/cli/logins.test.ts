@@ -20,7 +20,7 @@ type Sent = Readonly<Record<string, string | undefined>>;
 interface Answer {
   readonly status: number;
   readonly fields: Record<string, string>;
-  readonly text: string;
+  readonly body: string;
 }
 interface Program {
   get(path: string, sent: Sent): Answer;
@@ -30,7 +30,7 @@ interface Program {
 const page = (text: string, fields = {}): Answer => ({
   status: 200,
   fields: { "content-type": "text/html", ...fields },
-  text,
+  body: text,
 });
 const comparingWith = (header: string, text = LOGIN): Program => ({
   get: () => page(text),
@@ -58,7 +58,12 @@ function betterAuth(base?: string, ...trusted: string[]): Program {
 }
 
 async function init(program: Program, url = SERVER): Promise<Advice> {
-  const ask = async (path: string, sent: Sent = {}) => ({ path, ...program.get(path, sent) });
+  const ask = async (path: string, sent: Sent = {}) => ({
+    path,
+    setCookies: [],
+    isWhole: true,
+    ...program.get(path, sent),
+  });
   const found = await survey(ask, new URL(url), new URL(DOOR).host);
   return found.kind === "failed" ? expect.unreachable(found.reason) : adviceOn(found);
 }
@@ -157,10 +162,12 @@ describe("doctor", () => {
       url: new URL(site),
       plan: { route: ROUTE, origin: originSchema.parse(settings), originPath: "/", originFields: {} },
     };
-    const get = (path: string, sent: Sent) => {
-      const { text, ...response } = program.get(path, sent);
-      return { ...response, body: text, isWhole: true, setCookies: [], cookies: new Map() };
-    };
+    const get = (path: string, sent: Sent) => ({
+      ...program.get(path, sent),
+      isWhole: true,
+      setCookies: [],
+      cookies: new Map(),
+    });
     const direct = [[get("/", { host: hostAtOrigin(step) })], []] as const;
     const observed: ObservedUrl = { ...step, destination: "document", direct, through: direct, faults: {}, varied: [] };
     const results = await checkForms([observed], async ({ method, path, fields }) => {

@@ -5,18 +5,15 @@
 
 import { explainCause } from "../../../../../config/runtime/causes.ts";
 import { parseSetCookie } from "../../../cookie-jar.ts";
+import { languageOf } from "../../site/page-facts.ts";
+import { isThrottled, mediaTypeOf, pathAndQuery, redirectTarget, type SeenResponse } from "../../site/response.ts";
 import { type CheckResult, problem, warning } from "../check-result.ts";
-import { headerAdvice, onRoute, variantAdvice, variationsOf } from "./header-advice.ts";
+import { headerAdvice, onRoute, privateHeaders, variantAdvice, variationsOf } from "./header-advice.ts";
 import { missCauseOf } from "./misses.ts";
 import {
   type Aspect,
   hostsOfSite,
-  isThrottled,
-  mediaTypeOf,
   type ObservedUrl,
-  pathAndQuery,
-  redirectTarget,
-  type SeenResponse,
   type SeenVisit,
   type SideVisits,
   stableValue,
@@ -86,7 +83,7 @@ function settingFor(observed: ObservedUrl, aspect: Aspect): string {
   // The visitors differ in their headers too.
   const isByHeader = variationsOf(observed, aspect).some(({ response }) => aspect(response) === second);
   if (first !== second && cookies.length > 0 && !isByHeader) {
-    return `It depends on a cookie (${cookies.join(", ")}): list that in bypassCookies or key.cookies ${onRoute(observed)}, or let the origin send Cache-Control: private`;
+    return `It depends on a cookie (${cookies.join(", ")}): list that in bypassCookies or key.cookies ${onRoute(observed)}, or let the origin send ${privateHeaders(observed)}`;
   }
   const purge = wasCached(observed) ? "The cached response may be outdated: npx meridian purge URL. " : "";
   return `${purge}If the origin reads a part of the request that it is not sent, add that to key.query, key.cookies or variantHeaders ${onRoute(observed)}. Also check what it does with X-Forwarded-Host and X-Forwarded-Proto`;
@@ -135,8 +132,7 @@ function typeDifference(observed: ObservedUrl): CheckResult | undefined {
 
 function languageDifference(observed: ObservedUrl): CheckResult | undefined {
   if (isSetByRoute(observed, "content-language")) return undefined;
-  const aspect: Aspect = ({ fields, body }) =>
-    fields["content-language"] ?? /<html\b[^<>]*\slang=["']?([\w-]+)/i.exec(body)?.[1] ?? "none";
+  const aspect: Aspect = (response) => languageOf(response) ?? "none";
   const change = changeOf(observed, aspect);
   return change && problem("site language", `language ${change.text}`, adviceFor(observed, aspect));
 }
@@ -187,8 +183,7 @@ function contentDifference(observed: ObservedUrl): CheckResult | undefined {
 function cookieDifferences(observed: ObservedUrl): CheckResult[] {
   const { direct, through, plan } = observed;
   const names = new Set(direct.flat().flatMap(({ setCookies }) => setCookies.map((line) => parseSetCookie(line).name)));
-  const uncached =
-    'Let the origin send Cache-Control: private with the cookie, or give the URL a route with mode: "bypass"';
+  const uncached = `Let the origin send ${privateHeaders(observed)} with the cookie, or give the URL a route with mode: "bypass"`;
   return [...names].flatMap((name) => {
     const has = (visit: SeenVisit | undefined): boolean => visit?.cookies.has(name) === true;
     if (VISITORS.some((visitor) => has(direct[visitor][0]) && !has(through[visitor][0]))) {

@@ -2,6 +2,9 @@
 // requests that differ in one header. A header that the origin or the route already declares is never blamed.
 
 import { FILL_AGENT } from "../../../../../config/runtime/browser-fields.ts";
+import { selectDirectives } from "../../../../../edge/http/targeted.ts";
+import { targetsOf } from "../../../../../edge/http/terms.ts";
+import { fieldsOf, variesBy } from "../../site/response.ts";
 import { type Aspect, type ObservedUrl, stableValue } from "./observation.ts";
 
 /** Where a setting belongs. */
@@ -10,6 +13,12 @@ export const onRoute = ({ plan }: ObservedUrl): string => `on the route ${plan.r
 /** How to get a cached response for each value of a header. */
 export const variantAdvice = (observed: ObservedUrl, header: string): string =>
   `Set variantHeaders: ["${header}"] ${onRoute(observed)}, or let the origin send Vary: ${header}`;
+
+/** The headers that keep a response out of all caches. `Cache-Control` is not enough if one for CDNs overrides it. */
+export function privateHeaders({ direct, plan }: ObservedUrl): string {
+  const isOverridden = direct.flat().some((visit) => selectDirectives(fieldsOf(visit), targetsOf(plan.route)).targeted);
+  return `Cache-Control: private${isOverridden ? " and Meridian-CDN-Cache-Control: private" : ""}`;
+}
 
 /** The probes whose header changes an aspect of the first visitor's response. */
 export function variationsOf({ direct, varied }: ObservedUrl, aspect: Aspect): ObservedUrl["varied"] {
@@ -37,7 +46,7 @@ export function neededHeaders(observed: ObservedUrl, aspect: Aspect): string[] |
 
 function isDeclared({ plan: { route }, direct }: ObservedUrl, header: string): boolean {
   // Meridian makes no variants for `Vary: User-Agent`.
-  const vary = header === "User-Agent" ? [] : (direct[0].at(-1)?.fields.vary?.split(",") ?? []);
+  const vary = header === "User-Agent" ? [] : direct[0].slice(-1).flatMap(variesBy);
   const names = [...vary, ...(route.variantHeaders ?? []), ...route.key.headers];
-  return names.some((name) => name.trim().toLowerCase() === header.toLowerCase());
+  return names.some((name) => name.toLowerCase() === header.toLowerCase());
 }

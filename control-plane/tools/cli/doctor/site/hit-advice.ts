@@ -2,9 +2,9 @@
 // itself, and which header the origin needs. The origin's own responses are used, because a route may change headers.
 
 import type { Advice } from "../../../../../config/runtime/advice.ts";
-import { epochMillis } from "../../../../../config/runtime/units.ts";
 import type { Route } from "../../../../../config/schema/schema.ts";
 import { adviseOnProbes, type Probe } from "../../../../../edge/advice/probes.ts";
+import { probeOf } from "../../site/probe.ts";
 import { neededHeaders } from "./header-advice.ts";
 import { changesByItself, isAboutChanges, missCauseOf, outlineOf } from "./misses.ts";
 import type { ObservedUrl, SeenVisit } from "./observation.ts";
@@ -29,16 +29,9 @@ export const hitAdvice = (urls: readonly ObservedUrl[], site: KnownSite): Advice
 function probesOf(observed: ObservedUrl, { differingCookies = [] }: KnownSite): Probe[] {
   const { url, direct, through, plan } = observed;
   const isUnsteady = changesByItself(observed);
-  const probe = ({ status, fields, setCookies, sent }: SeenVisit, cause: string): Probe => ({
-    url: url.href,
-    request: Object.entries(sent),
-    status,
-    response: [
-      ...Object.entries(fields).filter(([name]) => name !== "set-cookie"),
-      ...setCookies.map((line) => ["set-cookie", line] as const),
-    ],
+  const probe = (visit: SeenVisit, cause: string): Probe => ({
+    ...probeOf(url.href, visit.sent, visit),
     cause,
-    at: epochMillis(Date.parse(fields.date ?? "") || 0),
     isUnsteady,
     isDelivered: direct.some((visits) => visits.length === 0),
     needs: neededHeaders(observed, outlineOf) ?? (isUnsteady ? undefined : neededHeaders(observed, ({ body }) => body)),

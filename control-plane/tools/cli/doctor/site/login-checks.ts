@@ -2,11 +2,13 @@
 // to one of the two. Through Meridian, the user must get the user's words, and the guest must not. A result never quotes
 // a response, because that may be private. A cookie that changes no page proves nothing, and is reported as such.
 
+import { anyOf } from "../../../../../edge/route/match-route.ts";
+import { mediaTypeOf, pathAndQuery, type SeenResponse } from "../../site/response.ts";
 import { type CheckResult, ok, problem, warning } from "../check-result.ts";
 import { isComparable } from "./differences.ts";
-import { onRoute } from "./header-advice.ts";
+import { onRoute, privateHeaders } from "./header-advice.ts";
 import { missCauseOf } from "./misses.ts";
-import { hostsOfSite, mediaTypeOf, type ObservedUrl, pathAndQuery, type SeenResponse } from "./observation.ts";
+import { hostsOfSite, type ObservedUrl } from "./observation.ts";
 import { wordsOf } from "./stable-text.ts";
 
 export type LoginFacts =
@@ -63,7 +65,7 @@ function faultsOf(observed: ObservedUrl, names: readonly string[]): CheckResult[
   const faults: CheckResult[] = [];
   // An outdated page may have a few of the user's words by chance.
   if (through[1].some((response) => count(ofUser, response) > ofUser.length / 2)) {
-    const advice = `Purge it now: npx meridian purge URL. Let the origin send Cache-Control: private to logged-in users. ${loginAdvice(observed, names)}`;
+    const advice = `Purge it now: npx meridian purge URL. Let the origin send ${privateHeaders(observed)} to logged-in users. ${loginAdvice(observed, names)}`;
     faults.push(problem(CHECK, "a guest gets the logged-in user's response through Meridian", advice));
   }
   const hasStatus = (visitor: 0 | 1, response: SeenResponse): boolean =>
@@ -87,9 +89,7 @@ function faultsOf(observed: ObservedUrl, names: readonly string[]): CheckResult[
 /** The setting that keeps a logged-in user away from the cached response. */
 function loginAdvice(observed: ObservedUrl, names: readonly string[]): string {
   const { ignoreCookies = [], storePersonal } = observed.plan.route;
-  const ignored = ignoreCookies.filter((pattern) =>
-    names.some((name) => (pattern.endsWith("*") ? name.startsWith(pattern.slice(0, -1)) : name === pattern)),
-  );
+  const ignored = ignoreCookies.filter((pattern) => names.some(anyOf([pattern])));
   const cookie = names.length === 1 ? names[0] : "the login's cookie";
   if (ignored.length > 0)
     return `Take ${ignored.join(", ")} out of ignoreCookies ${onRoute(observed)}: a login must not be listed there`;

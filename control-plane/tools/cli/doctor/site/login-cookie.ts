@@ -2,7 +2,7 @@
 // and they are removed from responses before anything is quoted from those.
 
 import { bareValue } from "../../bare-value.ts";
-import type { SeenResponse } from "./observation.ts";
+import type { SeenResponse } from "../../site/response.ts";
 
 /** A name as in RFC 6265 section 4.1.1, and a value that is more than the padding of a bare base64 token. */
 const PAIR = /^[\w!#$%&'*+.^`|~:@[\]-]+=(?!=*$)[ -~]+$/;

@@ -4,9 +4,11 @@
 
 import { isLoopback } from "../../../../../config/runtime/spelling/loopback.ts";
 import { presentedName } from "../../../../../config/schema/presented-name.ts";
+import { type AskServer, loginHostOf, refusesLoginsFrom } from "../../site/login-library.ts";
+import { generatorOf, hasLogin, postTargetsIn } from "../../site/page-facts.ts";
+import { hostsIn, htmlOf, type SeenResponse } from "../../site/response.ts";
 import { type CheckResult, problem, warning } from "../check-result.ts";
-import { type AskServer, loginHostOf, refusesLoginsFrom } from "./login-library.ts";
-import { hostAtOrigin, mediaTypeOf, type ObservedUrl, type SeenResponse } from "./observation.ts";
+import { hostAtOrigin, type ObservedUrl } from "./observation.ts";
 import type { VisitPorts } from "./visits.ts";
 
 const CHECK = "site forms";
@@ -55,19 +57,16 @@ async function askLibrary(page: ObservedUrl, ask: AskServer): Promise<CheckResul
 function judgeResponses(page: ObservedUrl, responses: readonly SeenResponse[]): CheckResult[] {
   const [sent, { origin: site, host, hostname }] = [sentOrigin(page), page.url];
   if (sent === site || hostAtOrigin(page) === host) return [];
-  const pages = responses.filter((one) => mediaTypeOf(one) === "text/html").map(({ body }) => body);
-  const namesSite = (text: string): boolean =>
-    [...text.matchAll(/\/\\?\/([\w.:[\]-]+)/g)].some(([, name]) => name?.toLowerCase() === host);
+  const namesSite = (text: string): boolean => hostsIn(text).includes(host);
   const mismatch = `the origin is configured with ${site}, but forms reach it with Origin: ${sent}`;
-  if (pages.some((body) => /<meta name="generator" content="Ghost\b/.test(body) && namesSite(body)))
+  if (responses.some((one) => /^Ghost\b/.test(generatorOf(one) ?? "") && namesSite(one.body)))
     return [problem(CHECK, `nobody can log in to Ghost: ${mismatch}`, keepPublicName(page))];
-  const forms = pages.flatMap((body) => body.match(/<form\s[^<>]*method=["']?post[^<>]*>/gi) ?? []);
-  const hasLogin = pages.some((body) => /type=["']?password|href=["']?[^"'\s>]*(?:log|sign)[-_]?in\b/i.test(body));
+  const forms = responses.flatMap(postTargetsIn);
   // Many templates have the public name in their links, whatever the program knows. None has a local run's address.
   const evidence = [
-    ...(isLoopback(hostname) ? pages : forms),
+    ...(isLoopback(hostname) ? responses.map(htmlOf) : forms),
     ...responses.flatMap(({ fields }) => [fields.location ?? "", fields["access-control-allow-origin"] ?? ""]),
   ];
-  if ((forms.length === 0 && !hasLogin) || !evidence.some(namesSite)) return [];
+  if ((forms.length === 0 && !responses.some(hasLogin)) || !evidence.some(namesSite)) return [];
   return [warning(CHECK, `logins and forms may be refused: ${mismatch}`, keepPublicName(page))];
 }

@@ -4,15 +4,9 @@
 
 import { type Advice, adviceBody, adviceHeading } from "../../../../../config/runtime/advice.ts";
 import { explainCause, generalRemedyOf, isAdvised } from "../../../../../config/runtime/causes.ts";
+import { mediaTypeOf, type SeenResponse, variesBy } from "../../site/response.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
-import {
-  type Aspect,
-  mediaTypeOf,
-  type ObservedUrl,
-  type SeenResponse,
-  type SeenVisit,
-  stableValue,
-} from "./observation.ts";
+import { type Aspect, type ObservedUrl, type SeenVisit, stableValue } from "./observation.ts";
 
 /** Meridian's members of `Cache-Status`, the one nearest to the origin first. */
 export function cacheStatusOf({ fields }: SeenResponse): string[] {
@@ -81,7 +75,7 @@ function isDueToChanges(cause: string, observed: ObservedUrl): boolean {
     case "cross-origin":
       return isAlike(outlineOf) && isAlike(({ fields }) => fields["access-control-allow-origin"] ?? "");
     case "cookie": {
-      const variesByCookie = direct.some(({ fields }) => /(?:^|,)\s*cookie\s*(?:,|$)/i.test(fields.vary ?? ""));
+      const variesByCookie = direct.some((visit) => variesBy(visit).includes("cookie"));
       return isAlike(outlineOf) && !variesByCookie && observed.plan.route.unknownCookies !== "origin";
     }
     case "fill-differs":

@@ -5,17 +5,7 @@
 import type { Destination } from "../../../../../config/runtime/browser-fields.ts";
 import type { Origin, Route } from "../../../../../config/schema/schema.ts";
 import type { ConnectionFault } from "../../../connection-faults.ts";
-
-export interface SeenResponse {
-  readonly status: number;
-  /** By lower-case name. */
-  readonly fields: Readonly<Record<string, string>>;
-  readonly setCookies: readonly string[];
-  /** Without its content coding: the text, or a digest of other content. */
-  readonly body: string;
-  /** False if only the beginning of the body was read. */
-  readonly isWhole: boolean;
-}
+import type { SeenResponse } from "../../site/response.ts";
 
 /** A response, the fields of its request, and the cookies that its visitor has afterwards. */
 export interface SeenVisit extends SeenResponse {
@@ -89,21 +79,3 @@ const LOOPBACK = ["localhost", "127.0.0.1", "[::1]", "0.0.0.0"];
 /** Whether another server than Meridian has answered at the site's address. */
 export const isServedElsewhere = ({ through: [[first]] }: ObservedUrl): boolean =>
   first !== undefined && first.fields["meridian-request-id"] === undefined;
-
-/** The target of a redirect; undefined for other responses. */
-export function redirectTarget(response: SeenResponse | undefined, base: URL): URL | undefined {
-  if (response === undefined || response.status < 300 || response.status >= 400) return undefined;
-  const { location } = response.fields;
-  return location !== undefined && URL.canParse(location, base.href) ? new URL(location, base.href) : undefined;
-}
-
-/** The media type without parameters, in lower case. */
-export const mediaTypeOf = ({ fields }: SeenResponse): string =>
-  (fields["content-type"] ?? "").replace(/;.*/, "").trim().toLowerCase();
-
-/** Whether a rate limit or a waiting room has answered, which says nothing about the page. */
-export const isThrottled = ({ status, fields }: SeenResponse): boolean =>
-  status === 429 || (status === 503 && /http_request_denied/.test(fields["proxy-status"] ?? ""));
-
-/** Path and query. */
-export const pathAndQuery = ({ pathname, search }: URL): string => pathname + search;

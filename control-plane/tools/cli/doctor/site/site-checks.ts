@@ -5,6 +5,15 @@
 import type { Advice } from "../../../../../config/runtime/advice.ts";
 import type { ConnectionFault } from "../../../connection-faults.ts";
 import { parseSetCookie } from "../../../cookie-jar.ts";
+import { linksOfPage } from "../../site/page-links.ts";
+import {
+  hostsIn,
+  isThrottled,
+  mediaTypeOf,
+  pathAndQuery,
+  redirectTarget,
+  type SeenResponse,
+} from "../../site/response.ts";
 import { type CheckResult, ok, problem, warning } from "../check-result.ts";
 import { adviceForFault } from "../origin-checks.ts";
 import { contentPatterns, differencesOf, isComparable } from "./differences.ts";
@@ -12,18 +21,7 @@ import { hitAdvice, type KnownSite } from "./hit-advice.ts";
 import { longLifetimes } from "./lifetimes.ts";
 import { checkLogin, isLoginCompared, type LoginFacts } from "./login-checks.ts";
 import { adviceResult, hasHits, missesOf } from "./misses.ts";
-import {
-  hostAtOrigin,
-  hostsOfSite,
-  isServedElsewhere,
-  isThrottled,
-  mediaTypeOf,
-  type ObservedUrl,
-  pathAndQuery,
-  redirectTarget,
-  type SeenResponse,
-} from "./observation.ts";
-import { linksOfPage } from "./page-links.ts";
+import { hostAtOrigin, hostsOfSite, isServedElsewhere, type ObservedUrl } from "./observation.ts";
 
 export type SiteFacts =
   | { readonly kind: "not-compared"; readonly reason: string; readonly advice: string }
@@ -182,7 +180,7 @@ function originNamesIn(observed: ObservedUrl): CheckResult[] {
   const last = through[0].at(-1);
   if (last === undefined) return [];
   const redirect = lastTarget(observed);
-  const links = mediaTypeOf(last) === "text/html" ? linksOfPage(last.body, url).map((link) => link.url) : [];
+  const links = linksOfPage(last, url).map((link) => link.url);
   const hosts = hostsOfSite(observed).filter((host) => host !== url.host);
   const named = (redirect ? [redirect] : links).find(({ host }) => hosts.includes(host))?.host;
   if (named === undefined) return redirect ? [] : originMentionsIn(observed, last, hosts);
@@ -199,8 +197,7 @@ function originMentionsIn(observed: ObservedUrl, response: SeenResponse, hosts: 
   const type = mediaTypeOf(response);
   // Scripts and styles mention hosts such as localhost for other reasons.
   const text = `${response.fields.link ?? ""} ${/html|xml|json/.test(type) ? response.body : ""}`;
-  const mentioned = [...text.matchAll(/\/\\?\/((?:[\w.-]*\w|\[[\d:a-f]+\])(?::\d+)?)/gi)];
-  const named = mentioned.map(([, host = ""]) => host.toLowerCase()).find((host) => hosts.includes(host));
+  const named = hostsIn(text).find((host) => hosts.includes(host));
   if (named === undefined) return [];
   const what = type === "text/html" ? "the canonical URL or another URL in the page names" : "URLs in it name";
   const detail = `${what} the origin ${named}, so search engines, feed readers and copied addresses bypass Meridian`;

@@ -5,26 +5,17 @@ import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../../../../con
 import type { EpochMillis } from "../../../../../config/runtime/units.ts";
 import type { ConnectionFault } from "../../../connection-faults.ts";
 import { CookieJar } from "../../../cookie-jar.ts";
-import { differencesOf } from "./differences.ts";
-import { isBeingCompared, isMissingHeader } from "./misses.ts";
 import {
-  hostAtOrigin,
   isThrottled,
   mediaTypeOf,
-  type ObservedUrl,
   pathAndQuery,
+  pathOnly,
   type SeenResponse,
-  type SeenVisit,
-  type VariedResponse,
-} from "./observation.ts";
-
-/** A GET by default. `server` is the scheme, host and port to connect to. */
-export interface SiteRequest {
-  readonly method?: "GET" | "HEAD";
-  readonly server: string;
-  readonly path: string;
-  readonly fields: Readonly<Record<string, string>>;
-}
+  type SiteRequest,
+} from "../../site/response.ts";
+import { differencesOf } from "./differences.ts";
+import { isBeingCompared, isMissingHeader } from "./misses.ts";
+import { hostAtOrigin, type ObservedUrl, type SeenVisit, type VariedResponse } from "./observation.ts";
 
 export interface VisitPorts {
   /** Where the CDN accepts connections for the site. */
@@ -149,7 +140,7 @@ function visitsTo(
         const request = requestOf(observed, visitor, side, ports);
         const response = await ports.get(request);
         if ("status" in response) {
-          visitor.jars[side].receive(response.setCookies, withoutQuery(request.path), ports.now());
+          visitor.jars[side].receive(response.setCookies, pathOnly(request.path), ports.now());
           visits[side][visitor.index].push({ ...response, sent: request.fields, cookies: visitor.jars[side].values() });
         } else faults[side] = response;
       }
@@ -157,8 +148,6 @@ function visitsTo(
   };
   return { observed, play };
 }
-
-const withoutQuery = (path: string): string => path.replace(/\?.*/, "");
 
 function requestOf(observed: ObservedUrl, visitor: SiteVisitor, side: VisitSide, { cdn }: VisitPorts): SiteRequest {
   const {
@@ -177,7 +166,7 @@ function requestOf(observed: ObservedUrl, visitor: SiteVisitor, side: VisitSide,
     "accept-language": visitor.language,
     "sec-fetch-dest": destination,
     "sec-fetch-mode": destination === "document" ? "navigate" : "no-cors",
-    cookie: [analytics, ...visitor.jars[side].pairsFor(withoutQuery(path))].join("; "),
+    cookie: [analytics, ...visitor.jars[side].pairsFor(pathOnly(path))].join("; "),
     ...plan.visitorFields,
     ...(isCors && { origin: "https://other-site.example", "sec-fetch-mode": "cors" }),
   };

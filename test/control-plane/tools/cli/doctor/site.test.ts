@@ -1,4 +1,4 @@
-// What the comparison of a site reads from pages and fields: links, stable text, cookies and causes of misses.
+// What the comparison of a site reads from pages and fields: stable text, cookies and causes of misses.
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../../../config/runtime/units.ts";
@@ -6,52 +6,9 @@ import { originSchema } from "../../../../../config/schema/origin-schema.ts";
 import { routeSchema } from "../../../../../config/schema/schema.ts";
 import { loginCookiesIn } from "../../../../../control-plane/tools/cli/doctor/site/login-cookie.ts";
 import { missCauseOf } from "../../../../../control-plane/tools/cli/doctor/site/misses.ts";
-import { linksOfPage } from "../../../../../control-plane/tools/cli/doctor/site/page-links.ts";
 import { whyNoCookie } from "../../../../../control-plane/tools/cli/doctor/site/site-facts.node.ts";
 import { departureFrom, wordsOf } from "../../../../../control-plane/tools/cli/doctor/site/stable-text.ts";
 import { CookieJar } from "../../../../../control-plane/tools/cookie-jar.ts";
-
-const followed = (html: string): string[] =>
-  linksOfPage(html, new URL("https://a.example/blog/")).flatMap(({ url, isAction }) =>
-    isAction ? [] : [url.pathname + url.search],
-  );
-
-test.each([
-  ["<A HREF=post>Post</A>", "/blog/post"],
-  ['<base href="/x/"><a data-href="/no" href="address">', "/x/address"],
-  ["<a href='/?cat=1&#038;paged=2&amp;s=a'>", "/?cat=1&paged=2&s=a"],
-  ['<link href="/reset.css?ver=6" rel="stylesheet">', "/reset.css?ver=6"],
-  ['<link rel="alternate" type="application/rss+xml" href="/?feed=rss2">', "/?feed=rss2"],
-  ['<script src="/a.js">"<a href=/no>"</script>', "/a.js"],
-  ['<img src="/_next/image?url=%2Fa.png&w=64">', "/_next/image?url=%2Fa.png&w=64"],
-])("%s leads to %s", (html, path) => {
-  expect(followed(html)).toEqual([path]);
-});
-
-test.each([
-  ...[
-    "/logout",
-    "/users/sign_out",
-    "/Account/LogOff",
-    "/%6cogout",
-    "/dologout.php",
-    "/cart/add/7",
-    "/deleteItem/7",
-    "/?add-to-cart=7",
-    "/x?token=1",
-    "/unsubscribe/7",
-    "mailto:a@a.example",
-  ].map((url) => `<a href="${url}">`),
-  '<a href="/session" data-turbo-method="delete">',
-  '<a href="/x" rel="nofollow">',
-  '<a href="/bye">Log out</a>',
-  '<img src="/vote?id=1">',
-  '<form action="/search">',
-  '<link rel="canonical" href="/a">',
-  '<!-- <a href="/a"> -->',
-])("%s is not requested", (html) => {
-  expect(followed(html)).toEqual([]);
-});
 
 const differs = (direct: string, through: string): boolean => {
   const hosts = ["origin.example:8080", "a.example"];

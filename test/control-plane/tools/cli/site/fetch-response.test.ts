@@ -1,10 +1,7 @@
-// How the doctor reads an encoded response.
+// How the tools read an encoded response.
 
 import { expect, onTestFinished, test } from "vitest";
-import {
-  COMPARED_BYTES,
-  fetchResponse,
-} from "../../../../../control-plane/tools/cli/doctor/site/fetch-response.node.ts";
+import { COMPARED_BYTES, fetchResponse } from "../../../../../control-plane/tools/cli/site/fetch-response.node.ts";
 import { inFrames } from "../../../../fixtures/zstd-frames.node.ts";
 import { listen } from "../../../../platform/fixture/relay.node.ts";
 

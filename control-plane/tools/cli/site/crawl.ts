@@ -1,0 +1,73 @@
+// Chooses the URLs that `init`, `doctor` and `deploy` request: the first page, the targets of redirects, and some links.
+// Links and redirects contribute only their paths, so no other host is contacted. Invariant: once a page has marked a
+// URL as an action, no link to it is followed.
+
+import { isFile, linksOfPage, namesAction, type PageLink } from "./page-links.ts";
+import { htmlOf, isThrottled, pathAndQuery, redirectTarget, type SeenResponse } from "./response.ts";
+
+/** A URL under the first page's scheme and host, and what a browser would request it for. */
+export type CrawlStep = Pick<PageLink, "url" | "destination">;
+
+/** A response and the hosts by which it may name its own site, or what to do without one. */
+export type CrawlOutcome = { readonly response: SeenResponse; readonly hosts: readonly string[] } | "skip" | "stop";
+
+/** What differs between the commands. */
+export interface Crawler {
+  /** The most URLs to visit, with the targets of redirects. */
+  readonly mostUrls: number;
+  readonly linksOf: "first-page" | "every-page";
+  visit(step: CrawlStep): Promise<CrawlOutcome>;
+  /** Which of a page's harmless links to follow. */
+  choose(links: readonly PageLink[]): readonly PageLink[];
+}
+
+/** Visits each URL once, one at a time. A rate limit ends the crawl. */
+export async function crawl(start: URL, crawler: Crawler): Promise<void> {
+  const steps: (CrawlStep & { readonly isRedirect?: true })[] = [{ url: start, destination: "document" }];
+  const [visited, actions] = [new Set<string>(), new Set<string>()];
+  let wantsLinks = true;
+  for (const { url: named, destination, isRedirect } of steps) {
+    const path = pathAndQuery(named);
+    if (visited.size >= crawler.mostUrls) return;
+    if (visited.has(path) || (actions.has(path) && !isRedirect)) continue;
+    visited.add(path);
+    const url = new URL(start.origin + path);
+    const outcome = await crawler.visit({ url, destination });
+    if (outcome === "skip") continue;
+    if (outcome === "stop" || isThrottled(outcome.response)) return;
+    const { response, hosts } = outcome;
+    const target = redirectTarget(response, url);
+    if (target !== undefined) {
+      // Every browser follows a redirect, so its parameters are no reason for suspicion.
+      if (hosts.includes(target.host) && !namesAction(target, destination))
+        steps.push({ url: target, destination, isRedirect: true });
+    } else if (wantsLinks && htmlOf(response) !== "") {
+      wantsLinks = crawler.linksOf === "every-page";
+      const links = linksOfPage(response, url).filter((link) => hosts.includes(link.url.host));
+      for (const link of links) if (link.isAction) actions.add(pathAndQuery(link.url));
+      steps.push(...crawler.choose(oneForEachUrl(links, [...visited, ...actions])));
+    }
+  }
+}
+
+function oneForEachUrl(links: readonly PageLink[], except: readonly string[]): PageLink[] {
+  const taken = new Set(except);
+  return links.filter(({ url }) => !taken.has(pathAndQuery(url)) && taken.add(pathAndQuery(url)));
+}
+
+/** How many links of each kind to follow. */
+export type LinkQuota = Readonly<Record<"pages" | "files" | "feeds", number>>;
+
+/** Some pages, files and feeds. Those of different folders and types come first, because they differ in their rules. */
+export function someOfEachKind(links: readonly PageLink[], quota: LinkQuota): PageLink[] {
+  const groups = Map.groupBy(links, ({ url, destination }) => `${destination} ${url.pathname.split("/")[1]}`);
+  const types = Map.groupBy(links, ({ destination }) => destination);
+  const firsts = [...types.values(), ...groups.values()].flatMap((alike) => alike.slice(0, 1));
+  const ranked = Map.groupBy(new Set([...firsts, ...links]), quotaFor);
+  return (["pages", "files", "feeds"] as const).flatMap((kind) => ranked.get(kind)?.slice(0, quota[kind]) ?? []);
+}
+
+function quotaFor({ url, destination }: PageLink): keyof LinkQuota {
+  if (destination === "empty") return "feeds";
+  return destination === "document" && !isFile(url.pathname) ? "pages" : "files";
+}
