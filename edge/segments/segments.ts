@@ -6,11 +6,11 @@
 // reproducible builds and restored backups keep one date over all versions, so a download could mix them unnoticed.
 
 import type { Bytes } from "../../config/runtime/units.ts";
-import { KiB, MiB } from "../../config/runtime/units.ts";
+import { MiB } from "../../config/runtime/units.ts";
 import type { Fields } from "../http/fields.ts";
-import { membersOf } from "../http/list.ts";
 import { type ByteRange, rangeSpecs, readContentRange } from "../http/range.ts";
 import { EDGE_LIMITS } from "../limits.ts";
+import { tagOfSegments } from "../sharing/ranges.ts";
 import type { SegmentAsked, SegmentSet } from "../tier/wire.ts";
 
 /**
@@ -20,13 +20,6 @@ import type { SegmentAsked, SegmentSet } from "../tier/wire.ts";
 export const SEGMENT_BYTES = 1 * MiB;
 /** An object larger than this share of the memory for entries is stored in segments: whole ones unbalance shards. */
 const SEGMENTED_ABOVE_SHARE = 1 / 20;
-/**
- * Characters of the tags that travel with each question for a segment: it has to fit together with the other fields.
- */
-export const SEGMENT_TAG_CHARACTERS = 4 * KiB;
-
-/** A well-formed strong entity tag: If-Range requires one, and servers differ in how they read any other form. */
-const STRONG_TAG = /^"[\x21\x23-\x7e\x80-\xff]*"$/;
 
 /** An owner's status when the object has been replaced, or a purge has invalidated its head. */
 export const SEGMENT_REPLACED = 412;
@@ -45,20 +38,10 @@ export function segmentSetOf(
   listed: Pick<SegmentSet, "variant" | "selecting" | "tags">,
 ): SegmentSet | undefined {
   if (total === undefined || total <= above) return undefined;
-  const etag = fields.get("etag");
-  if (etag === undefined || !STRONG_TAG.test(etag)) return undefined;
-  if (!mayHaveRanges(fields.get("accept-ranges"))) return undefined;
-  const letters = listed.tags.reduce((sum, tag) => sum + tag.length + 3, 0);
-  if (letters > SEGMENT_TAG_CHARACTERS) return undefined;
+  const etag = tagOfSegments(fields, listed.tags);
+  if (etag === undefined) return undefined;
   return { total, size: SEGMENT_BYTES, etag, ...listed };
 }
-
-/**
- * An origin without `Accept-Ranges` may still support ranges (RFC 9110 section 14.3); if it does not, it sends the
- * whole object.
- */
-const mayHaveRanges = (acceptRanges: string | undefined): boolean =>
-  acceptRanges === undefined || membersOf(acceptRanges).some((unit) => unit.toLowerCase() === "bytes");
 
 export const countOf = ({ total, size }: SegmentSet): number => Math.ceil(total / size);
 

@@ -50,7 +50,7 @@ import { applyHead } from "./fetch/freshen-by-head.ts";
 import { asGet, fillsAsGet, isSmallEntry } from "./fetch/head-as-get.ts";
 import { lessonOfAnswer } from "./fetch/observations.ts";
 import type { Ending } from "./fetch/observer.ts";
-import { answersFromPart, type HowToFetch, howToFetch } from "./fetch/part-wanted.ts";
+import { answersFromPart, type HowToFetch, howToFetch, wantsOnlyItsRange } from "./fetch/part-wanted.ts";
 import { senderOf } from "./fetch/selection.ts";
 import type { Judge, JudgePorts } from "./judge.ts";
 import { type ForwardReason, type Found, forwardReason, usesOf } from "./request/lookup-result.ts";
@@ -277,6 +277,7 @@ export class CachedRequest {
       // The response to a HEAD shows nothing that others could wait for.
       return as(sharing.cohort === undefined || shardRequest.request.method === "HEAD" ? "own-request" : "scout");
     }
+    if (wantsOnlyItsRange(shardRequest, found, () => judge.recall(shardRequest).known)) return as("own-request");
     return as(needs === "own-fill" || shardRequest.personal || this.#replaced > 1 ? "own-fill" : "shared-fill");
   }
 
@@ -381,12 +382,7 @@ export class CachedRequest {
 
   #howToFetch({ found, flightKind }: FetchState): HowToFetch {
     const shardRequest = this.#request;
-    const how = howToFetch(
-      shardRequest,
-      found,
-      flightKind === "shared-fill" ? "shared-fill" : "own-fill",
-      this.#replaced,
-    );
+    const how = howToFetch(shardRequest, found, flightKind === "scout" ? "own-request" : flightKind, this.#replaced);
     // A part could not be compared, so its fill would be in vain, and would cast doubt on later ones.
     const isInVain = how.part?.kind === "aligned" && needsWholeBody(this.#parts.judge.recall(shardRequest).known);
     return isInVain ? { ...how, part: undefined } : how;

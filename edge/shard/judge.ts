@@ -222,6 +222,8 @@ export class Judge {
   /** The stored response that the next tier is asked to confirm, if it can be confirmed. */
   entryToConfirm(shardRequest: ShardRequest, found: Found): Entry | undefined {
     if (found.kind !== "entry" || found.reuse.kind !== "revalidate") return undefined;
+    // A 304 would not bring the bytes that a part lacks.
+    if (!answersFromPart(shardRequest.request, found.entry)) return undefined;
     // mutant: a-date-proves-without-a-lease
     return this.trust(shardRequest) !== "ask" || isProvenByConfirmation(found.entry.response.fields)
       ? found.entry

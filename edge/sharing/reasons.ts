@@ -6,7 +6,7 @@ import type { StoreRefusal } from "../http/store.ts";
 /** Why a fill's response is for nobody. */
 export type Disagreement = "fill-differs" | "fill-fails";
 
-export type PrivateReason = StoreRefusal | "bypass-cookie" | "cross-origin" | "parameters" | Disagreement;
+export type PrivateReason = StoreRefusal | "bypass-cookie" | "cross-origin" | "parameters" | "too-large" | Disagreement;
 
 export const isDisagreement = (reason: string): reason is Disagreement =>
   reason === "fill-differs" || reason === "fill-fails";

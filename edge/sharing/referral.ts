@@ -29,6 +29,8 @@ export function reportOf(
   const lesson = lessonOf(response, visitor, policyOf(route, config.maxRetentionSeconds));
   // mutant: no-reports
   if (method !== "GET" || lesson.kind !== "shareable") return undefined;
+  // A browser revalidates its ranges too. That 304 does not show whether the file is still too large (ranges.ts).
+  if (status === 304 && serving.fields.has("range")) return undefined;
   return { ...serving, arrivedAt: now, sharing: { cacheable: outlineOf(response, visitor.parameters) } };
 }
 

@@ -13,6 +13,7 @@ import { holdsFile } from "../request/static-files.ts";
 import type { Clearance, ResponseOutline } from "../tier/wire.ts";
 import { cookiesSetBy, GUEST_COOKIES_FIELD, isDeletion, missesCookies } from "./guest-cookies.ts";
 import { wholeStatus } from "./outline.ts";
+import { hasLifetime, objectionToRest } from "./ranges.ts";
 import type { PrivateReason } from "./reasons.ts";
 import { mayAnswer } from "./recipient.ts";
 import { leavesSite } from "./redirects.ts";
@@ -122,7 +123,9 @@ function lessonOfContent(answer: StoreResponse, visitor: VisitorFacts, policy: P
   const stored = { ...response, terms: decision.terms };
   // A withheld field is remembered by its name (request/withheld.ts), so that each request which it costs is counted.
   const clientFields = visitor.isForwarded ? visitor.clientFields : [];
-  const reason = objectionTo(stored, { ...visitor, parameters: [], clientFields }, policy);
+  const reason =
+    objectionTo(stored, { ...visitor, parameters: [], clientFields }, policy) ??
+    (answer.status === 206 ? objectionToRest(stored) : undefined);
   return reason === undefined ? { kind: "shareable" } : { kind: "private", reason };
 }
 
@@ -135,7 +138,7 @@ export const isForBrowsers = (response: StoredResponse, visitor: VisitorFacts, p
  * so a page is shared only if it has a lifetime or a stale window, or is a public file on the origin's disk.
  */
 function isMeantForCaches({ fields, terms }: StoredResponse, policy: Policy): boolean {
-  if (!terms.alwaysRevalidate && terms.freshFor + terms.staleWhileRevalidateFor > 0) return true;
+  if (hasLifetime(terms)) return true;
   const { directives } = selectDirectives(fields, policy.targets);
   return directives.staleIfError !== undefined || (directives.public && fields.has("last-modified"));
 }

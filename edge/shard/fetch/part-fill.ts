@@ -14,12 +14,20 @@ import { type ByteRange, readContentRange } from "../../http/range.ts";
 import { decideStore } from "../../http/store.ts";
 import type { StoredResponse } from "../../http/terms.ts";
 import { mergeNotModified } from "../../http/validate.ts";
+import { EDGE_LIMITS } from "../../limits.ts";
+import { isReusable } from "../../sharing/ranges.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { UpstreamAnswer } from "../../tier/tier.ts";
 import type { FetchResult } from "./flight.ts";
 import { type Fetch, type Fetched, type FetchPorts, keep, keepInSegments, listing, relay, sourceOf } from "./keep.ts";
 import { lessonOfAnswer } from "./observations.ts";
 import { type PartWanted, partToAsk } from "./part-wanted.ts";
+
+/**
+ * How long a file without a lifetime stays stored while the origin sends ranges instead of confirming it. If it were
+ * dropped at once, an `ETag` that differs each time would make every second range fetch the whole file.
+ */
+export const UNCONFIRMED_MILLIS = 600_000;
 
 /** The part cannot be used: the fill is repeated, for this part or for everything. */
 export interface AskAgain {
@@ -47,8 +55,15 @@ export async function concludePart(
     ports.finished(fetch.flight);
     return { kind: "relay", answer, seen, shared: false, reason: "status" };
   }
+  const isWhole = where?.first === 0 && where.last === where.total - 1;
+  if (!isWhole && leavesStored(ports, fetch, answer)) {
+    ports.finished(fetch.flight);
+    return { kind: "relay", answer, seen, shared: false, reason: "part" };
+  }
+  // A shard asks its shield for a segment, which the shield need not fetch twice.
+  const isAsAsked = part.range === request.fields.get("range") && part.ifRange === request.fields.get("if-range");
   const relayed = (reason: string): Promise<FetchResult> | AskAgain =>
-    part.kind === "verbatim" || isDropped(fetch, answer)
+    isAsAsked || isDropped(fetch, answer)
       ? relay(ports, fetch, fetched, { reason, isShareable: false })
       : fetchAgain(fetch, answer, "verbatim");
   if (where === undefined || answer.body.kind !== "stream" || fetch.unsegmented) return relayed("status");
@@ -58,7 +73,7 @@ export async function concludePart(
     return relayed(decision.kind === "refuse" ? decision.reason : "personal");
   }
   const response = { status: 200, fields, terms: decision.terms };
-  if (where.first === 0 && where.last === where.total - 1) {
+  if (isWhole) {
     const body = { ...answer.body, length: where.total };
     const whole = { ...answer, status: 200, fields, body };
     return keep(ports, { ...fetch, part: undefined }, { answer: whole, seen }, response);
@@ -70,7 +85,7 @@ export async function concludePart(
     return { kind: "relay", answer, seen, shared: false, reason: "settling" };
   }
   if (listed.entry.segments !== undefined) return keepInSegments(ports, fetch, listed, { answer, covered: where });
-  if (where.total > ports.wholeUpTo) return relayed("part");
+  if (where.total > EDGE_LIMITS.entryBytes || !isReusable(response)) return relayed("part");
   switch (part.kind) {
     case "aligned":
       return fetchAgain(fetch, answer, "whole");
@@ -80,6 +95,15 @@ export async function concludePart(
       return combine(ports, fetch, fetched, { where, held: part.held });
   }
 }
+
+/** Whether a part answers only the client that has asked to revalidate a file, and the stored file stays. */
+const leavesStored = ({ now }: FetchPorts, fetch: Fetch, answer: UpstreamAnswer): boolean =>
+  fetch.part?.kind === "verbatim" &&
+  fetch.confirm !== undefined &&
+  now() - fetch.confirm.storedAt < UNCONFIRMED_MILLIS &&
+  !fetch.personal &&
+  answer.facts?.personal !== true &&
+  lessonOfAnswer(fetch, answer).kind === "shareable";
 
 /** Whether an answer is private, and its visitor will send their whole request in any case. */
 function isDropped(fetch: Fetch, answer: UpstreamAnswer): boolean {

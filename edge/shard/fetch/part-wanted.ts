@@ -4,7 +4,9 @@ import { once } from "../../body/body-parts.ts";
 import { type Body, NO_BODY } from "../../body/source.ts";
 import { equalsStrongly } from "../../http/entity-tag.ts";
 import { type ByteRange, selectRange } from "../../http/range.ts";
-import { alignedRange } from "../../segments/segments.ts";
+import { alignedRange, SEGMENT_BYTES } from "../../segments/segments.ts";
+import { expectedOf, type Known } from "../../sharing/known.ts";
+import { hasLifetime, isReusable, isTooLarge } from "../../sharing/ranges.ts";
 import type { Entry } from "../../store/entry.ts";
 import type { TierRequest } from "../../tier/tier.ts";
 import type { Found } from "../request/lookup-result.ts";
@@ -25,6 +27,17 @@ export interface HowToFetch {
   readonly unsegmented?: true | undefined;
 }
 
+/** A `Range` that no origin refuses for its form. Others wait for a revalidation, so one client must not spoil it. */
+const PLAIN_RANGE = /^bytes=\d{0,15}-\d{0,15}(, ?\d{0,15}-\d{0,15})*$/;
+
+/** Whether a request is for a range of a file whose other bytes would be fetched in vain (sharing/ranges.ts). */
+export function wantsOnlyItsRange({ request, visitor }: ShardRequest, found: Found, recall: () => Known): boolean {
+  if (visitor.isFill || request.method !== "GET" || !request.fields.has("range")) return false;
+  if (found.kind === "entry") return !isReusable(found.entry.response);
+  const expected = expectedOf(recall());
+  return expected !== undefined && isTooLarge(expected);
+}
+
 /**
  * What a request with this lookup result asks of the next tier; `replaced` counts how often the object was replaced
  * during the request.
@@ -32,11 +45,15 @@ export interface HowToFetch {
 export function howToFetch(
   { request, route }: Pick<ShardRequest, "request" | "route">,
   found: Found,
-  flightKind: "shared-fill" | "own-fill",
+  flightKind: "shared-fill" | "own-fill" | "own-request",
   replaced: number,
 ): HowToFetch {
-  if (found.kind === "entry") return found.reuse.kind === "revalidate" ? {} : { part: restToAsk(found.entry) };
-  const part = partToAsk(request, flightKind === "own-fill" ? "all" : route.forward);
+  if (found.kind === "entry" && flightKind !== "own-request") {
+    const { entry, reuse } = found;
+    if (reuse.kind !== "revalidate") return { part: restToAsk(entry) };
+    return answersFromPart(request, entry) ? { part: partIfChanged(request, entry) } : {};
+  }
+  const part = partToAsk(request, flightKind === "shared-fill" ? route.forward : "all");
   return replaced > 1 ? { part, unsegmented: true } : { part };
 }
 
@@ -52,6 +69,18 @@ export function partToAsk({ method, fields }: TierRequest, forward: "key" | "all
   return aligned === undefined ? undefined : { kind: "aligned", range: aligned, ifRange: undefined };
 }
 
+/**
+ * The range that goes with a revalidation, which the origin sends in place of a 304 (RFC 9110 section 13.2.2). A file
+ * without a lifetime is revalidated for each request, so it gets the client's own range.
+ */
+function partIfChanged(request: TierRequest, { response, segments, part, body }: Entry): PartWanted | undefined {
+  if (hasLifetime(response.terms)) return segments && partToAsk(request, "key");
+  const own = partToAsk(request, "all");
+  if (own === undefined || !PLAIN_RANGE.test(own.range)) return undefined;
+  const total = (segments ?? part)?.total ?? body?.byteLength ?? 0;
+  return selectRange(own.range, own.ifRange, response, total).kind === "whole" ? undefined : own;
+}
+
 /** The bytes that a partial entry lacks; undefined if fetching them would take two requests. */
 function restToAsk(held: Entry): PartWanted | undefined {
   if (held.part === undefined || held.body === undefined) return undefined;
@@ -59,6 +88,8 @@ function restToAsk(held: Entry): PartWanted | undefined {
   const end = first + held.body.byteLength;
   const etag = held.response.fields.get("etag");
   const ifRange = etag !== undefined && equalsStrongly(etag, etag) ? etag : undefined;
+  // Without a strong tag the rest cannot be joined, and the whole file would follow it.
+  if (ifRange === undefined && total > SEGMENT_BYTES) return undefined;
   if (first === 0) return { kind: "rest", range: `bytes=${end}-`, ifRange, held };
   return end === total ? { kind: "rest", range: `bytes=0-${first - 1}`, ifRange, held } : undefined;
 }

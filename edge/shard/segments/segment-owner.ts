@@ -1,6 +1,6 @@
 // The shard that owns a segment. It answers from its store, or gets these bytes once for all requests that wait: from a
 // whole body that streams through the shard with the head, or else as a range from the next tier. It accepts only bytes
-// of the requested version (`If-Range`, and the response is checked). Any other version means that the object has
+// of the requested version (by the response's `ETag` and length). Any other version means that the object has
 // been replaced, and the owner then invalidates it in its region.
 
 import type { Vector } from "../../../control-plane/purge/vector.ts";
@@ -136,7 +136,8 @@ export class SegmentOwner {
     const { first, last } = rangeOf(segment, segment.index);
     const fields = Fields.from(request.fields);
     fields.set("range", `bytes=${first}-${last}`);
-    fields.set("if-range", segment.etag);
+    // With this condition, the origin would answer for a replaced file with all of the new one, which nobody reads.
+    fields.delete("if-range");
     const { selecting = [] } = segment;
     // A download that has begun must not wait behind slow pages.
     const urgency = (): Urgency => ({ priority: "high" });

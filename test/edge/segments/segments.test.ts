@@ -9,11 +9,11 @@ import {
   isSegment,
   rangeOf,
   SEGMENT_BYTES,
-  SEGMENT_TAG_CHARACTERS,
   segmentSetOf,
   segmentsOf,
   wholeSegmentsIn,
 } from "../../../edge/segments/segments.ts";
+import { SEGMENT_TAG_CHARACTERS } from "../../../edge/sharing/ranges.ts";
 import { fieldsOf } from "../http/exchange.ts";
 
 const set = (total: number, size: number) => ({ total, size, etag: '"1"', variant: "", tags: [] });

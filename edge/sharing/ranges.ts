@@ -1,0 +1,62 @@
+// Which files a fill must not fetch for a range. A fill asks for more than its visitor wants: a segment, or all of a file
+// that has no segments. That pays only if the rest is stored and can answer later requests. Ranges of other files go to
+// the origin as their clients wrote them, so 16 KB of a map cost the origin 16 KB.
+
+import { KiB } from "../../config/runtime/units.ts";
+import type { Fields } from "../http/fields.ts";
+import { membersOf } from "../http/list.ts";
+import { readContentRange } from "../http/range.ts";
+import { tagsOf } from "../http/tags.ts";
+import type { StoredResponse, Terms } from "../http/terms.ts";
+import { canBeConfirmed } from "../http/validate.ts";
+import { EDGE_LIMITS } from "../limits.ts";
+import type { ResponseOutline } from "../tier/wire.ts";
+import { isStrong } from "./outline.ts";
+import type { PrivateReason } from "./reasons.ts";
+
+/**
+ * Characters of the tags that travel with each question for a segment: it has to fit together with the other fields.
+ */
+export const SEGMENT_TAG_CHARACTERS = 4 * KiB;
+
+/** A well-formed strong entity tag: If-Range requires one, and servers differ in how they read any other form. */
+const STRONG_TAG = /^"[\x21\x23-\x7e\x80-\xff]*"$/;
+
+/**
+ * An origin without `Accept-Ranges` may still support ranges (RFC 9110 section 14.3); if it does not, it sends the
+ * whole object.
+ */
+const mayHaveRanges = (acceptRanges: string | undefined): boolean =>
+  acceptRanges === undefined || membersOf(acceptRanges).some((unit) => unit.toLowerCase() === "bytes");
+
+/** The entity tag under which a file with these cache tags can be stored in segments; undefined if it cannot. */
+export function tagOfSegments(fields: Fields, tags: readonly string[]): string | undefined {
+  const etag = fields.get("etag");
+  if (etag === undefined || !STRONG_TAG.test(etag) || !mayHaveRanges(fields.get("accept-ranges"))) return undefined;
+  const letters = tags.reduce((sum, tag) => sum + tag.length + 3, 0);
+  return letters > SEGMENT_TAG_CHARACTERS ? undefined : etag;
+}
+
+/** Whether a response can ever answer a request that does not wait for the origin. */
+export const hasLifetime = ({ alwaysRevalidate, freshFor, staleWhileRevalidateFor }: Terms): boolean =>
+  !alwaysRevalidate && freshFor + staleWhileRevalidateFor > 0;
+
+/** Whether a stored response spares the origin any bytes. Otherwise it is stored only for an outage. */
+export const isReusable = (response: StoredResponse): boolean =>
+  hasLifetime(response.terms) || canBeConfirmed(response);
+
+/** Why the rest of a file is not worth fetching, by the fields of a cacheable 206; undefined if it may be. */
+export function objectionToRest(part: StoredResponse): PrivateReason | undefined {
+  const { fields } = part;
+  if (!isReusable(part)) return "never-usable";
+  // A response with several ranges has the length only in its body.
+  if (!fields.has("content-range")) return undefined;
+  const total = readContentRange(fields.get("content-range"))?.total;
+  if (total === undefined) return "status";
+  if (total <= EDGE_LIMITS.entryBytes) return undefined;
+  return tagOfSegments(fields, tagsOf(fields)) === undefined ? "too-large" : undefined;
+}
+
+/** Whether an earlier download has shown that a file fits neither one entry nor segments. */
+export const isTooLarge = ({ length, etag }: ResponseOutline): boolean =>
+  Number(length) > EDGE_LIMITS.entryBytes && !isStrong(etag);
