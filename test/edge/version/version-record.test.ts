@@ -1,26 +1,111 @@
-// The record of the newest version in a data centre's store.
+// Which version of the configuration an edge uses while no region answers, and whether it trusts that version.
 
 import { expect, test } from "vitest";
-import { STORE_RECORD_BYTES } from "../../../edge/store/data-centre-store.ts";
-import { RecordWriter, readRecord } from "../../../edge/version/version-record.ts";
+import { MiB } from "../../../config/runtime/units.ts";
+import { COMPILED } from "../../../config/version/version.ts";
+import { EdgeVersion, VERSION_RECENT_MILLIS } from "../../../edge/version/edge-version.ts";
+import { readRecord } from "../../../edge/version/version-record.ts";
+import { edgePorts } from "../../fixtures/edge-ports.ts";
 import { MemoryStore } from "../../fixtures/memory-store.ts";
+import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 
-const recordOf = (version, content, at = 0) => ({ version, content, confirmedAt: at, checkedAt: at });
+const { config } = new ShardWorld(CONFIG);
 
-test("a failed write leaves the record with its rules", async () => {
-  const [writer, place] = [new RecordWriter(), { host: "site.test", store: new MemoryStore() }];
-  await writer.write(place, recordOf("one", { routes: ["closed"] }));
-  place.store.put = async () => {
-    delete place.store.put;
-    return false;
+function dataCentre() {
+  const [store, clock] = [new MemoryStore(), { now: 1e9 }];
+  const portsWith = (version, settings = "") =>
+    edgePorts(config, "weur", {
+      versionStore: () => ({ host: "site.test", store }),
+      readVersion: async () => config,
+      askVersion: async () => version && { v: 1, version, content: { settings, kept: {} } },
+    });
+  const isolate = (ahead = 0) => {
+    const edge = new EdgeVersion(() => clock.now + ahead);
+    const alone = portsWith(undefined);
+    return {
+      gets: (version, settings) => edge.renew(portsWith(version, settings)),
+      hearsOf: (version) => edge.heard(clock.now, version, alone),
+      async inOutage() {
+        await edge.renew(alone);
+        return [edge.config(alone).handledUnder.version, edge.isInForce(edge.config(alone)) ? "trusted" : "in doubt"];
+      },
+    };
   };
-  await writer.write(place, recordOf("one", { routes: ["closed"] }, 60_000));
-  expect(await readRecord(place)).toEqual(recordOf("one", { routes: ["closed"] }));
+  return { store, clock, isolate };
+}
+
+test("a new isolate uses its data centre's version, but trusts only a recent record", async () => {
+  const { clock, isolate } = dataCentre();
+  expect(await isolate().inOutage()).toEqual([COMPILED, "in doubt"]);
+  await isolate().gets("closed");
+  clock.now += VERSION_RECENT_MILLIS;
+  expect(await isolate().inOutage()).toEqual(["closed", "trusted"]);
+  clock.now += VERSION_RECENT_MILLIS + 1;
+  for (const _ of [1, 2]) expect(await isolate().inOutage()).toEqual(["closed", "in doubt"]);
 });
 
-test("a version that is too large for the store still replaces the one before", async () => {
-  const [writer, place] = [new RecordWriter(), { host: "site.test", store: new MemoryStore() }];
-  await writer.write(place, recordOf("one", { routes: ["open"] }));
-  await writer.write(place, recordOf("two", { routes: ["x".repeat(STORE_RECORD_BYTES)] }));
-  expect(await readRecord(place)).toEqual(recordOf("two", undefined));
+test("an idle isolate takes over the version that another one has seen since", async () => {
+  const { clock, isolate } = dataCentre();
+  const idle = isolate();
+  await idle.gets("open");
+  clock.now += 8_000;
+  await isolate().gets("closed");
+  expect(await idle.inOutage()).toEqual(["closed", "trusted"]);
+});
+
+test("an isolate does not go back to an earlier record, even if its writer's clock was ahead", async () => {
+  const { store, clock, isolate } = dataCentre();
+  await isolate(5_000).gets("open");
+  const earlier = [...store.records];
+  clock.now += 1_000;
+  const running = isolate();
+  await running.gets("closed");
+  for (const record of earlier) store.records.set(...record);
+  expect((await running.inOutage())[0]).toBe("closed");
+});
+
+test("an isolate does not trust its version if it cannot tell whether the record is later", async () => {
+  const { clock, isolate } = dataCentre();
+  const idle = isolate();
+  await idle.gets("open");
+  clock.now += 1_000;
+  await isolate().gets("closed");
+  expect(await idle.inOutage()).toEqual(["open", "in doubt"]);
+});
+
+test("an isolate that has heard of a version which it could not get does not trust its own", async () => {
+  const { clock, isolate } = dataCentre();
+  const running = isolate();
+  await running.gets("open");
+  clock.now += 1_000;
+  running.hearsOf("closed");
+  expect(await running.inOutage()).toEqual(["open", "in doubt"]);
+});
+
+test("a version that is too large for the store still ends the trust in the one before", async () => {
+  const { clock, isolate } = dataCentre();
+  await isolate().gets("open");
+  clock.now += 8_000;
+  await isolate().gets("closed", "x".repeat(3 * MiB));
+  expect(await isolate().inOutage()).toEqual([COMPILED, "in doubt"]);
+});
+
+test("a busy isolate writes the record about once a minute", async () => {
+  const { store, clock, isolate } = dataCentre();
+  const busy = isolate();
+  for (let second = 0; second < 600; second += 1, clock.now += 1_000) await busy.gets("open");
+  expect(store.writes).toBe(11);
+});
+
+test("a failed write leaves the record with its settings", async () => {
+  const { store, clock, isolate } = dataCentre();
+  await isolate().gets("closed", "rules");
+  clock.now += 60_000;
+  store.put = async () => {
+    delete store.put;
+    return false;
+  };
+  await isolate().gets("closed", "rules");
+  expect(Object.hasOwn(store, "put")).toBe(false);
+  expect((await readRecord({ store })).content.settings).toBe("rules");
 });
