@@ -16,14 +16,12 @@ import { fieldsOf, missesIgnoringCookies, UNKNOWN_COOKIES, type View, viewsOf } 
 const HELP = `Usage: npm run bench -- cookies [options]
 
   --views N      views that count, rounded up to whole hours (default 5000)
-  --warm-up N    hours before them with all views; before these, each page gets only its last view (default 1, up to 48)
+  --warm-up N    hours of views before them (default 0, so each page's first view counts)
   --row NAME     default, visitor-id, listed or ignore; may be repeated (default: all)
   --column N     1 to 4; may be repeated (default: all)
   --help         show this`;
 
 const HOUR_MILLIS = 3_600_000;
-/** The count begins with the third day. */
-const COUNTS_FROM = 48 * HOUR_MILLIS;
 /** The cookie by which an origin recognizes its guests. */
 const VISITOR_ID = "visitor";
 
@@ -46,7 +44,7 @@ const COLUMNS = [20_000, 200_000].flatMap((perDay) => [300, 3_600].map((ttlSecon
 
 const { values } = parseArgs({
   options: {
-    "warm-up": { type: "string", default: "1" },
+    "warm-up": { type: "string", default: "0" },
     views: { type: "string", default: "5000" },
     row: { type: "string", multiple: true, default: Object.keys(ROWS) },
     column: { type: "string", multiple: true, default: COLUMNS.map((_, index) => `${index + 1}`) },
@@ -62,6 +60,8 @@ function refuse(problem: string): never {
 const positive = (text: string): number =>
   Number(text) > 0 && Number.isFinite(Number(text)) ? Number(text) : refuse(`"${text}" is not a number above 0.`);
 
+const countsFrom = values["warm-up"] === "0" ? 0 : positive(values["warm-up"]) * HOUR_MILLIS;
+
 /** The views of one column. */
 interface Traffic {
   readonly perDay: number;
@@ -69,20 +69,14 @@ interface Traffic {
   readonly views: readonly View[];
 }
 
-/**
- * Two days of all views would take hours. A page's last view is enough to make it known, and to give that knowledge its
- * true age. Whole hours count, because the popular pages expire at about the same time.
- */
+/** Whole hours count, because the popular pages expire at about the same time. */
 function trafficOf({ perDay, ttlSeconds }: (typeof COLUMNS)[number]): Traffic {
   const hours = Math.ceil((24 * positive(values.views)) / perDay);
-  const all = viewsOf(perDay, COUNTS_FROM + hours * HOUR_MILLIS, new Chances(1).of("views"));
-  const wholeFrom = COUNTS_FROM - positive(values["warm-up"]) * HOUR_MILLIS;
-  const last = new Map(all.filter(({ at }) => at < wholeFrom).map((view) => [view.page, view]));
-  return { perDay, ttlSeconds, views: all.filter((view) => view.at >= wholeFrom || last.get(view.page) === view) };
+  return { perDay, ttlSeconds, views: viewsOf(perDay, countsFrom + hours * HOUR_MILLIS, new Chances(1).of("views")) };
 }
 
 const counted = (events: readonly { readonly at: number }[]): number =>
-  events.filter(({ at }) => at >= COUNTS_FROM).length;
+  events.filter(({ at }) => at >= countsFrom).length;
 
 let issuedIds = 0;
 
@@ -175,6 +169,7 @@ async function compare(): Promise<void> {
     table.push([title, ...columns.map((traffic) => per100(select(traffic), traffic))]);
   computed("a cache that ignores cookies", ({ views, ttlSeconds }) => missesIgnoringCookies(views, 1_000 * ttlSeconds));
   computed("views without cookies", ({ views }) => views.filter(({ cookies }) => cookies === undefined));
+  computed("views of a new URL", ({ views }) => missesIgnoringCookies(views, Number.POSITIVE_INFINITY));
   console.log(table.toString());
   const counts = columns.map((traffic) => counted(traffic.views));
   console.log(`Simulated: ${counts.join(", ")} views count. Every view got its page.`);

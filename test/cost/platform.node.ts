@@ -140,11 +140,19 @@ export class Platform {
   async serve(
     { colo, script, store = this.#storeOf(colo) }: Edge,
     path: string,
-    { fields = navigationFields(0), signal }: { readonly fields?: BrowserFields; readonly signal?: AbortSignal } = {},
+    {
+      method = "GET",
+      fields = navigationFields(0),
+      signal,
+    }: { readonly method?: string; readonly fields?: BrowserFields; readonly signal?: AbortSignal } = {},
   ): Promise<Response> {
     const { usage } = this.parts;
     usage.workerRequests += 1;
-    const request = new Request(`https://www.site.test/${path}`, { headers: fields, ...(signal && { signal }) });
+    const request = new Request(`https://www.site.test/${path}`, {
+      method,
+      headers: fields,
+      ...(signal && { signal }),
+    });
     Object.defineProperty(request, "cf", { value: { colo, clientAcceptEncoding: fields["accept-encoding"] } });
     const env = { ...this.env(colo, FREE, "edge"), STORE: store };
     const response = await script.serve(

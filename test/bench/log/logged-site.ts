@@ -1,0 +1,129 @@
+// The visitors and the origin that an access log describes. A log has no headers, so the site is the best case for any
+// cache: nothing changes, nobody has a cookie, and every 200 and 301 has the same lifetime. A URL has the status that
+// the log shows most often, and its largest size. Files have validators, and pages only if the log has a 304 for them.
+
+import { KiB } from "../../../config/runtime/units.ts";
+import { type BrowserFields, navigationFields, subresourceFields } from "../../fixtures/browser-fields.ts";
+import type { Logged } from "./access-log.node.ts";
+
+/** Bodies are cut here, because the replay holds all caches in one process. */
+export const MOST_BODY_BYTES = 256 * KiB;
+
+const VALIDATORS = { etag: '"1"', "last-modified": "Mon, 01 Jan 2024 00:00:00 GMT" } as const;
+const CAMPAIGN_PARAMETER = /^(?:utm_|fbclid$|gclid$)/;
+
+const MEDIA_TYPES = {
+  page: "text/html",
+  image: "image/png",
+  style: "text/css",
+  script: "text/javascript",
+  download: "application/octet-stream",
+} as const;
+
+function kindOf(target: string): keyof typeof MEDIA_TYPES {
+  const ending = /^[^?]*\.([a-z]\w*)(?:\?|$)/.exec(target.toLowerCase())?.[1] ?? "html";
+  if (/^(?:[sx]?html?|php|pl|cgi|aspx?|jsp|xml|json)$/.test(ending)) return "page";
+  if (/^(?:png|gif|jpe?g|ico|xbm|svg|webp|avif)$/.test(ending)) return "image";
+  return ending === "css" ? "style" : /^m?js$/.test(ending) ? "script" : "download";
+}
+
+/** The headers of a logged request. A 304 had a condition, and a 206 a range, of which only the length is known. */
+export function fieldsOf({ target, agent, status, bytes }: Logged): BrowserFields {
+  const kind = kindOf(target);
+  const isRobot = /bot|crawl|spider|slurp/i.test(agent ?? "");
+  const isBrowser = agent === undefined || (agent.startsWith("Mozilla/") && !isRobot);
+  const ofBrowser = kind === "page" || kind === "download" ? navigationFields() : subresourceFields(kind);
+  return {
+    ...(isBrowser ? ofBrowser : { accept: "*/*", ...(isRobot && { "accept-encoding": "gzip" }) }),
+    ...(agent && agent !== "-" && { "user-agent": agent }),
+    ...(status === 304 && { "if-none-match": VALIDATORS.etag, "if-modified-since": VALIDATORS["last-modified"] }),
+    ...(status === 206 && bytes > 0 && { range: `bytes=0-${Math.min(bytes, MOST_BODY_BYTES) - 1}` }),
+  };
+}
+
+type Asked = Pick<Logged, "method" | "target">;
+
+export const isRead = ({ method }: Asked): boolean => method === "GET" || method === "HEAD";
+
+/** Equal for requests that get the same response. Campaign parameters change none. */
+function resourceOf(asked: Asked): string {
+  const [path, query = ""] = asked.target.split(/\?(.*)/);
+  const parameters = [...new URLSearchParams(query)].filter(([name]) => !CAMPAIGN_PARAMETER.test(name));
+  return `${isRead(asked) ? "GET" : asked.method} ${path}?${new URLSearchParams(parameters)}`;
+}
+
+interface Resource {
+  readonly status: number;
+  readonly bytes: number;
+  readonly hasValidators: boolean;
+}
+
+const MISSING: Resource = { status: 404, bytes: 0, hasValidators: false };
+
+function describedBy(requests: readonly Logged[]): Resource {
+  const byStatus = Map.groupBy(requests, ({ status }) => (status === 206 || status === 304 ? 200 : status));
+  const [status, usual] = [...byStatus].reduce((most, one) => (one[1].length > most[1].length ? one : most));
+  return {
+    status,
+    bytes: status === 204 || status === 205 ? 0 : usual.reduce((most, { bytes }) => Math.max(most, bytes), 0),
+    hasValidators:
+      status === 200 && usual.some((one) => isRead(one) && (one.status === 304 || kindOf(one.target) !== "page")),
+  };
+}
+
+export interface Answer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+}
+
+/** What an origin has answered. Only bodies count as bytes. */
+export class Load {
+  requests = 0;
+  bytes = 0;
+
+  count(answer: Answer): Answer {
+    this.requests += 1;
+    this.bytes += answer.body.length;
+    return answer;
+  }
+}
+
+export class LoggedSite {
+  readonly requests: readonly Logged[];
+  readonly ttlSeconds: number;
+  readonly #resources = new Map<string, Resource>();
+
+  constructor(requests: readonly Logged[], ttlSeconds: number) {
+    this.requests = requests;
+    this.ttlSeconds = ttlSeconds;
+    for (const [name, its] of Map.groupBy(requests, resourceOf)) this.#resources.set(name, describedBy(its));
+  }
+
+  /** The origin's response. Its body repeats its URL, so that a response for another one is noticed. */
+  answer(asked: Asked, fields: BrowserFields): Answer {
+    const name = resourceOf(asked);
+    const { status, bytes, hasValidators } = this.#resources.get(name) ?? MISSING;
+    const kind = status === 200 ? kindOf(asked.target) : "page";
+    const headers: Record<string, string> = {
+      "content-type": MEDIA_TYPES[kind],
+      ...(status >= 300 && status < 400 && { location: "/moved" }),
+      ...(isRead(asked) && (status === 200 || status === 301) && { "cache-control": `max-age=${this.ttlSeconds}` }),
+      ...(hasValidators && { ...VALIDATORS, ...(kind !== "page" && { "accept-ranges": "bytes" }) }),
+    };
+    if (hasValidators && fields["if-none-match"]?.includes(VALIDATORS.etag)) return { status: 304, headers, body: "" };
+    const whole = "".padEnd(Math.min(bytes, MOST_BODY_BYTES), name);
+    const range = asked.method === "GET" && status === 200 ? /^bytes=(\d+)-(\d*)$/.exec(fields.range ?? "") : null;
+    const part = range && whole.slice(Number(range[1]), range[2] ? Number(range[2]) + 1 : undefined);
+    const body = part || whole;
+    headers["content-length"] = `${body.length}`;
+    if (part) headers["content-range"] = `bytes ${range[1]}-${Number(range[1]) + part.length - 1}/${whole.length}`;
+    return { status: part ? 206 : status, headers, body: asked.method === "HEAD" ? "" : body };
+  }
+
+  /** Whether a visitor got what the origin sends. A cache may answer a condition or a range with the whole response. */
+  isRight(request: Logged, { status, body }: Omit<Answer, "headers">): boolean {
+    const allowed = [fieldsOf(request), {}].map((fields) => this.answer(request, fields));
+    return allowed.some((one) => one.status === status && one.body === body);
+  }
+}
