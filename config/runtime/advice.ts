@@ -16,34 +16,48 @@ export interface Advice {
   readonly route: string;
   /** Why the requests have missed, in the words of `Cache-Status`. */
   readonly causes: string[];
-  /** The most requested of the paths that it is about, and the number of all. */
+  /** The paths that it is about, the most requested first, and their number. */
   readonly paths: string[];
   readonly pathCount: number;
   readonly finding: string;
   readonly steps: AdviceStep[];
   /** The share of all observed requests that would become hits, 0 to 1. For a check, the share that misses so. */
   readonly share: number;
+  /** The share may be lower: members may have been counted as guests, or the owner has to confirm cookies. */
+  readonly isUpperBound?: boolean | undefined;
+  /** It wins no hits, and comes first. */
+  readonly preventsWrongPages?: boolean | undefined;
   /** What the owner accepts by following it. */
   readonly price?: string | undefined;
   /** For a check of refused fills: the headers that visitors sent, and fills did not. */
   readonly withheld?: string[] | undefined;
 }
 
+/** Paths that a heading names. */
+export const HEADING_PATHS = 3;
+
 /** What a piece of advice is about, and what is wrong there. */
 export function adviceHeading({ paths, pathCount, route, finding }: Advice): string {
-  const more = pathCount > paths.length ? ` and ${pathCount - paths.length} more` : "";
-  return `${paths.join(", ")}${more} (route ${route}): ${finding}`;
+  const shown = paths.slice(0, HEADING_PATHS);
+  const more = pathCount > shown.length ? ` and ${pathCount - shown.length} more` : "";
+  return `${shown.join(", ")}${more} (route ${route}): ${finding}`;
 }
 
 /** The gain and the price, as sentences. */
-export function adviceTerms({ kind, share, price }: Advice): readonly string[] {
+export const adviceTerms = (advice: Advice): readonly string[] => [
+  gainOf(advice),
+  ...(advice.price === undefined ? [] : [`Price: ${advice.price}`]),
+];
+
+function gainOf({ kind, share, isUpperBound, preventsWrongPages }: Advice): string {
+  if (preventsWrongPages) return "Gain: none of these visitors gets the guests' page.";
   const percent = Math.round(100 * share);
-  const requests = `${percent === 0 ? "under 1" : `about ${percent}`} % of the observed requests`;
-  const gain =
-    percent === 0
-      ? `Gain: repeated requests become hits. So far, these were ${requests}.`
-      : `Gain: ${requests} become hits.`;
-  return [kind === "check" ? `At stake: ${requests}.` : gain, ...(price === undefined ? [] : [`Price: ${price}`])];
+  const amount = percent === 0 ? "under 1" : `${isUpperBound ? "at most" : "about"} ${percent}`;
+  const requests = `${amount} % of the observed requests`;
+  if (kind === "check") return `At stake: ${requests}.`;
+  return percent === 0
+    ? `Gain: repeated requests become hits. So far, these were ${requests}.`
+    : `Gain: ${requests} become hits.`;
 }
 
 /** The lines below the heading. Lines to copy stand by themselves, indented. */

@@ -10,8 +10,12 @@ const ROUTE_INDENT = "    ";
 
 type Members = Readonly<Record<string, unknown>>;
 
+/** It is written as an undefined name, so that a configuration does not load until its owner has replaced that. */
+const UNCHANGED = Symbol();
+
 /** A value on one line. */
 export function inline(value: unknown): string {
+  if (value === UNCHANGED) return "UNCHANGED";
   if (Array.isArray(value)) return `[${value.map(inline).join(", ")}]`;
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   const members = Object.entries(value).map(([name, inner]) => `${keyOf(name)}: ${inline(inner)}`);
@@ -34,10 +38,11 @@ export function member(name: string, value: unknown, indent: string): string {
   return `${indent}${keyOf(name)}: ${spread(value, indent)},\n`;
 }
 
-/** The lines of a route in the list of routes; undefined if it is invalid. */
-export function writtenRoute(route: Route): string[] | undefined {
-  const members = ownMembers(route);
-  if (members === undefined) return undefined;
+/** The lines of a route in the list of routes; undefined if it is invalid. The `named` settings get a placeholder. */
+export function writtenRoute(route: Route, named: readonly string[] = []): string[] | undefined {
+  const own = ownMembers(route);
+  if (own === undefined) return undefined;
+  const members = { ...own, ...Object.fromEntries(named.map((name) => [name, UNCHANGED])) };
   const line = `${inline(members)},`;
   return ROUTE_INDENT.length + line.length <= WIDTH ? [line] : `${spread(members, "")},`.split("\n");
 }

@@ -248,8 +248,8 @@ export const EXAMPLES = {
         finding: "the origin sends Cache-Control: private. No setting helps.",
         steps: [
           {
-            text: "If the response is the same for all guests, let the origin send:",
-            lines: ["Cache-Control: public, max-age=0, s-maxage=300"],
+            text: "Leave Cache-Control as it is. Only for visitors who are not logged in, let the origin add:",
+            lines: ["Meridian-CDN-Cache-Control: max-age=300"],
           },
         ],
         share: 0.12,

@@ -164,7 +164,14 @@ export const SERIES_BESIDE_ADVICE = METER_SERIES / 2;
 
 function withoutAdviceLists(state: StoredLedger): StoredLedger {
   if (state.tops === undefined) return state;
-  const { misses: _misses, cookies: _cookies, setCookies: _set, ...names } = state.tops.names;
+  const {
+    misses: _misses,
+    cookies: _cookies,
+    setCookies: _set,
+    writes: _writes,
+    refusals: _refusals,
+    ...names
+  } = state.tops.names;
   return { ...state, tops: { ...state.tops, names } };
 }
 

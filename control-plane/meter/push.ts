@@ -88,6 +88,8 @@ const pushSchema = z.object({
       cookies: topNames,
       setCookies: topNames,
       misses: topNames,
+      writes: topNames,
+      refusals: topNames,
     })
     .exactOptional(),
   responses: z.array(edgeResponse).exactOptional(),

@@ -4,7 +4,7 @@
 import type { Route } from "../../config/schema/schema.ts";
 import type { Evidence } from "./evidence.ts";
 import { type Case, forecastOf } from "./forecast.ts";
-import { type Cases, REMEDIES, type Remedy, type SettingRemedy } from "./remedies.ts";
+import { type Cases, guarded, type OriginRemedy, REMEDIES, type Remedy, type SettingRemedy } from "./remedies.ts";
 
 /** A miss, and the remedies that make it a hit. */
 export interface Cure {
@@ -16,6 +16,8 @@ export interface Cure {
 export type Cures = readonly Cure[];
 
 export const isSetting = (remedy: Remedy): remedy is SettingRemedy => remedy.kind === "setting";
+
+export const isAtOrigin = (remedy: Remedy): remedy is OriginRemedy => remedy.kind === "origin";
 
 /** Whether a remedy is a setting that needs a route of its own. */
 export const isForPaths = (remedy: Remedy): boolean => isSetting(remedy) && remedy.extent !== "route";
@@ -46,37 +48,45 @@ export function withSettings(
   return route;
 }
 
-/** A case on another route, after the origin has followed these remedies. */
-export const mended = (one: Case, remedies: readonly Remedy[], route: Route): Case => ({
-  ...remedies.reduce((so, remedy) => (remedy.kind === "origin" ? remedy.mend(so) : so), one),
-  route,
-});
+/** A case on another route, after the origin and its owner have followed these remedies. */
+export const mended = (one: Case, remedies: readonly Remedy[], route: Route, evidence: Evidence): Case =>
+  remedies.reduce<Case>((so, remedy) => (isSetting(remedy) ? so : remedy.mend(so, evidence)), { ...one, route });
 
 /** Undefined if no remedies make it a hit. */
 export function cureFor(one: Case, evidence: Evidence): Cure | undefined {
-  const cures = (remedies: readonly Remedy[]): boolean =>
-    forecastOf(
-      mended(
-        one,
-        remedies,
-        withSettings(one.route, remedies, () => [one], evidence),
-      ),
-    ).kind === "hit";
-  const fitting = REMEDIES.filter(({ fits }) => fits(one, evidence));
-  const all = [fitting.filter(isSetting), fitting.filter(suitsOrigin)].find(cures);
+  const cures = (chosen: readonly Remedy[], before = one.route): boolean => {
+    const remedies = guarded(chosen, one, evidence);
+    const route = withSettings(before, remedies, () => [one], evidence);
+    return forecastOf(mended(one, remedies, route, evidence)).kind === "hit";
+  };
+  const possible = REMEDIES.filter(({ fits }) => fits(one, evidence));
+  const unsharing = possible.filter(({ shares }) => !shares);
+  // A lifetime brings the question about cookies with it, so it would seem to cure a miss that only cookies cause.
+  const hasLifetime = cures(unsharing, { unknownCookies: "ignore", ...one.route });
+  const fitting = hasLifetime ? unsharing : possible;
+  const all = [fitting.filter((remedy) => !isAtOrigin(remedy)), fitting.filter(suitsOrigin)].find((some) =>
+    cures(some),
+  );
   const fewest = all?.reduce((kept, remedy) => {
     const others = kept.filter((other) => other !== remedy);
     return cures(others) ? others : kept;
   }, all);
-  return fewest && { one, remedies: fewest };
+  return fewest && { one, remedies: guarded(fewest, one, evidence) };
 }
 
 /** The cures of one route, by piece of advice. A path has one route and one program, so it gets one piece. */
 export function groupsOf(cures: Cures, evidence: Evidence): Cures[] {
   const keyOf = (ofPath: Cures): string => {
     const [remedies, cases] = [remediesOf(ofPath), casesIn(ofPath)];
-    const findings = remedies.flatMap((remedy) => (isSetting(remedy) ? [] : remedy.finding(cases, evidence)));
-    return JSON.stringify([findings, withSettings(cases[0].route, remedies.filter(isForPaths), () => cases, evidence)]);
+    const findings = remedies.filter(isAtOrigin).map((remedy) => remedy.finding(cases, evidence));
+    // Actions do not change, and may have thousands of rules.
+    const { actions: _, ...settings } = withSettings(
+      cases[0].route,
+      remedies.filter(isForPaths),
+      () => cases,
+      evidence,
+    );
+    return JSON.stringify([findings, settings]);
   };
   const ofPaths = [...Map.groupBy(cures, ({ one }) => one.path).values()].map(asMostNeed);
   return [...Map.groupBy(ofPaths, keyOf).values()].map((alike) => alike.flat());
@@ -87,7 +97,7 @@ export function groupsOf(cures: Cures, evidence: Evidence): Cures[] {
  * comes first, and the others may get advice once that is followed.
  */
 function asMostNeed(ofPath: Cures): Cures {
-  const atOrigin = ({ remedies }: Cure): Remedy[] => remedies.filter((remedy) => !isSetting(remedy));
+  const atOrigin = ({ remedies }: Cure): Remedy[] => remedies.filter(isAtOrigin);
   const requestsOf = (alike: Cures): number => alike.reduce((sum, { one }) => sum + one.requests, 0);
   const kinds = Map.groupBy(ofPath, (cure) => `${atOrigin(cure).map((remedy) => REMEDIES.indexOf(remedy))}`);
   const [most = [], ...others] = [...kinds.values()].sort((a, b) => requestsOf(b) - requestsOf(a));
@@ -95,6 +105,6 @@ function asMostNeed(ofPath: Cures): Cures {
   if (needed.length === 0) return most;
   return [most, ...others].flat().map(({ one, remedies }) => ({
     one,
-    remedies: [...needed, ...remedies.filter((remedy) => isSetting(remedy) && suitsOrigin(remedy))],
+    remedies: [...needed, ...remedies.filter((remedy) => !isAtOrigin(remedy) && suitsOrigin(remedy))],
   }));
 }

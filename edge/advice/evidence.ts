@@ -2,6 +2,7 @@
 // each gets its present route, and one that the origin has mended since is left out. No visitor sees a fill's response,
 // so that is inferred from the responses to visitors without cookies.
 
+import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -11,12 +12,13 @@ import { matchRoute } from "../route/match-route.ts";
 import { isDeletion } from "../sharing/guest-cookies.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import { type Case, forecastOf } from "./forecast.ts";
-import { cachingOf } from "./miss.ts";
+import { formOf, hazardTest, looksUnshared } from "./hazards.ts";
+import { cachingOf, isHtml, withoutQuery } from "./miss.ts";
 
-export type ObservedMiss = Pick<Case, "miss" | "requests" | "counted" | "needs">;
+export type ObservedMiss = Pick<Case, "miss" | "requests" | "counted" | "needs" | "pages">;
 
-/** A cookie of a route with which all comparisons have agreed. `name` may end in `*`. */
-export interface HarmlessCookie {
+/** A cookie of a route that has been compared. `name` may end in `*`. */
+export interface ComparedCookie {
   readonly route: string;
   readonly name: string;
   readonly isSetByOrigin: boolean;
@@ -31,21 +33,18 @@ export interface Evidence {
   readonly requests: number;
   /** URLs with hits, whose caching no advice should change. */
   readonly hitUrls: readonly string[];
+  readonly hazards: readonly Hazard[];
   /** Present if visitors have made the requests. Otherwise each was a probe, and stands for many of its URL. */
   readonly traffic?: {
     readonly now: EpochMillis;
-    readonly harmlessCookies: readonly HarmlessCookie[];
+    /** All comparisons have agreed. */
+    readonly harmlessCookies: readonly ComparedCookie[];
+    /** A comparison has differed, and no other cookie explains that. */
+    readonly changingCookies: readonly ComparedCookie[];
   };
   /** Whether something is known to purge the site. */
   readonly isPurged: boolean;
 }
-
-/** Paths whose responses belong to one visitor or to one moment, whatever their headers say. */
-const UNSHARED_PATH =
-  /\/(?:cart|basket|checkout|orders?|(?:my-?)?account|profile|me|(?:wp-)?admin|ghost|dashboard|auth|session|log-?(?:in|out)|sign-?(?:in|out|up)|register|password|csrf|preview|healthz?|status|ping|metrics)(?:[/._]|$)/i;
-
-/** Whether a path's name says that its response should not be shared. No lifetime is advised for it. */
-export const looksUnshared = (path: string): boolean => UNSHARED_PATH.test(path);
 
 /** The causes of misses that comparisons can have. */
 const DOUBTS = ["compared", "cookie", "authorization", "cross-origin"];
@@ -57,17 +56,26 @@ export function routeOf(routes: readonly Route[], url: string, name?: string): R
 }
 
 /** The cases of successful responses on routes that cache, the most requested first. */
-export function casesOf({ routes, misses }: Evidence): Case[] {
+export function casesOf({ routes, misses, hazards, hitUrls, traffic }: Evidence): Case[] {
   const placed = misses.flatMap((observed): Case[] => {
     const { url, status, route: name } = observed.miss;
     const route = routeOf(routes, url, name);
     if (route?.mode !== "cache" || !(status < 300 || status === 304)) return [];
     return [{ ...observed, route, path: partsOfUrl(url).path, fillCookies: [], isDoubted: false }];
   });
-  const byPath = Map.groupBy(placed, ({ miss }) => miss.url.replace(/\?.*/, ""));
+  const byPath = Map.groupBy(placed, ({ miss }) => withoutQuery(miss.url));
   const guestCookies = guestCookiesOf(placed);
+  const hasHazard = hazardTest(hazards, [...byPath.keys(), ...hitUrls]);
+  const judged = (ofPath: readonly Case[]): Case[] => {
+    const form = formOf(ofPath);
+    // A cookie for each guest may be there for a token, so such a page has to be read first.
+    const mayHaveToken = ({ miss, fillCookies }: Case): boolean =>
+      form === "unread" ? traffic !== undefined && isHtml(miss) && fillCookies.length > 0 : form === "token";
+    const isUnshared = ofPath.some((one) => looksUnshared(one) || mayHaveToken(one) || hasHazard(one.miss, ofPath));
+    return ofPath.map((one) => ({ ...one, isUnshared }));
+  };
   return [...byPath.values()]
-    .flatMap((ofPath) => withoutMended(ofPath.map((one) => completed(one, ofPath, guestCookies))))
+    .flatMap((ofPath) => withoutMended(judged(ofPath.map((one) => completed(one, ofPath, guestCookies)))))
     .sort((a, b) => b.requests - a.requests || (a.miss.url < b.miss.url ? -1 : 1));
 }
 
@@ -75,7 +83,7 @@ const kindOf = ({ route, miss }: Case): string => `${route.name} ${miss.wants}`;
 
 /** The cookies that visitors who lacked them have got, by route and purpose. */
 function guestCookiesOf(cases: readonly Case[]): ReadonlyMap<string, readonly string[]> {
-  const shared = cases.filter(({ path }) => !looksUnshared(path));
+  const shared = cases.filter((one) => !looksUnshared(one));
   const given = ({ miss }: Case): string[] =>
     miss.setCookies.filter((name) => !isDeletion(name) && !miss.cookies.includes(name));
   return new Map([...Map.groupBy(shared, kindOf)].map(([kind, same]) => [kind, [...new Set(same.flatMap(given))]]));
@@ -83,9 +91,10 @@ function guestCookiesOf(cases: readonly Case[]): ReadonlyMap<string, readonly st
 
 function completed(one: Case, ofPath: readonly Case[], guestCookies: ReturnType<typeof guestCookiesOf>): Case {
   const latestFirst = ofPath.map(({ miss }) => miss).sort((a, b) => b.lastAt - a.lastAt);
-  // If no visitor without the cookie was seen here, the path is taken to be like the others.
+  // If no visitor without the cookie was seen here, the path is taken to be like the others. That guess must not
+  // decide about a page with a nonce, for which it would demand a change of the origin.
   const isSetHere = (name: string): boolean =>
-    latestFirst.find(({ cookies }) => !cookies.includes(name))?.setCookies.includes(name) ?? true;
+    latestFirst.find(({ cookies }) => !cookies.includes(name))?.setCookies.includes(name) ?? !one.miss.isUnsteady;
   const fillCookies = (guestCookies.get(kindOf(one)) ?? []).filter(isSetHere);
   const whole = { ...one, miss: withType(one.miss, latestFirst), fillCookies };
   // If the headers do not explain such a cause, comparisons do.

@@ -6,9 +6,12 @@
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import { isWeak } from "../http/entity-tag.ts";
+import { readContentRange } from "../http/range.ts";
 import { decideStore } from "../http/store.ts";
 import { policyOf } from "../http/terms.ts";
 import { varyOf } from "../http/vary.ts";
+import { EDGE_LIMITS } from "../limits.ts";
 import { cacheKey } from "../request/cache-key.ts";
 import { privateByCookies } from "../request/cookies.ts";
 import { withoutCredentials } from "../request/keyed-fields.ts";
@@ -38,6 +41,10 @@ export interface Case {
   readonly counted: number;
   /** The cookies that the origin sets for a request without any, as a fill is. */
   readonly fillCookies: readonly string[];
+  /** How many of its bodies were read, with a form's token and without. */
+  readonly pages?: { readonly token?: number; readonly plain?: number } | undefined;
+  /** Sharing its response would do harm (hazards.ts). */
+  readonly isUnshared?: boolean;
   /** Comparisons have not cleared its visitor's traits. */
   readonly isDoubted: boolean;
   /** The headers on which the response depends without naming them in `Vary`, if a tool has found any. */
@@ -75,6 +82,9 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Case)
     policy,
   );
   if (decision.kind === "refuse") return missed(decision.reason);
+  if (lacksStrongTag(miss)) return missed("too-large");
+  // A fill that has set a cookie is shared only if its body equals a visitor's (edge/sharing/agreement.ts).
+  if (miss.isUnsteady && fillCookies.length > 0) return missed("set-cookie");
   const stored = { ...head, fields, terms: decision.terms };
   const objection = objectionTo(stored, visitor, policy);
   if (objection !== undefined) return missed(objection);
@@ -92,6 +102,12 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Case)
   const { key, forwardPath } = cacheKey({ url, fields: request }, route);
   if (campaignParametersIn(forwardPath).length > 0) return missed("query");
   return { kind: "hit", key: `${key} ${miss.variant}`, usableFor, compares: traits.length > 0 };
+}
+
+/** Whether a response is too large for one entry, and has no tag by which segments could be joined. */
+export function lacksStrongTag({ fields }: Miss): boolean {
+  const bytes = readContentRange(fields["content-range"])?.total ?? Number(fields["content-length"]);
+  return bytes > EDGE_LIMITS.entryBytes && (fields.etag === undefined || isWeak(fields.etag));
 }
 
 /** The members of `CAMPAIGN_PARAMETERS` that a URL has. */

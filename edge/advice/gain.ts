@@ -2,6 +2,8 @@
 // request, the comparisons of its visitors' cookies, and a request for each expiry. So a URL that was requested once
 // wins nothing. The estimate errs low for a site with more URLs than the meters list.
 
+import { Fields } from "../http/fields.ts";
+import { cacheKey } from "../request/cache-key.ts";
 import { AGREEING_VALUES } from "../sharing/comparisons.ts";
 import type { Evidence } from "./evidence.ts";
 import { type Case, forecastOf } from "./forecast.ts";
@@ -19,6 +21,20 @@ export function withLearning(cases: readonly Case[], ofRoute: readonly Case[]): 
     (one) => paths.has(one.path) && LEARNING.includes(one.miss.cause) && !cases.includes(one),
   );
   return [...cases, ...learning.map((one) => ({ ...one, isDoubted: false }))];
+}
+
+/** So many URLs of a path without a repetition show that they are made to differ. */
+const UNIQUE_URLS = 4;
+
+/** Whether a path's URLs never repeat, as with jQuery's `?_=TIME`. Caching such a path would add a fill to each request. */
+export function neverRepeats(ofPath: readonly Case[], { traffic }: Evidence): boolean {
+  const keyOf = ({ miss, route }: Case): string => cacheKey({ url: miss.url, fields: new Fields() }, route).key;
+  const urls = [...Map.groupBy(ofPath, keyOf).values()];
+  // A request of a sample counts as several, but has one time.
+  const isRepeated = ([first, ...others]: readonly Case[]): boolean =>
+    others.length > 0 || first?.miss.firstAt !== first?.miss.lastAt;
+  if (ofPath.every((one) => /[?&]_=\d{10}/.test(keyOf(one)))) return true;
+  return traffic !== undefined && urls.length >= UNIQUE_URLS && !urls.some(isRepeated);
 }
 
 /** The requests of these cases that would be hits. */

@@ -14,6 +14,7 @@ import { variantKey, varyOf } from "../http/vary.ts";
 import { cacheKey } from "../request/cache-key.ts";
 import { commonRoleOf, cookiesOf, withoutPlatformCookies } from "../request/cookies.ts";
 import { keyCookieField, localeCookies } from "../request/keyed-fields.ts";
+import { holdsFile } from "../request/static-files.ts";
 import { cookiesSetBy, isDeletion } from "../sharing/guest-cookies.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import { visitorOf } from "../sharing/visitor.ts";
@@ -24,7 +25,15 @@ const PARAMETER_CHARACTERS = 24;
 const MOST_NAMES = 24;
 
 /** Their values differ between responses that are cached alike. */
-const DATED_FIELDS = ["date", "expires", "last-modified", "etag", "x-amz-request-id"];
+const DATED_FIELDS = [
+  "date",
+  "expires",
+  "last-modified",
+  "etag",
+  "x-amz-request-id",
+  "content-length",
+  "content-range",
+];
 const CACHING_FIELDS = ["cache-control", "vary", "content-type", "accept-ranges", ...DATED_FIELDS];
 
 /** A GET or HEAD on a route, with the origin's response. */
@@ -103,6 +112,14 @@ export const nameOfMiss = (miss: Miss): string =>
       miss.status +
       cachingOf(miss),
   );
+
+export const withoutQuery = (url: string): string => url.replace(/\?.*/, "");
+
+export const isHtml = ({ fields }: Miss): boolean => /html/i.test(fields["content-type"] ?? "");
+
+/** Whether a program may have made the response for its visitor, as it does a page or data. */
+export const isRendered = (miss: Miss): boolean =>
+  miss.wants === "page" || !holdsFile({ status: 200, fields: responseOf(miss, []) });
 
 /** The headers from which `purposeOf` reads each purpose. */
 const ASKS_FOR: Readonly<Record<Miss["wants"], readonly FieldLine[]>> = {

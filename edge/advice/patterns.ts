@@ -1,16 +1,14 @@
-// The path patterns of the narrowest route that covers some observed paths, and the pages like them. A pattern needs
-// several paths that it stands for. It never matches a path that has to stay as it is, and never takes requests from a
-// later route.
+// The path patterns of a route for some observed paths. A pattern also covers paths that nobody has requested yet, and no
+// rule tells `/shop/green-tea` from `/shop/warenkorb`. So pages with names are listed one by one, and there are only three
+// kinds of pattern: a folder of files, a year's archive, and the numbers in a folder. None matches another observed
+// path, or takes requests from a later route.
 
 import type { Route } from "../../config/schema/schema.ts";
+import { namesFile } from "../request/static-files.ts";
 import { anyOf, comparable, spellPath } from "../route/match-route.ts";
 
-/** Patterns of one route: more are not read before they are copied. */
-export const MOST_PATTERNS = 24;
-/** Paths that a folder needs for `/folder/*`. */
-const PATHS_OF_A_FOLDER = 2;
-/** The same for `*.html`, which says less about them, unless their responses say that they are `public`. */
-const PATHS_OF_AN_ENDING = { public: 2, unknown: 3 } as const;
+/** Observed paths that a pattern stands for at least. */
+const PATHS_OF_A_PATTERN = 2;
 
 /** Whether a path matches one of the patterns, as it would in a route. */
 export function matcherOf(patterns: readonly string[]): (path: string) => boolean {
@@ -18,40 +16,33 @@ export function matcherOf(patterns: readonly string[]): (path: string) => boolea
   return (path) => matches(comparable(path));
 }
 
-/** Patterns for the `wanted` paths of `route`, none of which matches one of `others`. Those of the first paths come first. */
+/** The patterns for a path and those like it; none if it stands only for itself. */
+export function patternsLike(path: string): string[] {
+  if (namesFile(path)) return folderPatterns(path);
+  const [archive] = /^(?:\/[^/]+)?\/(?:19|20)\d\d\/(?=[01]\d\/)/.exec(path) ?? [];
+  if (archive !== undefined) return [`${archive}*`];
+  const [, folder] = /^(\/.+\/)[1-9]\d*(?:[-.][^/]*)?\/?$/.exec(path) ?? [];
+  return folder === undefined ? [] : [..."123456789"].map((digit) => `${folder}${digit}*`);
+}
+
+/** The pattern for a path's whole folder, unless that is the site. */
+export const folderPatterns = (path: string): string[] => /^\/.+\/(?=.)/.exec(path)?.map((one) => `${one}*`) ?? [];
+
+/** Patterns for the `wanted` paths of `route`, none of which matches one of `others`. */
 export function patternsFor(
   wanted: readonly string[],
   others: readonly string[],
   route: Route,
-  responses: keyof typeof PATHS_OF_AN_ENDING = "unknown",
+  widen: (path: string) => string[] = patternsLike,
 ): string[] {
-  const patterns = new Map<string, string>();
-  const cover = (candidatesOf: (path: string) => readonly string[], least: number): void => {
-    for (const path of wanted) {
-      if (patterns.has(path)) continue;
-      const open = wanted.filter((other) => !patterns.has(other));
-      const [best] = candidatesOf(path)
-        .filter((pattern) => isWithin(pattern, route) && !others.some(matcherOf([pattern])))
-        .map((pattern) => ({ pattern, paths: open.filter(matcherOf([pattern])) }))
-        .sort((a, b) => b.paths.length - a.paths.length || b.pattern.length - a.pattern.length);
-      // The first page ends like the others, although no pattern for endings matches it.
-      const alike = best?.pattern === "*/" && wanted.includes("/") ? 1 : 0;
-      if (best === undefined || best.paths.length + alike < least) continue;
-      for (const one of best.paths) patterns.set(one, best.pattern);
-    }
-  };
-  cover(foldersOf, PATHS_OF_A_FOLDER);
-  cover(endingOf, PATHS_OF_AN_ENDING[responses]);
-  return [...new Set(wanted.map((path) => patterns.get(path) ?? path))];
+  return [...Map.groupBy(wanted, (path) => widen(path)[0] ?? path).values()].flatMap((alike) => {
+    const patterns = alike.length < PATHS_OF_A_PATTERN ? [] : widen(alike[0] ?? "");
+    const isSafe = patterns.every((pattern) => isWithin(pattern, route)) && !others.some(matcherOf(patterns));
+    return patterns.length > 0 && isSafe ? patterns : alike;
+  });
 }
 
-const foldersOf = (path: string): string[] =>
-  [...path.matchAll(/(?<=.)\//g)].map(({ index }) => `${path.slice(0, index)}/*`);
-
-const endingOf = (path: string): string[] => /(?<=.)(?:\.\w+|\/)$/.exec(path)?.map((ending) => `*${ending}`) ?? [];
-
 function isWithin(pattern: string, { match: { paths } }: Route): boolean {
-  const contains = (own: string): boolean =>
-    own.endsWith("*") ? own === "/*" || pattern.startsWith(spellPath(own.slice(0, -1))) : own === pattern;
+  const contains = (own: string): boolean => own.endsWith("*") && pattern.startsWith(spellPath(own.slice(0, -1)));
   return paths === undefined || paths.some(contains);
 }

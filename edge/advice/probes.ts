@@ -2,12 +2,14 @@
 // that visitors would send for its URL, so a share is one of the probes, and no first request is subtracted.
 
 import type { Advice } from "../../config/runtime/advice.ts";
-import { normaliseUrl } from "../../config/runtime/spelling/normal-url.ts";
+import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
+import { normaliseUrl, partsOfUrl } from "../../config/runtime/spelling/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { routeForUrl } from "../request/cache-key.ts";
 import { advise } from "./advisor.ts";
 import { type ObservedMiss, routeOf } from "./evidence.ts";
-import { type Exchange, missOf } from "./miss.ts";
+import { refusalsIn } from "./hazards.ts";
+import { type Exchange, missOf, requestOf } from "./miss.ts";
 
 /** A tool's request, and the origin's response. */
 export interface Probe extends Omit<Exchange, "route" | "cause">, Pick<ObservedMiss, "needs"> {
@@ -30,20 +32,41 @@ function hidesCaching({ actions }: Route): boolean {
   return names.some((name) => /^(?:.*-control|expires|vary|set-cookie)$/i.test(name));
 }
 
-/** The advice on these routes. `isPurged`: whether something is known to purge the site. */
-export function adviseOnProbes(
-  probes: readonly Probe[],
-  site: { readonly routes: readonly Route[]; readonly isPurged: boolean },
-): Advice[] {
-  const misses = probes.flatMap(({ needs, isUnsteady, isFirstVisit, isDelivered, ...exchange }): ObservedMiss[] => {
-    const normal = normaliseUrl(exchange.url);
-    if (normal.kind === "invalid" || exchange.cause === "hit") return [];
-    const route = routeOf(site.routes, normal.url);
-    if (route === undefined || (isDelivered && hidesCaching(route))) return [];
-    const miss = missOf({ ...exchange, url: normal.url, route: routeForUrl(route, normal.url) });
-    const requests = isFirstVisit ? 0 : 1;
-    return miss ? [{ miss: isUnsteady ? { ...miss, isUnsteady } : miss, requests, counted: requests, needs }] : [];
-  });
+/** What is known besides the probes. */
+export interface ProbedSite {
+  readonly routes: readonly Route[];
+  /** Whether something is known to purge it. */
+  readonly isPurged: boolean;
+  /** What a running CDN knows from visitors' requests: the answer of `/v1/top`. */
+  readonly traffic?:
+    | { readonly advice?: readonly Advice[] | undefined; readonly hazards?: readonly Hazard[] | undefined }
+    | undefined;
+}
+
+/** The advice on a site. That against wrong pages comes first, also if only visitors have shown the need. */
+export function adviseOnProbes(probes: readonly Probe[], { routes, isPurged, traffic }: ProbedSite): Advice[] {
+  const misses = probes.flatMap((probe) => observedIn(probe, routes) ?? []);
   const hitUrls = probes.filter(({ cause }) => cause === "hit").map(({ url }) => url);
-  return advise({ ...site, misses, hitUrls, requests: probes.filter(({ isFirstVisit }) => !isFirstVisit).length });
+  const refusals = misses.flatMap(({ miss }) => refusalsIn({ ...miss, method: "GET", request: requestOf(miss) }));
+  const hazards = [...(traffic?.hazards ?? []), ...refusals];
+  const requests = probes.filter(({ isFirstVisit }) => !isFirstVisit).length;
+  // On a page that changes by itself, every cookie seems to make a difference.
+  const unsteady = probes.flatMap(({ url, isUnsteady }) => (isUnsteady ? partsOfUrl(url).path : []));
+  const urgent = (traffic?.advice ?? []).filter(
+    ({ preventsWrongPages, paths }) => preventsWrongPages && !paths.every((path) => unsteady.includes(path)),
+  );
+  const isNew = (one: Advice): boolean => !one.preventsWrongPages || !urgent.some(({ route }) => route === one.route);
+  return [...urgent, ...advise({ routes, isPurged, misses, hitUrls, hazards, requests }).filter(isNew)];
+}
+
+function observedIn(probe: Probe, routes: readonly Route[]): ObservedMiss | undefined {
+  const { needs, isUnsteady, hasFormToken, isFirstVisit, isDelivered, ...exchange } = probe;
+  const normal = normaliseUrl(exchange.url);
+  if (normal.kind === "invalid" || exchange.cause === "hit") return undefined;
+  const route = routeOf(routes, normal.url);
+  if (route === undefined || (isDelivered && hidesCaching(route))) return undefined;
+  const miss = missOf({ ...exchange, url: normal.url, route: routeForUrl(route, normal.url) });
+  const requests = isFirstVisit ? 0 : 1;
+  const pages = hasFormToken ? { token: 1 } : undefined;
+  return miss && { miss: isUnsteady ? { ...miss, isUnsteady } : miss, requests, counted: requests, needs, pages };
 }

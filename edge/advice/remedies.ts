@@ -1,22 +1,27 @@
 // The remedies that the advisor tries: settings of a route, and other headers from the origin. A remedy says for which
 // cases it is safe to try, what it alters, and its price. It never says that it helps: only a forecast does (forecast.ts).
 // No remedy overrides a lifetime or a limit that the owner has set, and none lets a login get a shared page.
+// None changes what browsers and other caches may store, or what a visitor with a session gets.
 
 import type { Advice, AdviceStep } from "../../config/runtime/advice.ts";
 import { FILL_AGENT } from "../../config/runtime/browser-fields.ts";
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
+import { MiB } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { kindOfField } from "../http/credentials.ts";
 import { Fields } from "../http/fields.ts";
 import { parseHttpDate } from "../http/http-date.ts";
 import { streamPartOf } from "../http/stream-parts.ts";
+import { OWN_TARGETED_FIELD } from "../http/targeted.ts";
 import { targetsOf } from "../http/terms.ts";
+import { EDGE_LIMITS } from "../limits.ts";
 import { commonRoleOf, roleOf } from "../request/cookies.ts";
 import { isNeverSent } from "../request/withheld.ts";
 import { anyOf } from "../route/match-route.ts";
 import { isDeletion } from "../sharing/guest-cookies.ts";
-import { type Evidence, type HarmlessCookie, looksUnshared } from "./evidence.ts";
-import { type Case, campaignParametersIn } from "./forecast.ts";
+import type { ComparedCookie, Evidence } from "./evidence.ts";
+import { type Case, campaignParametersIn, lacksStrongTag } from "./forecast.ts";
+import { isRendered, withoutQuery } from "./miss.ts";
 
 /** Short enough for a site that does not purge. */
 const LIFETIME_SECONDS = 300;
@@ -25,7 +30,7 @@ const LIFETIME_SECONDS = 300;
 export type Cases = readonly [Case, ...Case[]];
 
 /** A piece of advice, and the cases that it is about. */
-export interface Proposal extends Pick<Advice, "kind" | "finding" | "steps" | "price" | "withheld"> {
+export interface Proposal extends Pick<Advice, "kind" | "finding" | "steps" | "price" | "withheld" | "isUpperBound"> {
   readonly cases: Cases;
   /** The requests that it wins, or that are at stake. */
   readonly requests: number;
@@ -34,7 +39,11 @@ export interface Proposal extends Pick<Advice, "kind" | "finding" | "steps" | "p
 interface Common {
   readonly fits: (one: Case, evidence: Evidence) => boolean;
   /** What is wrong, as a clause. */
-  readonly finding: (cases: Cases, evidence: Evidence) => string;
+  readonly finding: (cases: Cases, evidence: Evidence) => string | undefined;
+  /** It shares responses that the origin has not offered to share. */
+  readonly shares?: true;
+  /** Its forecast assumes something that no request has shown. */
+  readonly isUpperBound?: true;
   readonly price?: (cases: Cases, evidence: Evidence) => string | undefined;
 }
 
@@ -53,7 +62,14 @@ export interface OriginRemedy extends Common {
   readonly step: (cases: Cases) => AdviceStep;
 }
 
-export type Remedy = SettingRemedy | OriginRemedy;
+/** A setting that only the owner can vouch for. */
+interface Question extends Common {
+  readonly kind: "question";
+  /** The case if the owner agrees. */
+  readonly mend: (one: Case, evidence: Evidence) => Case;
+}
+
+export type Remedy = SettingRemedy | OriginRemedy | Question;
 
 const distinct = (names: readonly string[]): string[] => [...new Set(names)];
 
@@ -79,13 +95,19 @@ function mayBeLive(one: Case): boolean {
   return partOf(one) === "playlist" || (partOf(one) === "segment" && !isOld);
 }
 
-const mayGetLifetime = (one: Case): boolean =>
-  !looksUnshared(one.path) && !mayBeLive(one) && one.route.ttl.maxSeconds === undefined;
+/** Whether the origin has told Meridian not to cache the response, or lets it cache only that of other visitors. */
+const isKeptOut = ({ miss }: Case, { hitUrls }: Evidence): boolean =>
+  /no-store|private/.test(miss.fields[OWN_TARGETED_FIELD] ?? "") ||
+  (miss.cookies.length > 0 &&
+    miss.cause !== "stale" &&
+    hitUrls.some((url) => withoutQuery(url) === withoutQuery(miss.url)));
 
-/** Only a GraphQL server knows which of its answers are personal, and a credential asks for such an answer. */
-const mayGetRouteLifetime = (one: Case): boolean =>
-  mayGetLifetime(one) &&
-  !/graphql/i.test(one.path) &&
+/** A credential asks for a personal answer. */
+const mayGetLifetime = (one: Case, evidence: Evidence): boolean =>
+  !isKeptOut(one, evidence) &&
+  !one.isUnshared &&
+  !mayBeLive(one) &&
+  one.route.ttl.maxSeconds === undefined &&
   !one.miss.withheld.some((name) => kindOfField(name) === "credential");
 
 /** The header that controls this cache, by its name in lower case. */
@@ -101,18 +123,21 @@ function lifetimeHeader(one: Case): string | undefined {
 
 const lifetimeFinding = ([first]: Cases): string => `the origin sends ${lifetimeHeader(first) ?? "no lifetime"}`;
 
-function lifetimePrice(cases: Cases, { isPurged }: Evidence): string {
+function lifetimePrice(cases: Cases, { isPurged, traffic }: Evidence): string {
   const old = isPurged ? "unless a purge removes them" : "because nothing purges these pages";
   const stream = cases.some((one) => partOf(one) === "segment")
     ? "A live stream that starts again there needs new names for its segments."
     : "All guests get the same response, so it must be neither personal nor translated.";
-  return `After a change they are old for up to five minutes, ${old}. ${stream}`;
+  const unseen = traffic ? "" : " Leave out what visitors edit: they would save over newer changes.";
+  return `After a change they are old for up to five minutes, ${old}. ${stream}${unseen}`;
 }
 
 const lifetime = (setting: "edgeSeconds" | "defaultSeconds" | "fileSeconds"): SettingRemedy => ({
   kind: "setting",
   extent: "lifetime",
-  fits: (one) => mayGetRouteLifetime(one) && one.route.ttl[setting] === undefined && !hasRouteLifetime(one),
+  shares: true,
+  fits: (one, evidence) =>
+    mayGetLifetime(one, evidence) && one.route.ttl[setting] === undefined && !hasRouteLifetime(one),
   settings: ({ ttl }) => ({ ttl: { ...ttl, [setting]: LIFETIME_SECONDS } }),
   finding: lifetimeFinding,
   price: lifetimePrice,
@@ -125,8 +150,8 @@ function hasRouteLifetime(one: Case): boolean {
   return lifetimeHeader(one) === undefined && (defaultSeconds !== undefined || isOfFile);
 }
 
-const SHARED = `public, max-age=0, s-maxage=${LIFETIME_SECONDS}`;
-const sharedValue = (name: string): string => (name === "cache-control" ? SHARED : `max-age=${LIFETIME_SECONDS}`);
+/** Unlike `s-maxage`, it keeps the route's protection from outages. */
+const SHARED = `max-age=${LIFETIME_SECONDS}`;
 
 const withFields = (one: Case, fields: Miss["fields"]): Case => ({
   ...one,
@@ -135,14 +160,41 @@ const withFields = (one: Case, fields: Miss["fields"]): Case => ({
 
 const ORIGIN_LIFETIME: OriginRemedy = {
   kind: "origin",
-  fits: (one) => mayGetLifetime(one) && !(one.miss.cause === "stale" && hasRouteLifetime(one)),
-  mend: (one) => withFields(one, { [controlOf(one)]: sharedValue(controlOf(one)) }),
+  fits: (one, evidence) => mayGetLifetime(one, evidence) && !(one.miss.cause === "stale" && hasRouteLifetime(one)),
+  shares: true,
+  mend: (one) => withFields(one, { [OWN_TARGETED_FIELD]: SHARED }),
   finding: lifetimeFinding,
-  step: ([first]) => ({
-    text: "If the response is the same for all guests, let the origin send:",
-    lines: [`${headerName(controlOf(first))}: ${sharedValue(controlOf(first))}`],
+  step: () => ({
+    text: "Leave Cache-Control as it is. Only for visitors who are not logged in, let the origin add:",
+    lines: [`Meridian-CDN-Cache-Control: ${SHARED}`],
   }),
   price: lifetimePrice,
+};
+
+/** An origin that gave a page no lifetime had no reason to say which cookies it reads. */
+const BAR_UNKNOWN_COOKIES: SettingRemedy = {
+  kind: "setting",
+  extent: "paths",
+  fits: ({ miss, route }) => isRendered(miss) && route.unknownCookies === undefined,
+  settings: () => ({ unknownCookies: "origin" }),
+  finding: () => undefined,
+};
+
+/** The remedies, with the setting that makes a new lifetime safe if they need it. */
+export function guarded(remedies: readonly Remedy[], one: Case, evidence: Evidence): Remedy[] {
+  const isNeeded = remedies.some(({ shares }) => shares) && BAR_UNKNOWN_COOKIES.fits(one, evidence);
+  return REMEDIES.filter((remedy) => (remedy === BAR_UNKNOWN_COOKIES ? isNeeded : remedies.includes(remedy)));
+}
+
+const STRONG_TAG: OriginRemedy = {
+  kind: "origin",
+  fits: ({ miss }) => lacksStrongTag(miss),
+  mend: (one) => withFields(one, { etag: '"strong"' }),
+  finding: () => `the file is larger than ${EDGE_LIMITS.entryBytes / MiB} MiB, and has no strong ETag`,
+  step: () => ({
+    text: "Let the origin send a strong ETag: one without W/, which changes whenever the file does.",
+    lines: [],
+  }),
 };
 
 // --- headers of requests
@@ -162,7 +214,7 @@ function headersToList(one: Case): string[] {
 
 const namesToList = (cases: Cases): string[] => distinct(cases.flatMap(headersToList)).map(headerName);
 
-const VARIANT_HEADERS: SettingRemedy = {
+export const VARIANT_HEADERS: SettingRemedy = {
   kind: "setting",
   extent: "paths",
   fits: (one) => headersToList(one).length > 0,
@@ -184,28 +236,24 @@ const ACCEPT_FILLS: OriginRemedy = {
   }),
 };
 
-const UNSHAREABLE_VARY = ["*", "cookie"];
-
+/** Other caches read `Vary` too, so it has to keep members apart. */
 const ORIGIN_VARY: OriginRemedy = {
   kind: "origin",
-  fits: (one) => !looksUnshared(one.path) && variesBy(one).some((name) => UNSHAREABLE_VARY.includes(name)),
-  mend: (one) => withFields(one, { vary: restOfVary(one) }),
+  fits: (one) => !one.isUnshared && variesBy(one).includes("*"),
+  mend: (one) => withFields(one, { vary: namedVary(one) }),
   finding: ([first]) => `the origin sends Vary: ${first.miss.fields.vary}`,
   step: ([first]) => ({
-    text: "Where the response reads no cookie, let the origin name only the headers that it depends on:",
-    lines: [`Vary: ${restOfVary(first)}`],
+    text: "Only for visitors who are not logged in, let the origin name the headers that it reads, at least:",
+    lines: [`Vary: ${namedVary(first)}`],
   }),
 };
 
-const restOfVary = (one: Case): string =>
-  variesBy(one)
-    .filter((name) => !UNSHAREABLE_VARY.includes(name))
-    .map(headerName)
-    .join(", ") || "Accept-Encoding";
+const namedVary = (one: Case): string =>
+  distinct(variesBy(one).map((name) => headerName(name === "*" ? "cookie" : name))).join(", ");
 
 // --- cookies
 
-const harmlessOf = (cases: readonly Case[], { traffic }: Evidence): HarmlessCookie[] =>
+const harmlessOf = (cases: readonly Case[], { traffic }: Evidence): ComparedCookie[] =>
   (traffic?.harmlessCookies ?? []).filter(({ route, name }) =>
     cases.some(({ miss }) => miss.route === route && miss.cookies.some(anyOf([name]))),
   );
@@ -243,11 +291,38 @@ export const unknownCookiesOf = (cases: readonly Case[]): string[] =>
     ),
   );
 
+/** Clients invent names. A route's lists accept these (RFC 6265 section 4.1.1). */
+export const isListable = (name: string): boolean => /^[!#$%&'+.^_`|~0-9A-Za-z-]+$/.test(name);
+
+/** The cookies that keep these cases from the cache without a comparison, and against which nothing is known. */
+export function cookiesToConfirm(cases: readonly Case[], { traffic }: Evidence): string[] {
+  const hasDiffered = anyOf(traffic?.changingCookies.map(({ name }) => name) ?? []);
+  const barred = cases.filter((one) => one.route.unknownCookies === "origin" || variesBy(one).includes("cookie"));
+  return unknownCookiesOf(barred).filter(
+    (name) => isListable(name) && !hasDiffered(name) && !commonRoleOf(name).isSession,
+  );
+}
+
+const CONFIRM_COOKIES: Question = {
+  kind: "question",
+  isUpperBound: true,
+  fits: (one) => !one.isUnshared && unknownCookiesOf([one]).length > 0,
+  mend(one, evidence) {
+    const ignoreCookies = [...(one.route.ignoreCookies ?? []), ...cookiesToConfirm([one], evidence)];
+    return { ...one, route: { ...one.route, ignoreCookies } };
+  },
+  finding([first]) {
+    if (variesBy(first).includes("cookie")) return `the origin sends Vary: ${first.miss.fields.vary}`;
+    return first.route.unknownCookies === "origin"
+      ? "the route sends visitors with unknown cookies to the origin"
+      : undefined;
+  },
+};
+
 const IGNORE_UNKNOWN_COOKIES: SettingRemedy = {
   kind: "setting",
   extent: "paths",
-  fits: ({ miss, route, path }) =>
-    miss.isUnsteady === true && route.unknownCookies !== "origin" && !looksUnshared(path),
+  fits: ({ miss, route, isUnshared }) => miss.isUnsteady === true && route.unknownCookies !== "origin" && !isUnshared,
   settings: () => ({ unknownCookies: "ignore" }),
   finding: () => "the body changes by itself, as with a nonce or a timing, so no comparison of a cookie agrees",
   price: (cases) =>
@@ -261,23 +336,11 @@ const cookiesSet = (cases: readonly Case[]): string[] =>
       .map((name) => name.replace(/=$/, "")),
   );
 
-const renewedCookies = ({ miss }: Case): string[] => miss.setCookies.filter((name) => miss.cookies.includes(name));
-
-const SET_COOKIE_ONCE: OriginRemedy = {
-  kind: "origin",
-  fits: (one) => !looksUnshared(one.path) && renewedCookies(one).length > 0,
-  mend: (one) => ({
-    ...one,
-    miss: { ...one.miss, setCookies: one.miss.setCookies.filter((name) => !one.miss.cookies.includes(name)) },
-    fillCookies: distinct([...one.fillCookies, ...renewedCookies(one)]),
-  }),
-  finding: (cases) => `the origin sets ${theCookies(distinct(cases.flatMap(renewedCookies)))} in every response`,
-  step: () => ({ text: "Let the origin send Set-Cookie only to visitors who lack the cookie.", lines: [] }),
-};
-
+/** If guests and members have a cookie of one name, the forecast takes all for guests. */
 const SET_NO_COOKIE: OriginRemedy = {
   kind: "origin",
-  fits: (one) => !looksUnshared(one.path) && [...one.fillCookies, ...one.miss.setCookies.filter(isDeletion)].length > 0,
+  isUpperBound: true,
+  fits: (one) => !one.isUnshared && [...one.fillCookies, ...one.miss.setCookies.filter(isDeletion)].length > 0,
   mend: (one) => ({
     ...one,
     miss: { ...one.miss, setCookies: [], cookies: one.miss.cookies.filter((name) => !one.fillCookies.includes(name)) },
@@ -289,9 +352,10 @@ const SET_NO_COOKIE: OriginRemedy = {
     return `the origin sends guests Set-Cookie for ${names.join(", ")}${isLogin ? ", which counts as a login" : ""}`;
   },
   step: () => ({
-    text: "Let the origin send these responses without Set-Cookie, and set a cookie only where it needs one, as at a login or with a form.",
+    text: "Only for visitors who have no such cookie yet, let the origin send these responses without Set-Cookie. All others keep theirs, so that sessions are renewed.",
     lines: [],
   }),
+  price: () => "A guest gets the cookie only on other pages, so scripts on these must not need it.",
 };
 
 // --- queries
@@ -314,7 +378,7 @@ const DROP_CAMPAIGNS: SettingRemedy = {
 /** Of two that would each do, the later one is advised: a setting before the origin, and the milder before the stronger. */
 export const REMEDIES: readonly Remedy[] = [
   SET_NO_COOKIE,
-  SET_COOKIE_ONCE,
+  STRONG_TAG,
   ACCEPT_FILLS,
   ORIGIN_VARY,
   ORIGIN_LIFETIME,
@@ -322,7 +386,9 @@ export const REMEDIES: readonly Remedy[] = [
   lifetime("edgeSeconds"),
   lifetime("defaultSeconds"),
   lifetime("fileSeconds"),
+  BAR_UNKNOWN_COOKIES,
   VARIANT_HEADERS,
+  CONFIRM_COOKIES,
   IGNORE_COOKIES,
   DROP_CAMPAIGNS,
 ];

@@ -1,10 +1,12 @@
 // What requests add to a tally: the metrics, and the lists of `meridian top`. tally.worker.ts sends it.
 
 import { isAdvised } from "../../config/runtime/causes.ts";
+import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import type { Tally } from "../../config/runtime/metrics/tally.ts";
-import { addTop, type TopList, type Tops } from "../../config/runtime/metrics/tops.ts";
+import { addTop, type TopCounts, type TopList, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { PURGE_NOT_HERE, reportedMethod, SENT_METHOD_FIELD } from "../../config/runtime/purge-methods.ts";
 import { toSeconds } from "../../config/runtime/units.ts";
+import { refusalsIn, writesIn } from "../advice/hazards.ts";
 import { missOf, nameOfMiss } from "../advice/miss.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";
 import { tagsOf } from "../http/tags.ts";
@@ -12,6 +14,7 @@ import { EDGE_LIMITS } from "../limits.ts";
 import { cookiesIn, cookiesOf } from "../request/cookies.ts";
 import type { Answered } from "../tier/wire.ts";
 import { addCookies } from "./comparison.ts";
+import type { PageVerdict } from "./page-reader.ts";
 import { keyedUrl, type RecordedResponse, type RequestRecord } from "./record.ts";
 import type { Sampler } from "./sampler.ts";
 
@@ -106,7 +109,8 @@ function sourceOf(outcome: Answered["outcome"]): "stored" | "fetched" | undefine
 /**
  * Counts a request under its URL, tags and route, with the cause if it missed the cache. Only requests in the sample
  * are counted, and only if a cache or an origin has answered them. Refused purges are all counted, in a list of their
- * own, because one among a million requests leaves a page outdated. So are the cookies that origins set.
+ * own, because one among a million requests leaves a page outdated. So are the cookies that origins set, writes
+ * and refusals.
  */
 export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): void {
   const { admitted } = record.request;
@@ -116,6 +120,7 @@ export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): v
   if (record.response.answered?.outcome !== "hit") {
     const names = given.fields.all("set-cookie").map((line) => cookiesIn(line.split(";", 1))[0]?.name ?? "");
     addCookies(tops, "setCookies", admitted.route.name, names, () => ({ requests: 1, causes: {}, before: 0 }));
+    countHazards(tops, record);
   }
   const requests = sampler.weigh(record);
   if (requests === 0) return;
@@ -128,7 +133,7 @@ export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): v
   add("routes", admitted.route.name);
   if (cause !== undefined) add("missed", query < 0 ? keyed : keyed.slice(0, query));
   for (const tag of tagsOf(given.fields).slice(0, TOP_TAGS)) add("tags", tag);
-  if (cause !== undefined) countMiss(tops, record, cause, requests);
+  if (cause !== undefined) countMiss(tops, record, cause, { requests, causes: {} });
   if (cause === "cookie" || cause === "bypass-cookie") {
     const role = cause === "cookie" ? "unknown" : "session";
     const cookies = cookiesOf(record.request.received.fields, admitted.route).filter((cookie) => cookie.role === role);
@@ -137,17 +142,39 @@ export function countTop(tops: Tops, record: RequestRecord, sampler: Sampler): v
   }
 }
 
+function countHazards(tops: Tops, { request: { admitted, received }, response }: RequestRecord): void {
+  const { status, given } = response;
+  // A search that is cached by its content changes nothing.
+  if (admitted.kind === "refused" || given === undefined || admitted.handling === "lookup-by-content") return;
+  const { url, route } = admitted;
+  const answered = { method: received.method, url, route, request: received.fields, status, response: given.fields };
+  const add = (list: TopList, { kind, url }: Hazard): void =>
+    addTop(tops, list, url, { requests: 1, causes: { [kind]: 1 }, before: 0 }, EDGE_LIMITS.topNames);
+  for (const write of writesIn(answered)) add("writes", write);
+  for (const refusal of refusalsIn(answered)) add("refusals", refusal);
+}
+
+/** Adds what the body of a miss has shown. The request itself is counted when its header is sent. */
+export function countPage(tops: Tops, record: RequestRecord, verdict: PageVerdict): void {
+  countMiss(tops, record, record.cause() ?? "", { requests: 0, causes: { [verdict]: 1 } });
+}
+
 /** A first request counts too, because it shows that the origin has changed its headers. */
-function countMiss(tops: Tops, { request, response }: RequestRecord, cause: string, requests: number): void {
+function countMiss(
+  tops: Tops,
+  { request, response }: RequestRecord,
+  cause: string,
+  counts: Pick<TopCounts, "requests" | "causes">,
+): void {
   const { admitted, received } = request;
   const { status, given, answeredAt: at } = response;
   const isRead = received.method === "GET" || received.method === "HEAD";
-  const isTelling = isAdvised(cause) || cause === "new" || cause === "scout";
+  const isTelling = isAdvised(cause) || ["new", "scout", "too-large"].includes(cause);
   if (admitted.kind === "refused" || given === undefined || !isRead || !isTelling) return;
   const { url, route } = admitted;
   const miss = missOf({ url, route, request: received.fields, status, response: given.fields, cause, at });
   if (miss === undefined) return;
-  addTop(tops, "misses", nameOfMiss(miss), { requests, causes: {}, before: 0, miss }, EDGE_LIMITS.topNames);
+  addTop(tops, "misses", nameOfMiss(miss), { ...counts, before: 0, miss }, EDGE_LIMITS.topNames);
 }
 
 function countRefusedPurge(tops: Tops, { request: { received }, line }: RequestRecord): void {

@@ -10,10 +10,13 @@ import { now } from "../../config/runtime/node/timers.worker.ts";
 import { regionsOf } from "../../config/runtime/world/places.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { Config } from "../../config/schema/schema.ts";
+import type { Body } from "../body/source.ts";
+import { decodedText } from "../sharing/content.worker.ts";
 import { type Background, BatchTimer } from "./background.worker.ts";
-import { countTop, WithheldFields } from "./count.ts";
+import { countPage, countTop, WithheldFields } from "./count.ts";
 import { logExporter, traceExporter } from "./exporter.worker.ts";
 import { logEntry } from "./log-entry.ts";
+import { PageReader } from "./page-reader.ts";
 import { popularUrlOf } from "./popular-url.ts";
 import { checkPurges } from "./purge-check.worker.ts";
 import { type RecordedRequest, type RecordedResponse, RequestRecord } from "./record.ts";
@@ -31,6 +34,7 @@ const timer = new BatchTimer(RECORD_MILLIS);
 const sampler = new Sampler();
 const popularSampler = new Sampler();
 const withheldFields = new WithheldFields();
+const pageReader = new PageReader(decodedText);
 let waiting: RequestRecord[] = [];
 
 /** Records a request in the background, a moment later. */
@@ -45,6 +49,14 @@ export function record(
   timer.start(response.answeredAt, waitUntil, all);
   // Only if the request with the timer was cancelled.
   if (waiting.length >= RECORDED_TOGETHER) all();
+}
+
+/** The body of a miss, which may be read on its way (page-reader.ts). */
+export function watchPage(request: RecordedRequest, response: RecordedResponse, body: Body): Body {
+  const { region } = response;
+  if (region === undefined) return body;
+  const one = new RequestRecord(request, response);
+  return pageReader.watch(one, body, (verdict) => countPage(edgeTally(region).tops, one, verdict));
 }
 
 function recordAll({ env, waitUntil }: Omit<Background, "region">): void {

@@ -78,7 +78,7 @@ export function deliver(
   { admitted, acting }: Admission,
   outcome: Outcome,
   { now }: { readonly now: () => EpochMillis },
-  ports: Pick<EdgePorts, "ownRegion" | "record">,
+  ports: Pick<EdgePorts, "ownRegion" | "record" | "watchPage">,
 ): Delivery {
   if (outcome.kind === "gone") return { status: 499, fields: new Fields(), body: NO_BODY };
   const request = { requestId, arrivedAt, received, admitted };
@@ -101,10 +101,14 @@ export function deliver(
     if (admitted.kind === "admitted") nameForClient(fields, received, admitted);
     const [bytes, cacheStatus] = [lengthOf(body), fields.get("cache-status")];
     const given = { fields: outcome.fields, facts, took };
-    ports.record(request, { answeredAt, region: countedIn, route, status, answered, bytes, cacheStatus, given });
+    const response = { answeredAt, region: countedIn, route, status, answered, bytes, cacheStatus, given };
+    ports.record(request, response);
     const page =
       upgrade === undefined ? pageFor(fields, facts?.answered.by === "none" ? "meridian" : "origin") : undefined;
-    if (page === undefined) return { status, fields, body, upgrade };
+    if (page === undefined) {
+      const watched = answered?.outcome === "hit" ? undefined : ports.watchPage?.(request, response, body);
+      return { status, fields, body: watched ?? body, upgrade };
+    }
     // The client does not read the replaced body any more. A request that is storing it continues.
     discard(body);
     return { status, fields, body: received.method === "HEAD" ? NO_BODY : page };

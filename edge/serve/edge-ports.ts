@@ -6,6 +6,7 @@ import type { RegionId } from "../../config/runtime/world/regions.ts";
 import type { SlotReport } from "../../origin/lent-slots.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { BeforePorts } from "../action/before.ts";
+import type { Body } from "../body/source.ts";
 import type { ReportPorts } from "../changes/edge-change.ts";
 import type { CrowdPorts } from "../coalescing/crowd.ts";
 import type { Fields } from "../http/fields.ts";
@@ -54,4 +55,6 @@ export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPo
   checkOrigin(serving: AdmittedRequest, reply: { readonly answer: UpstreamAnswer; readonly region: RegionId }): void;
   /** Counts and logs an answered request. */
   record(request: RecordedRequest, response: RecordedResponse): void;
+  /** The body to send for a miss. The advisor reads a few on their way. */
+  watchPage?(request: RecordedRequest, response: RecordedResponse, body: Body): Body;
 }

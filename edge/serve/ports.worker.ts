@@ -19,7 +19,7 @@ import type { ReportOutcome } from "../changes/report-change.ts";
 import type { Fields } from "../http/fields.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 import type { RecordedRequest, RecordedResponse } from "../observe/record.ts";
-import { record } from "../observe/record.worker.ts";
+import { record, watchPage } from "../observe/record.worker.ts";
 import { learnWatch } from "../observe/tail.worker.ts";
 import { edgeTally } from "../observe/tally.worker.ts";
 import type { Admitted, AdmittedRequest, RefusedRequest, SettledRequest } from "../request/admit.ts";
@@ -47,6 +47,7 @@ export class WorkerPorts implements EdgePorts {
   readonly ownRegion: RegionId | undefined;
   readonly after = after;
   readonly isUnusable = isUnusable;
+  readonly watchPage = watchPage;
   readonly waitUntil: EdgePorts["waitUntil"];
   readonly #env: Environment;
   readonly #client: Request | undefined;

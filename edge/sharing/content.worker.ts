@@ -46,6 +46,18 @@ export const digesterWith =
     return decode === undefined ? hashing(coding) : decoding(decode, hold);
   };
 
+/** A body as text; undefined if it is not in this coding, or decodes to more than an entry. */
+export function decodedText(bytes: Uint8Array, coding = "identity"): string | undefined {
+  const name = coding.trim().toLowerCase();
+  const decoder = new TextDecoder();
+  try {
+    const parts = name === "identity" ? [bytes] : DECODERS.get(name)?.(bytes);
+    return parts && Array.from(parts, (part) => decoder.decode(part)).join("");
+  } catch {
+    return undefined;
+  }
+}
+
 /** In a coding without a decoder, only equal bytes are known to be equal content. */
 function hashing(coding: string): Digester {
   // The runtime's incremental hash is a stream, which costs more than hashing a small body in one call.

@@ -47,7 +47,7 @@ const withoutRecording: Plugin = {
   name: "without-recording",
   setup({ onLoad }) {
     onLoad({ filter: /\/observe\/record\.worker\.ts$/ }, () => ({
-      contents: "export const record = () => undefined;",
+      contents: "export const record = () => undefined, watchPage = undefined;",
     }));
   },
 };

@@ -56,6 +56,8 @@ export const tops = {
   "cookies?": names,
   "setCookies?": names,
   "misses?": names,
+  "writes?": names,
+  "refusals?": names,
   "tags?": names,
   "routes?": names,
 } as const;

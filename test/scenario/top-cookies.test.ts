@@ -2,6 +2,7 @@
 
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { adviceLines } from "../../config/runtime/advice.ts";
 import { ENOUGH_COMPARISONS } from "../../control-plane/api/observe/costly-cookies.ts";
@@ -12,6 +13,13 @@ import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 const slowBody = Promise.withResolvers<void>();
 
 const origin = createServer(async ({ url = "", headers: { cookie = "" } }, response) => {
+  if (url.startsWith("/private/")) {
+    const ofSession = { "cache-control": "private", "set-cookie": "sessionid=secret" };
+    response.writeHead(200, { "content-type": "text/html", "content-encoding": "gzip", ...ofSession });
+    return void response.end(
+      gzipSync(url.endsWith("/form") ? '<input type="hidden" name="_token" value="secret">' : "Tea"),
+    );
+  }
   const fields = url === "/welcome" ? { "set-cookie": "banner=secret; Path=/" } : {};
   const vary = url === "/varying" ? { vary: "Cookie" } : {};
   response.writeHead(200, { "content-type": "text/html", "cache-control": "max-age=3600", ...fields, ...vary });
@@ -42,7 +50,7 @@ const verdicts = async () => (await tops()).cookies?.map(({ name, verdict }) => 
 const advice = async () => adviceLines((await tops()).advice ?? []).join("\n");
 const PATIENTLY = { timeout: 20_000 };
 
-test("cookies that miss without a comparison are named, and no line is advised for them", async () => {
+test("cookies that miss without a comparison are named, and left for the owner to confirm", async () => {
   await cdn.prime("/varying");
   for (let count = 0; count < 8; count++) await visit("/varying", "basket=secret");
   await visit("/varying", "permutive-session=secret");
@@ -51,7 +59,7 @@ test("cookies that miss without a comparison are named, and no line is advised f
     ["login", "permutive-session"],
   ]);
   await expect.poll(advice, PATIENTLY).toContain("the origin sends Vary: Cookie");
-  expect(await advice()).not.toContain("ignoreCookies");
+  expect(await advice()).toContain('ignoreCookies: ["old", /* "basket", */],');
   expect(JSON.stringify(await tops())).not.toContain("secret");
 }, 60_000);
 
@@ -63,7 +71,10 @@ test("a harmless cookie gets its line and a login does not, and no value is show
     await visit(`/${page}`, `who=secret${page}`);
   }
   await expect.poll(verdicts, PATIENTLY).toContainEqual(["differs", "who"]);
-  await expect.poll(advice, PATIENTLY).toMatch(/ignoreCookies: \["old", "banner"\],\n.*\n.*The origin sets banner/);
+  await expect
+    .poll(advice, PATIENTLY)
+    .toMatch(/ignoreCookies: \["old", "banner", \/\* "basket", \*\/\],\n.*\n.*The origin sets banner/);
+  expect((await tops()).advice?.[0]?.steps[0]?.lines).toEqual(['bypassCookies: ["who"],']);
   expect(JSON.stringify(await tops())).not.toContain("secret");
 }, 120_000);
 
@@ -75,4 +86,12 @@ test("a comparison counts although it ends after the last request was counted", 
   slowBody.resolve();
   await answer;
   await expect.poll(async () => (await tops()).cookies?.map(({ name }) => name), PATIENTLY).toContain("late");
+}, 60_000);
+
+test("of two compressed pages that start a session, only the one without a token gets advice", async () => {
+  for (const path of ["/private/form", "/private/text"])
+    for (let count = 0; count < 6; count++)
+      await cdn.visit(path, undefined, { headers: { "accept-encoding": "gzip" } });
+  await expect.poll(advice, PATIENTLY).toContain("/private/text");
+  expect(await advice()).not.toContain("/private/form");
 }, 60_000);

@@ -27,7 +27,8 @@ export interface TopCounts {
  * `tags` and `routes`: by name. `outdated`: URLs of responses that self-checks found to be older than the origin's, or
  * than a purge. `refused`: the method and the URL of purges that were sent to the site's address. `cookies`:
  * cookies that sent requests to the origin, with a `CookieCount` for each cause. `setCookies`: cookies that responses
- * have set. Both are named by `cookieEntry`. `misses`: what the advisor needs of misses, named by a hash.
+ * have set. Both are named by `cookieEntry`. `misses`: what the advisor needs of misses, named by a hash, with the
+ * verdicts on their bodies as causes. `writes` and `refusals`: URLs, with the kinds of hazard.ts as causes.
  */
 const TOP_LISTS = [
   "urls",
@@ -39,6 +40,8 @@ const TOP_LISTS = [
   "cookies",
   "setCookies",
   "misses",
+  "writes",
+  "refusals",
 ] as const;
 export type TopList = (typeof TOP_LISTS)[number];
 export type Tops = Readonly<Partial<Record<TopList, Readonly<Record<string, TopCounts>>>>>;
@@ -145,8 +148,13 @@ export function takeTops(tops: GrowingTops, most: number): Tops | undefined {
 export const mostFrequent = (names: Readonly<Record<string, TopCounts>>): [string, TopCounts][] =>
   Object.entries(names).sort(([, a], [, b]) => weightOf(b) - weightOf(a));
 
-/** Lists whose names stay with less than one request. A login sets its cookie rarely, so that stays until replaced. */
-const LEAST_REQUESTS: Readonly<Partial<Record<TopList, number>>> = { cookies: FADED_COOKIE_COUNT, setCookies: 0 };
+/** Lists whose names stay with less than one request. Logins and writes are rare, so those stay until replaced. */
+const LEAST_REQUESTS: Readonly<Partial<Record<TopList, number>>> = {
+  cookies: FADED_COOKIE_COUNT,
+  setCookies: 0,
+  writes: 0,
+  refusals: 1 / 8,
+};
 
 /** Halves all counts, so that recent requests weigh more. Drops names of which too little is left. */
 export function halveTops(tops: Tops): Tops {

@@ -11,7 +11,7 @@ const adviceSchema = z.strictObject({
   }),
   route: z.string(),
   causes: texts.meta({ description: "Why the requests have missed" }),
-  paths: texts.meta({ description: "The most requested of the paths that it is about" }),
+  paths: texts.meta({ description: "The paths that it is about, the most requested first" }),
   pathCount: z.int().min(1),
   finding: z.string(),
   steps: z
@@ -20,6 +20,11 @@ const adviceSchema = z.strictObject({
   share: z.number().min(0).max(1).meta({
     description: "Of all observed requests, those that would become hits. For a check, those that miss so",
   }),
+  isUpperBound: z
+    .boolean()
+    .optional()
+    .meta({ description: "The share may be lower, for example because members have been counted as guests" }),
+  preventsWrongPages: z.boolean().optional().meta({ description: "It wins no hits, and comes first" }),
   price: z.string().optional().meta({ description: "What you accept by following it" }),
   withheld: texts.optional().meta({ description: "The headers that visitors sent, and refused fills did not" }),
 });

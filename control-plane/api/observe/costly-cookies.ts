@@ -68,6 +68,17 @@ export function costlyCookies(tops: Tops, routes: readonly Route[]): CostlyCooki
     .sort((a, b) => b.misses - a.misses || (a.name < b.name ? -1 : 1));
 }
 
+/**
+ * The cookies that were seen to change a page, and that their route does not list yet. A difference counts for all of a
+ * visitor's cookies. So one that has also agreed is left out if another, which never has, differed at least as often.
+ */
+export function changingCookies(tops: Tops, routes: readonly Route[]): CostlyCookie[] {
+  const always = costlyCookies(tops, []).filter(({ same }) => same === 0);
+  const isExplained = ({ route, same, different }: CostlyCookie): boolean =>
+    same > 0 && always.some((other) => other.route === route && other.different >= different);
+  return costlyCookies(tops, routes).filter((one) => one.different > 0 && one.verdict !== "login" && !isExplained(one));
+}
+
 const groupBy = <Item>(items: readonly Item[], keyOf: (item: Item) => string): [string, Item[]][] => [
   ...Map.groupBy(items, keyOf),
 ];

@@ -5,6 +5,7 @@
 import * as z from "zod";
 import type { Advice } from "../../../config/runtime/advice.ts";
 import { explainCause } from "../../../config/runtime/causes.ts";
+import { HAZARD_KINDS } from "../../../config/runtime/metrics/hazard.ts";
 import { mostFrequent, type TopCounts, type TopList, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Route } from "../../../config/schema/schema.ts";
@@ -13,6 +14,7 @@ import { isLimited, mayRead } from "../access/token-limits.ts";
 import { EXAMPLES } from "../examples.ts";
 import { adviceListSchema } from "./advice-schema.ts";
 import { costlyCookieSchema, costlyCookies } from "./costly-cookies.ts";
+import { hazardsIn } from "./traffic-evidence.ts";
 
 /**
  * Names in each list of what is requested most, and among how many the lowest hit ratio is searched: rare ones do not
@@ -57,6 +59,13 @@ export const topsSchema = z
       description: "Cookies that sent requests to the origin, the most misses first. Absent if there were none",
     }),
     advice: adviceListSchema,
+    hazards: z
+      .array(z.strictObject({ kind: z.enum(HAZARD_KINDS), url: z.string() }))
+      .optional()
+      .meta({
+        description:
+          "Where visitors have written or were turned away, which speaks against a lifetime. Absent if nowhere",
+      }),
     missing: z.array(z.enum(REGION_IDS)).meta({ description: "Regions that did not answer" }),
   })
   .meta({
@@ -90,6 +99,7 @@ export function topsAnswer({ tops: all, missing, routes, advice }: AdvisedTops, 
       .map(topOf)
       .sort((a, b) => a.hitRatio - b.hitRatio || b.requests - a.requests);
   const first = <Item>(items: readonly Item[]): Item[] => items.slice(0, SHOWN_TOPS);
+  const hazards = hazardsIn(all).filter(({ url }) => mayRead(token, url));
   const refused = namesIn("refused").filter(([name]) => mayRead(token, name.slice(name.indexOf(" ") + 1)));
   const cookies = costlyCookies(isLimited(token) ? {} : all, routes);
   return {
@@ -101,6 +111,7 @@ export function topsAnswer({ tops: all, missing, routes, advice }: AdvisedTops, 
     tags: first(lowest("tags")),
     ...(cookies.length > 0 && { cookies: first(cookies) }),
     ...(advice && { advice }),
+    ...(hazards.length > 0 && { hazards }),
     missing: [...missing],
   };
 }

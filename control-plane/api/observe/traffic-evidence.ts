@@ -1,11 +1,13 @@
 // What the advisor is told of visitors' requests: the meters' lists, as evidence. A list's rare names replace each other,
 // and a name stands for those that it has replaced (config/runtime/metrics/tops.ts).
 
+import { HAZARD_KINDS, type Hazard } from "../../../config/runtime/metrics/hazard.ts";
 import { mostFrequent, type TopCounts, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import type { Evidence } from "../../../edge/advice/evidence.ts";
-import { costlyCookies } from "./costly-cookies.ts";
+import { isListable } from "../../../edge/advice/remedies.ts";
+import { changingCookies, costlyCookies } from "./costly-cookies.ts";
 
 /** The most frequent misses of all regions that are tried. */
 const TRIED_MISSES = 256;
@@ -24,16 +26,20 @@ export function trafficEvidence(
 ): Evidence {
   const misses = mostFrequent(tops.misses ?? {})
     .slice(0, TRIED_MISSES)
-    .flatMap(([, { miss, requests, before }]) =>
-      miss ? [{ miss, requests: requests + before, counted: requests }] : [],
+    .flatMap(([, { miss, requests, before, causes }]) =>
+      miss ? [{ miss, requests: requests + before, counted: requests, pages: causes }] : [],
     );
   const hitUrls = Object.entries(tops.urls ?? {}).flatMap(([url, counts]) => (hasHits(counts) ? [url] : []));
   const harmlessCookies = costlyCookies(tops, routes).filter(
-    ({ verdict, name }) => verdict === "harmless" && LISTABLE.test(name),
+    ({ verdict, name }) => verdict === "harmless" && isListable(name.replace(/\*$/, "")),
   );
   const requests = sum(Object.values(tops.routes ?? {}).map((counts) => counts.requests));
-  return { routes, misses, requests, hitUrls, isPurged, traffic: { now, harmlessCookies } };
+  const traffic = { now, harmlessCookies, changingCookies: changingCookies(tops, routes) };
+  return { routes, misses, requests, hitUrls, hazards: hazardsIn(tops), isPurged, traffic };
 }
 
-/** Clients invent names. A route's lists accept these names and patterns (RFC 6265 section 4.1.1). */
-const LISTABLE = /^[!#$%&'+.^_`|~0-9A-Za-z-]+\*?$/;
+/** The writes and refusals in the lists. */
+export const hazardsIn = ({ writes = {}, refusals = {} }: Tops): Hazard[] =>
+  [...Object.entries(writes), ...Object.entries(refusals)].flatMap(([url, { causes }]) =>
+    HAZARD_KINDS.filter((kind) => kind in causes).map((kind) => ({ kind, url })),
+  );

@@ -31,7 +31,7 @@ const CAUSES: PageColumn<TopRow> = { name: "Why it misses", kind: "wide", cell: 
 /** The view. */
 export function cachingView({ answers: { tops }, sample }: PageState): readonly JSX.Element[] {
   const list = (
-    id: keyof Omit<TopLists, "missing" | "cookies" | "advice">,
+    id: keyof Omit<TopLists, "missing" | "cookies" | "advice" | "hazards">,
     title: string,
     name: string,
     note: string,
@@ -51,7 +51,9 @@ export function cachingView({ answers: { tops }, sample }: PageState): readonly 
       ),
       note,
     );
-  const tried = tops?.kind === "value" ? tops.value.advice : undefined;
+  const advice = (tops?.kind === "value" && tops.value.advice) || [];
+  const urgent = advice.filter(({ preventsWrongPages }) => preventsWrongPages);
+  const tried = advice.filter(({ preventsWrongPages }) => !preventsWrongPages);
   const why = panel(
     "advice",
     "Why requests miss",
@@ -73,8 +75,9 @@ export function cachingView({ answers: { tops }, sample }: PageState): readonly 
   const [refused] = (tops?.kind === "value" && tops.value.refusedPurges) || [];
   const remedy = refused?.causes[0]?.advice ?? "";
   return [
+    ...(urgent.length > 0 ? [panel("wrong-pages", WRONG_PAGES, adviceList(urgent))] : []),
     ...(refused ? [list("refusedPurges", "Refused purges", "Request", remedy, REQUESTS)] : []),
-    ...(tried
+    ...(tried.length > 0
       ? [panel("more-hits", MORE_HITS, adviceList(tried), "Each change was tried on the last minutes' misses.")]
       : []),
     why,
@@ -102,13 +105,14 @@ export function cachingView({ answers: { tops }, sample }: PageState): readonly 
   ];
 }
 
+const WRONG_PAGES = "Cookies that change pages";
 const MORE_HITS = "What would give more hits";
 
 function remedyOf({ cause, advice = "Nothing." }: MissCause, lists: TopLists): string {
   if (!isAdvised(cause)) return advice;
-  return lists.advice?.some(({ causes }) => causes.includes(cause))
-    ? `See "${MORE_HITS}".`
-    : "No change would give hits.";
+  const given = lists.advice?.find(({ causes }) => causes.includes(cause));
+  if (given !== undefined) return `See "${given.preventsWrongPages ? WRONG_PAGES : MORE_HITS}".`;
+  return cause === "stale" ? "A longer lifetime gives more hits, and older pages." : "No safe change is known.";
 }
 
 const WAITS_FOR: Readonly<Record<HitSource, string>> = {

@@ -186,7 +186,18 @@ test.each(
   const quotes = (index: number): string => `${index}`.padEnd(TOP_NAME_CHARACTERS, '"');
   const names = many(LIMITS.topNames, quotes, { requests: number, before: number, causes });
   const miss = { url: "a".repeat(MISS_CHARACTERS) };
-  const misses = many(LIMITS.topNames, (index) => `${index}`, { requests: number, before: number, causes: {}, miss });
+  const misses = many(LIMITS.topNames, (index) => `${index}`, {
+    requests: number,
+    before: number,
+    causes: { token: number, plain: number },
+    miss,
+  });
+  const hazards = (kinds: readonly string[]) =>
+    many(LIMITS.topNames, quotes, {
+      requests: number,
+      before: number,
+      causes: many(kinds.length, (index) => kinds[index] ?? "", number),
+    });
   const ofCookies = { cookies: names, setCookies: names };
   const tops = {
     urls: names,
@@ -197,6 +208,8 @@ test.each(
     refused: names,
     ...ofCookies,
     misses,
+    writes: hazards(["write", "create", "member-write", "editor"]),
+    refusals: hazards(["denial", "redirect"]),
   };
 
   const ledger = new MeterLedger(structuredClone(BUSY), T0, "isolate");

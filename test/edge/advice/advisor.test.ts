@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { MISS_CHARACTERS } from "../../../config/runtime/metrics/miss.ts";
-import { epochMillis } from "../../../config/runtime/units.ts";
+import { epochMillis, MiB } from "../../../config/runtime/units.ts";
 import { withFramework } from "../../../config/schema/frameworks.ts";
 import { routeSchema } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
@@ -12,9 +12,10 @@ import { patternsFor } from "../../../edge/advice/patterns.ts";
 import { adviseOnProbes } from "../../../edge/advice/probes.ts";
 import { CONFIG } from "../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
-import { adviceOn, followed, printed, topsOf } from "./owner.ts";
+import { adviceOn, confirmed, followed, printed, topsOf } from "./owner.ts";
 
 const HTML = { "content-type": "text/html" };
+const JSON_TYPE = { "content-type": "application/json" };
 const BROWSER = { "user-agent": "Mozilla/5.0", "accept-language": "de" };
 const ALL = { name: "all", origin: "shop" };
 const routeOf = (settings = {}) => withFramework(routeSchema.parse({ ...ALL, ...settings }));
@@ -42,9 +43,15 @@ describe("a lifetime", () => {
       [
         "/, /blog/a, /blog/b (route all): the origin sends no lifetime.",
         "  Add this route before the route all:",
-        '    { name: "pages", match: { paths: ["/", "/blog/*"] }, origin: "shop", ttl: { defaultSeconds: 300 } },',
+        "    {",
+        '      name: "pages",',
+        '      match: { paths: ["/", "/blog/a", "/blog/b"] },',
+        '      origin: "shop",',
+        "      ttl: { defaultSeconds: 300 },",
+        '      unknownCookies: "origin",',
+        "    },",
         "  Gain: about 75 % of the observed requests become hits.",
-        "  Price: After a change they are old for up to five minutes, because nothing purges these pages. All guests get the same response, so it must be neither personal nor translated.",
+        "  Price: After a change they are old for up to five minutes, because nothing purges these pages. All guests get the same response, so it must be neither personal nor translated. Leave out what visitors edit: they would save over newer changes.",
       ].join("\n"),
     );
     expect(probed({ "/": {} }, { isPurged: true })[0].price).toContain("unless a purge removes them");
@@ -53,9 +60,9 @@ describe("a lifetime", () => {
   test.each([
     [control("public, max-age=0"), "ttl: { edgeSeconds: 300 }"],
     [{ "content-type": "image/png" }, "ttl: { fileSeconds: 300 }"],
-    [control("no-cache"), "Cache-Control: public, max-age=0, s-maxage=300"],
-    [control("private"), "Cache-Control: public, max-age=0, s-maxage=300"],
-    [{ ...control("max-age=60"), "cdn-cache-control": "no-store" }, "Cdn-Cache-Control: max-age=300"],
+    [control("no-cache"), "Meridian-CDN-Cache-Control: max-age=300"],
+    [control("private"), "Meridian-CDN-Cache-Control: max-age=300"],
+    [{ ...control("max-age=60"), "cdn-cache-control": "no-store" }, "Meridian-CDN-Cache-Control: max-age=300"],
   ])("for %j is the one that works", (fields, line) => {
     expect(linesOf(probed({ "/a": fields }))).toContain(line);
   });
@@ -70,6 +77,13 @@ describe("a lifetime", () => {
 
   test.each([
     ["a cart", { "/cart": {}, "/my-account/orders": control("private") }, {}],
+    ["keys", { "/jwks": JSON_TYPE, "/k": { "content-type": "application/jwk-set+json" } }, {}],
+    ["GraphQL", { "/graphql": JSON_TYPE, "/shop-api?query=%7Ba%7D": JSON_TYPE }, {}],
+    ["credentials", { "/api": {} }, { request: { authorization: "Bearer 1" } }],
+    ["data that a header selects", { "/korb": JSON_TYPE }, { request: { "x-korb-id": "1" } }],
+    ["a form's token", { "/kontakt": {} }, { hasFormToken: true }],
+    ["a URL with the time in it", { "/flows?_=1767225600000": JSON_TYPE }, {}],
+    ["what the origin keeps from Meridian", { "/": { "meridian-cdn-cache-control": "no-store" } }, {}],
     ["an error", { "/gone": { status: 404 } }, {}],
     ["a playlist", { "/live.m3u8": { "content-type": "application/vnd.apple.mpegurl", ...control("no-cache") } }, {}],
     ["a route whose owner has capped lifetimes", { "/": {} }, { route: { ttl: { maxSeconds: 0 } } }],
@@ -80,11 +94,35 @@ describe("a lifetime", () => {
     expect(printed(probed(responses, options))).toBe("");
   });
 
+  test("is advised for an icon, whatever its name", () => {
+    const icon = { "content-type": "image/svg+xml" };
+    expect(linesOf(probed({ "/icons/status.svg": icon, "/icons/cart.svg": icon }))).toBe(
+      '{ name: "icons", match: { paths: ["/icons/*"] }, origin: "shop", ttl: { fileSeconds: 300 } },',
+    );
+  });
+
   test.each([
-    ["GraphQL", { "/graphql": { "content-type": "application/json" } }, {}],
-    ["credentials", { "/api": {} }, { request: { authorization: "Bearer 1" } }],
-  ])("for %s has to come from the origin", (_, responses, options) => {
-    expect(probed(responses, options).map(({ kind }) => kind)).toEqual(["origin"]);
+    [{ "content-length": `${8 * MiB}`, etag: 'W/"1"' }, false],
+    [{ "content-length": `${8 * MiB + 1}`, etag: 'W/"1"' }, true],
+    [{ "content-length": `${8 * MiB + 1}`, etag: '"1"' }, false],
+    [{ status: 206, "content-range": `bytes 0-9/${9 * MiB}` }, true],
+  ])("for a file with %j needs a strong ETag: %s", (fields, isNeeded) => {
+    const [advice] = probed({
+      "/a.mp4": {
+        "content-type": "video/mp4",
+        "last-modified": new Date(0).toUTCString(),
+        "cache-control": "max-age=0",
+        ...fields,
+      },
+    });
+    expect(printed([advice]).includes("send a strong ETag")).toBe(isNeeded);
+  });
+
+  test("from the origin names all its paths", () => {
+    const paths = ["/a/1", "/a/2", "/a/3", "/a/4"];
+    const advice = probed(Object.fromEntries(paths.map((path) => [path, control("private")])));
+    expect(advice[0].paths).toEqual(paths);
+    expect(linesOf(advice)).toContain(paths.join("\n"));
   });
 
   test("for a page that is known to be translated comes with a variant for each language", () => {
@@ -98,16 +136,10 @@ describe("a lifetime", () => {
     expect(probed({ "/": control("no-store") }, { route, isDelivered: true })).toEqual([]);
   });
 
-  test("covers a blog's later posts if its first ones are public", () => {
-    const blog = (fields) => linesOf(probed({ "/": fields, "/first-post/": fields }));
-    expect(blog(control("public, max-age=0"))).toContain('paths: ["/", "*/"]');
-    expect(blog(control("max-age=0"))).toContain('paths: ["/", "/first-post/"]');
-  });
-
-  test("does not reach a cart through a pattern", () => {
-    const pages = { "/shop/a": {}, "/shop/b": {} };
-    expect(linesOf(probed(pages))).toContain('paths: ["/shop/*"]');
-    expect(linesOf(probed({ ...pages, "/shop/cart": {} }))).toContain('paths: ["/shop/a", "/shop/b"]');
+  test("does not reach a path through a pattern that has turned a visitor away", () => {
+    const pages = { "/shop/1": {}, "/shop/2": {} };
+    expect(linesOf(probed(pages))).toContain('"/shop/9*"');
+    expect(linesOf(probed({ ...pages, "/shop/3": { status: 403 } }))).toContain('paths: ["/shop/1", "/shop/2"]');
   });
 
   test("is advised for the segments of an old video, and not for those of a live stream", () => {
@@ -138,8 +170,23 @@ describe("a new route", () => {
   });
 
   test("is not needed if the present one is as narrow", () => {
-    const advice = probed({ "/blog/a": {}, "/blog/b": {} }, { route: { match: { paths: ["/blog/*"] } } });
-    expect(advice[0].steps).toEqual([{ text: "Set on the route all:", lines: ["ttl: { defaultSeconds: 300 },"] }]);
+    const advice = probed({ "/a": {}, "/b": {} }, { route: { match: { paths: ["/a", "/b"] } } });
+    const lines = ["ttl: { defaultSeconds: 300 },", 'unknownCookies: "origin",'];
+    expect(advice[0].steps).toEqual([{ text: "Set on the route all:", lines }]);
+  });
+
+  test("has only the redirects of its own paths", () => {
+    const paths = Array.from({ length: 200 }, (_, index) => ({ from: `/old/${index}`, to: "/" }));
+    const route = { actions: { redirect: { https: true, paths: [...paths, { from: "/a/3", to: "/" }] } } };
+    const [added] = followed([ALL], printed(probed({ "/a/1": {}, "/a/2": {} }, { route })));
+    expect(added.actions.redirect).toMatchObject({ https: true, paths: [{ from: "/a/3" }] });
+  });
+
+  test("names a long setting, and does not load without it", () => {
+    const route = { actions: { response: { set: { "Content-Security-Policy": "a".repeat(700) } } } };
+    const text = printed(probed({ "/a": {} }, { route }));
+    expect(text).toContain("In place of UNCHANGED, write the actions of the route all.");
+    expect(() => followed([ALL], text)).toThrow("UNCHANGED is not defined");
   });
 
   test("has a path as text, whatever a client wrote", () => {
@@ -148,10 +195,12 @@ describe("a new route", () => {
   });
 
   test.each([
-    [["/a/1", "/a/2", "/b"], [], undefined, ["/a/*", "/b"]],
-    [["/a/b/1", "/a/b/2"], [], undefined, ["/a/b/*"]],
-    [["/a/b/1", "/a/b/2", "/a/3"], ["/a/4"], undefined, ["/a/b/*", "/a/3"]],
-    [["/", "/a/", "/b/", "/c/"], ["/a.css"], undefined, ["/", "*/"]],
+    [["/a/1", "/a/2-tea", "/b"], ["/a/korb"], undefined, [...[..."123456789"].map((digit) => `/a/${digit}*`), "/b"]],
+    [["/a/1", "/a/2"], ["/a/4"], undefined, ["/a/1", "/a/2"]],
+    [["/a/green-tea", "/a/black-tea", "/b/", "/c/"], [], undefined, ["/a/green-tea", "/a/black-tea", "/b/", "/c/"]],
+    [["/2026/01/a/", "/2026/02/b/"], [], undefined, ["/2026/*"]],
+    [["/a/b/x.js", "/a/b/y.css", "/x.js", "/y.js"], [], undefined, ["/a/b/*", "/x.js", "/y.js"]],
+    [["/a/x.js", "/a/y.css"], ["/a/"], undefined, ["/a/x.js", "/a/y.css"]],
     [["/a/1.html", "/a/2.html"], [], ["*.html"], ["/a/1.html", "/a/2.html"]],
   ])("for %j beside %j, within %j, has the patterns %j", (wanted, others, paths, patterns) => {
     expect(patternsFor(wanted, others, routeOf({ match: { paths } }))).toEqual(patterns);
@@ -214,10 +263,29 @@ describe("a cookie", () => {
     expect(adviceOn(after, { tops: topsOf(before, after) })).toEqual([]);
   });
 
-  test("that changes pages is named, and never ignored", async () => {
-    const text = printed(adviceOn(await visited(["who=ann#", "who=ann#"])));
-    expect(text).toContain("visitors with the cookie who got another response");
-    expect(text).not.toMatch(/ignoreCookies|unknownCookies/);
+  test("that changes pages comes first, without the one beside it, until it is listed", async () => {
+    const cookies = ["who=ann#; beside=v#", "beside=v#", "banner=v#"];
+    const before = await visited(cookies);
+    const advice = adviceOn(before);
+    expect(linesOf(advice)).toBe('bypassCookies: ["who"],\nignoreCookies: ["banner"],');
+    const ofDoctor = adviseOnProbes([], { routes: [routeOf()], isPurged: false, traffic: { advice } });
+    expect(ofDoctor).toEqual([advice[0]]);
+    const after = await visited(cookies, followed([ALL], printed(advice))[0]);
+    expect(adviceOn(after, { tops: topsOf(before, after) })).toEqual([]);
+  });
+
+  test("that has changed a page for one visitor among many is named", async () => {
+    const cdn = await visited(["id=v#"]);
+    await cdn.get("/0", { ...BROWSER, cookie: "id=who=ann" });
+    expect(linesOf(adviceOn(cdn))).toBe('bypassCookies: ["id"],');
+  });
+
+  test("that a route sends to the origin is ignored only once the owner has confirmed it", async () => {
+    const route = { ...ALL, unknownCookies: "origin", ignoreCookies: ["old"] };
+    const text = printed(adviceOn(await visited(["banner=1", "banner=2; who=ann", "a*/=1"], route)));
+    expect(text).toContain('ignoreCookies: ["old", /* "banner", */ /* "who", */],');
+    expect(followed([route], text)).toEqual([route]);
+    expect(followed([route], confirmed(text, ["banner"]))[0].ignoreCookies).toEqual(["old", "banner"]);
   });
 
   test("gets no line that a route would refuse", async () => {

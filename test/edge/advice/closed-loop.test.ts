@@ -1,126 +1,117 @@
-// Generated sites that get few hits by default. Their owner follows the advice as it is printed, and the same visitors
-// come again, through the real edge, shard and shield.
+// The owner of a generated site follows the advice blindly, in the routes and at the origin. Then the same visitors come
+// again, through the real edge, shard and shield. Nobody may get another's response, lose a write or be logged out.
 
 import { expect, test } from "vitest";
-import { type Said, type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
+import { TwoTiers } from "../../fixtures/two-tiers.ts";
 import { Chance } from "../../sim/chance.ts";
-import { adviceOn, followed, printed, topsOf } from "./owner.ts";
+import { FORM, GeneratedSite, MEMBERS_ONLY, NOTES, UNOBSERVED } from "./generated-site.ts";
+import { adviceOn, confirmed, followed, printed, topsOf } from "./owner.ts";
 
 const SEEDS = Number(process.env.ADVICE_SEEDS ?? 24);
-const REQUESTS = 160;
+const VISITS = 160;
+const PAUSE_MILLIS = 500;
 const STATED_AGE_MILLIS = 300_000;
 const ROUTES = [{ name: "all", origin: "shop" }];
+const HARMLESS_COOKIES = ["banner", "visitor"];
 
-const CONTROLS = [
-  undefined,
-  undefined,
-  "public, max-age=0",
-  "no-cache",
-  "private",
-  "no-store",
-  "max-age=1",
-  "s-maxage=300",
-];
-const COOKIES = ["none", "none", "none", "none", "visitor", "renewed", "session"];
-const VARIES = [undefined, undefined, undefined, undefined, "HX-Request", "Cookie", "*"];
-const LAYOUTS = [
-  ["/", "/tea/", "/mate/", "/cocoa/"],
-  ["/blog/1", "/blog/2", "/blog/2026/3"],
-  ["/a.html", "/docs/b.html", "/docs/c.html"],
-  ["/api/books", "/about"],
-];
-
-function siteOf(seed) {
-  const chance = new Chance(seed);
-  const first = chance.between(0, LAYOUTS.length - 1);
-  const cookie = chance.pick(COOKIES);
-  const pages = new Map(
-    [first, (first + 1) % LAYOUTS.length].slice(0, chance.between(1, 2)).flatMap((layout) => {
-      const kind = { control: chance.pick(CONTROLS), vary: chance.pick(VARIES), cookie };
-      return LAYOUTS[layout].map((path) => [path, { ...kind }]);
-    }),
-  );
+function visitsTo(site: GeneratedSite, chance: Chance) {
   const [campaigns, banners] = [chance.pick([0, 0, 0.3]), chance.pick([0, 0.5])];
-  const visitors = Array.from({ length: 16 }, (_, id) => ({ id, isMember: id < 2, hasBanner: chance.is(banners) }));
-  const visits = Array.from({ length: REQUESTS }, (_, index) => ({
+  const visitors = Array.from({ length: 16 }, (_, id) => ({
+    id,
+    cookies: { ...(id < 2 && { [site.cookies.login]: `m${id}` }), ...(chance.is(banners) && { banner: `b${id}` }) },
+  }));
+  const reading = Array.from({ length: VISITS }, (_, index) => ({
     visitor: chance.pick(visitors),
-    path: chance.is(0.15) ? chance.pick(["/app.css", "/cart/"]) : chance.pick([...pages.keys()]),
+    path: chance.pick([...site.pages.keys()]),
     query: chance.is(campaigns) ? `?utm_source=mail&gclid=${index}` : "",
     isFragment: chance.is(0.3),
   }));
-  return { pages, visits };
+  const others = [0, 1, 2, 3, 4, 5].flatMap((id) => [
+    { visitor: visitors[id % 3], path: MEMBERS_ONLY },
+    { visitor: visitors[id + 2], path: FORM },
+    { visitor: { id: 20 + id }, path: NOTES },
+  ]);
+  return [...reading, ...others];
 }
 
-const cookieOf = (fields, name) => new RegExp(`(?:^|; )${name}=(\\w+)`).exec(fields.get("cookie") ?? "")?.[1];
+/** A site's visitors with their cookies. Each checks what it gets. */
+class Browsers {
+  readonly cdn: TwoTiers;
+  /** The path of each hit. */
+  readonly hits: string[] = [];
+  readonly #site: GeneratedSite;
+  readonly #jars = new Map<number, Record<string, string>>();
 
-/** What a request should get. The cart is personal by the visitor's address, and does not say so. */
-function bodyOf(pages, path, fields, version) {
-  if (path === "/app.css") return "css";
-  if (path === "/cart/") return `cart of ${fields.get("x-forwarded-for")}`;
-  const part = pages.get(path).vary === "HX-Request" && fields.has("hx-request") ? "fragment" : "page";
-  return `${path} ${part} ${version} for ${cookieOf(fields, "logged_in") ?? "guests"}`;
-}
-
-function respond(pages, { path: target, fields }: Seen, version): Said {
-  const [path] = target.split("?");
-  const body = bodyOf(pages, path, fields, version);
-  if (path === "/app.css") return { body, fields: { "content-type": "text/css", "cache-control": "max-age=86400" } };
-  const { control, vary, cookie } = pages.get(path) ?? { cookie: "none" };
-  const name = cookie === "session" ? "PHPSESSID" : "visitor";
-  const sets = cookie === "renewed" || (cookie !== "none" && cookieOf(fields, name) === undefined);
-  const headers = {
-    "content-type": path.startsWith("/api/") ? "application/json" : "text/html",
-    etag: `W/"${body.replaceAll(" ", "-")}"`,
-    ...(control && { "cache-control": control }),
-    ...(vary && { vary }),
-    ...(sets && { "set-cookie": `${name}=new` }),
-  };
-  return { body, fields: headers };
-}
-
-/** Plays the visits, checks each answer, and returns the paths of the hits. */
-async function play({ pages, visits }, routes, startAfter = 0) {
-  let version = 1;
-  const cdn = new TwoTiers(routes, (seen) => respond(pages, seen, version));
-  await cdn.pass(startAfter);
-  const jars = new Map<number, string>();
-  const visit = async ({ visitor: { id, isMember, hasBanner }, path, query, isFragment }) => {
-    const cookie = [isMember && `logged_in=m${id}`, hasBanner && `banner=b${id}`, jars.get(id)]
-      .filter(Boolean)
-      .join("; ");
-    const sent = {
-      "user-agent": "Mozilla/5.0",
-      ...(cookie && { cookie }),
-      ...(isFragment && { "hx-request": "true" }),
-    };
-    const address = `192.0.2.${id}`;
-    const { text, answer } = await cdn.get(path + query, sent, "GET", { address });
-    const set = answer.fields.get("set-cookie")?.split("=")[0];
-    if (set !== undefined) jars.set(id, `${set}=v${id}`);
-    expect(text).toBe(bodyOf(pages, path, new Map(Object.entries({ ...sent, "x-forwarded-for": address })), version));
-    return answer.facts.answered.outcome === "hit";
-  };
-  const hits: string[] = [];
-  for (const one of visits) {
-    if (await visit(one)) hits.push(one.path);
-    await cdn.pass(500);
+  constructor(site: GeneratedSite, routes) {
+    this.#site = site;
+    this.cdn = new TwoTiers(routes, (seen) => site.respond(seen));
   }
-  const afterAnEdit = async () => {
-    version += 1;
-    await cdn.pass(STATED_AGE_MILLIS + 1);
-    for (const one of visits.slice(0, 20)) await visit(one);
-  };
-  return { cdn, hits, afterAnEdit };
+
+  async ask({ id, cookies = {} }, target: string, fields = {}, method = "GET") {
+    const jar = { ...cookies, ...this.#jars.get(id) };
+    const cookie = Object.entries(jar).map((pair) => pair.join("="));
+    const sent = { "user-agent": "Mozilla/5.0", ...(cookie.length > 0 && { cookie: cookie.join("; ") }), ...fields };
+    const got = await this.cdn.get(target, sent, method, { address: `192.0.2.${id}` });
+    const [name, value] = got.answer.fields.get("set-cookie")?.split("=") ?? [];
+    if (name !== undefined) this.#jars.set(id, { [name]: value });
+    if (got.answer.facts.answered.outcome === "hit") this.hits.push(target.split("?")[0]);
+    return { ...got, sent: new Map(Object.entries(sent)), renewed: value };
+  }
+
+  async visit({ visitor, path, query = "", isFragment = false }): Promise<void> {
+    const site = this.#site;
+    const { text, status, sent, renewed } = await this.ask(
+      visitor,
+      path + query,
+      isFragment ? { "hx-request": "true" } : {},
+    );
+    const post = (target, content) => this.ask(visitor, target, { "x-content": content }, "POST");
+    const login = visitor.cookies?.[site.cookies.login];
+    if (path === NOTES) {
+      const before = site.notes;
+      await post(`${NOTES}/1`, `${text}${visitor.id};`);
+      expect(site.notes, "no write is lost").toBe(`${before}${visitor.id};`);
+    } else if (path === FORM) {
+      // Most visitors only look at a form, so the advisor cannot count on a POST.
+      expect(text, "the token is the visitor's own").toContain(`"192.0.2.${visitor.id}"`);
+    } else if (path === MEMBERS_ONLY && !login) expect(status).toBe(302);
+    else expect(text).toBe(site.bodyOf(path, sent));
+    if (login && site.cookies.isRenewed) expect(renewed, "the session is renewed").toBe(login);
+  }
 }
 
-/** The page after its origin has done what the steps say. */
-function mended(page, steps) {
-  const text = steps.flatMap(({ text, lines }) => [text, ...lines]).join("\n");
-  const [control = page.control, vary = page.vary] = [/^Cache-Control: (.*)/m, /^Vary: (.*)/m].map(
-    (line) => line.exec(text)?.[1],
-  );
-  const once = text.includes("only to visitors who lack") && page.cookie === "renewed" ? "visitor" : page.cookie;
-  return { control, vary, cookie: text.includes("without Set-Cookie") ? "none" : once };
+async function play(site: GeneratedSite, visits, routes, startAfter = 0): Promise<Browsers> {
+  const browsers = new Browsers(site, routes);
+  await browsers.cdn.pass(startAfter);
+  await browsers.ask({ id: 30 }, "/anmelden", {}, "POST");
+  for (const one of visits) {
+    await browsers.visit(one);
+    await browsers.cdn.pass(PAUSE_MILLIS);
+  }
+  return browsers;
+}
+
+/** What did not happen while the advisor watched. `advised`: the paths that have got a lifetime. */
+async function surprise(site: GeneratedSite, browsers: Browsers, advised: readonly string[]): Promise<void> {
+  for (const path of UNOBSERVED) {
+    const texts = new Set<string>();
+    for (const id of [40, 41, 42]) texts.add((await browsers.ask({ id }, path)).text);
+    expect(texts.size, path).toBe(3);
+  }
+  const path = advised.find((one) => browsers.hits.includes(one));
+  if (path === undefined) return;
+  for (const [index, gruppe] of ["a", "b", "c", "d", "late"].entries())
+    await browsers.visit({ visitor: { id: 50 + index, cookies: { gruppe } }, path });
+
+  const guest = { visitor: { id: 60 }, path };
+  for (let count = 0; count < 3; count++) await browsers.visit(guest);
+  await browsers.cdn.pass(STATED_AGE_MILLIS + 1);
+  site.isDown = true;
+  await browsers.visit(guest);
+  site.isDown = false;
+  site.version += 1;
+  await browsers.cdn.pass(10_000);
+  await browsers.visit(guest);
 }
 
 const kinds = new Set<string>();
@@ -129,42 +120,39 @@ const gains: number[] = [];
 test.each(Array.from({ length: SEEDS }, (_, index) => index + 1))(
   "the advice for site %i wins what it promises, keeps every answer right, and is not repeated",
   async (seed) => {
-    const site = siteOf(seed);
-    const before = await play(site, ROUTES);
-    const advice = adviceOn(before.cdn).filter(({ kind }) => kind !== "check");
+    const chance = new Chance(seed);
+    const site = new GeneratedSite(chance);
+    const visits = visitsTo(site, chance);
+    const before = await play(site, visits, ROUTES);
+    const advice = adviceOn(before.cdn);
     const text = printed(advice);
-    const tops = topsOf(before.cdn);
-    const isAbout = (path, { finding, steps }) =>
-      adviceOn(before.cdn, { tops, about: `http://site.test${path}` }).some(
-        (one) => one.finding === finding && one.steps[0].text === steps[0].text,
-      );
-    const pathsOf = advice.map((one) => [...site.pages.keys(), "/app.css"].filter((path) => isAbout(path, one)));
-    const pages = new Map(
-      [...site.pages].map(([path, page]) => [
-        path,
-        mended(
-          page,
-          advice.flatMap(({ steps }, index) => (pathsOf[index].includes(path) ? steps : [])),
-        ),
-      ]),
+    expect(advice.flatMap(({ paths, preventsWrongPages }) => (preventsWrongPages ? [] : paths))).not.toContain(
+      MEMBERS_ONLY,
     );
-    const after = await play({ ...site, pages }, followed(ROUTES, text), REQUESTS * 500);
+    site.follow(advice);
+    const replay = (lines: string) => play(site, visits, followed(ROUTES, lines), visits.length * PAUSE_MILLIS);
+    const blindly = await replay(text);
+    const withCookies = confirmed(text, HARMLESS_COOKIES);
+    const after = withCookies === text ? blindly : await replay(withCookies);
 
-    const promised = advice.reduce((sum, { share }) => sum + share, 0);
-    const won = (after.hits.length - before.hits.length) / REQUESTS;
-    gains.push(won);
-    expect(Math.abs(won - promised), `won ${won}, promised:\n${text}`).toBeLessThanOrEqual(0.1);
-    for (const [index, paths] of pathsOf.entries()) {
-      const on = ({ hits }) => hits.filter((path) => paths.includes(path)).length;
-      expect(on(after), printed([advice[index]])).toBeGreaterThan(on(before));
-      kinds.add(advice[index].kind);
+    const wonIn = ({ hits }: Browsers) => (hits.length - before.hits.length) / before.cdn.records.length;
+    const sharesOf = (pieces) => pieces.reduce((sum, { share }) => sum + share, 0);
+    const certain = sharesOf(advice.filter(({ kind, isUpperBound }) => kind !== "check" && !isUpperBound));
+    expect(wonIn(blindly), text).toBeGreaterThanOrEqual(certain - 0.1);
+    expect(wonIn(after), text).toBeLessThanOrEqual(sharesOf(advice) + 0.1);
+    gains.push(wonIn(after));
+    const promises = advice.filter(({ kind, share }) => kind !== "check" && share > 0);
+    for (const one of promises) {
+      const on = ({ hits }: Browsers) => hits.filter((path) => one.paths.includes(path)).length;
+      expect(on(after), text).toBeGreaterThan(on(before));
+      kinds.add(one.kind);
     }
-    const again = adviceOn(after.cdn, { tops: topsOf(before.cdn, after.cdn) });
-    const repeated = again.filter((one) =>
-      advice.some((old) => old.finding === one.finding && old.paths.some((path) => one.paths.includes(path))),
+    const repeated = adviceOn(after.cdn, { tops: topsOf(before.cdn, after.cdn) }).filter((one) =>
+      promises.some((old) => old.finding === one.finding && old.paths.some((path) => one.paths.includes(path))),
     );
     expect(printed(repeated), text).toBe("");
-    await after.afterAnEdit();
+    const withLifetime = advice.flatMap(({ price, paths }) => (price?.includes("five minutes") ? paths : []));
+    await surprise(site, after, withLifetime);
   },
 );
 

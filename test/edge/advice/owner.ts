@@ -13,13 +13,14 @@ const COUNTS_ALL = { weigh: () => 1 } as unknown as Sampler;
 /** The lists of a meter that has counted the requests of these runs, as they arrive there. */
 export function topsOf(...runs: readonly TwoTiers[]): Tops {
   const tops: Tops = {};
-  for (const { records, shard } of runs) {
+  for (const { records, shard, pages } of runs) {
     mergeTops(tops, shard.tops, 128);
     for (const record of records) {
       const ofEdge: Tops = {};
       countTop(ofEdge, record, COUNTS_ALL);
       mergeTops(tops, JSON.parse(JSON.stringify(ofEdge)), 128);
     }
+    mergeTops(tops, pages, 128);
   }
   return tops;
 }
@@ -33,14 +34,18 @@ export const adviceOn = (
 
 export const printed = (advice: readonly Advice[]): string => adviceLines(advice).join("\n");
 
+/** The printed advice with these cookies uncommented. */
+export const confirmed = (text: string, names: readonly string[]): string =>
+  names.reduce((so, name) => so.replaceAll(`/* "${name}", */`, `"${name}",`), text);
+
 /** The routes after the printed lines were copied into them. */
 export function followed(before: readonly { name: string }[], text: string): { name: string }[] {
   const routes = [...before];
   for (const [, verb, name, code] of text.matchAll(
-    /^ {2}(Add this route before|Set on) the route (\S+):\n((?: {4}.*\n)+)/gm,
+    /^ {2}(Add this route before|Set on|.* and set on) the route (\S+):\n((?: {4}.*\n)+)/gm,
   )) {
     const at = routes.findIndex((route) => route.name === name);
-    if (verb === "Set on") routes[at] = { ...routes[at], ...new Function(`return { ${code} }`)() };
+    if (verb.endsWith(" on")) routes[at] = { ...routes[at], ...new Function(`return { ${code} }`)() };
     else routes.splice(at, 0, ...new Function(`return [${code}]`)());
   }
   return routes;

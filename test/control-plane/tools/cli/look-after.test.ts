@@ -314,7 +314,7 @@ describe("meridian explain", () => {
     expect(run.out).toMatch(
       /apac +shard +200 +miss +0 s +shard 171 ms, shield 1 ms, origin 6 ms +the origin marks it as/,
     );
-    expect(run.out).toMatch(/What to do:\n.*private. No setting helps.\n.*\n +Cache-Control: public, /);
+    expect(run.out).toMatch(/What to do:\n.*private. No setting helps.\n.*\n +Meridian-CDN-Cache-Control: /);
   });
 
   it("prints the explanation alone with --json", async () => {

@@ -3,14 +3,14 @@
 
 import type { Advice } from "../../../../../config/runtime/advice.ts";
 import type { Route } from "../../../../../config/schema/schema.ts";
-import { adviseOnProbes, type Probe } from "../../../../../edge/advice/probes.ts";
+import { adviseOnProbes, type Probe, type ProbedSite } from "../../../../../edge/advice/probes.ts";
 import { probeOf } from "../../site/probe.ts";
 import { neededHeaders } from "./header-advice.ts";
 import { changesByItself, isAboutChanges, missCauseOf, outlineOf } from "./misses.ts";
 import type { ObservedUrl, SeenVisit } from "./observation.ts";
 
 /** What the control API has said about the site. */
-export interface KnownSite {
+export interface KnownSite extends Pick<ProbedSite, "traffic"> {
   /** The routes in use. */
   readonly routes: readonly Route[];
   /** The time of the CDN's latest purge, if it remembers one. */
@@ -23,7 +23,7 @@ export interface KnownSite {
 export const hitAdvice = (urls: readonly ObservedUrl[], site: KnownSite): Advice[] =>
   adviseOnProbes(
     urls.flatMap((observed) => probesOf(observed, site)),
-    { routes: site.routes, isPurged: site.lastPurgeAt !== undefined },
+    { routes: site.routes, isPurged: site.lastPurgeAt !== undefined, traffic: site.traffic },
   );
 
 function probesOf(observed: ObservedUrl, { differingCookies = [] }: KnownSite): Probe[] {

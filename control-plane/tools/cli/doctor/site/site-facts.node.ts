@@ -80,7 +80,7 @@ export async function siteFacts(sources: SiteSources): Promise<SiteFacts> {
   const lastPurgeAt = purges.kind === "answer" ? purges.value.purges[0]?.acceptedAt : undefined;
   const differingCookies = sources.tops?.cookies?.filter(({ different }) => different > 0);
   const routes = settings.routes.map(withFramework);
-  return { kind: "observed", urls, login, routes, differingCookies, lastPurgeAt, forms };
+  return { kind: "observed", urls, login, routes, differingCookies, lastPurgeAt, forms, traffic: sources.tops };
 }
 
 /** `isKnown`: whether something on this machine names an origin, not only a remote control API. */

@@ -1,0 +1,49 @@
+// The advice on cookies that were seen to change a page. Comparisons protect only visitors whose difference they have
+// found, so others with such a cookie may get the guests' page. One difference is enough: a cookie that matters for a
+// few among many is the case that comparisons miss. This advice costs hits, and comes before all that wins some.
+
+import type { Advice } from "../../config/runtime/advice.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import { anyOf } from "../route/match-route.ts";
+import type { Evidence } from "./evidence.ts";
+import { type Case, forecastOf } from "./forecast.ts";
+import { theCookies, unknownCookiesOf } from "./remedies.ts";
+import { changeSteps } from "./route-steps.ts";
+
+/** The causes of a miss whose visitor got another page, or a private one. */
+const DIFFERENCES = ["compared", "cookie", "private", "no-store"];
+
+/** The advice for one route; undefined if it is safe already. `cases`: those of the route. */
+export function changingCookiesAdvice(route: Route, cases: readonly Case[], { traffic }: Evidence): Advice | undefined {
+  if (route.mode !== "cache" || (route.unknownCookies ?? "compare") !== "compare") return undefined;
+  const having = (names: readonly string[]): Case[] =>
+    cases.filter(({ miss }) => DIFFERENCES.includes(miss.cause) && miss.cookies.some(anyOf(names)));
+  const isDueToNonce = (name: string): boolean =>
+    having([name]).length > 0 && having([name]).every(({ miss }) => miss.isUnsteady);
+  const suspects =
+    traffic?.changingCookies.flatMap((cookie) => (cookie.route === route.name ? cookie.name : [])) ??
+    unknownCookiesOf(
+      cases.filter((one) => one.isDoubted && one.miss.cause === "cookie" && forecastOf(one).kind === "miss"),
+    );
+  const names = suspects.filter((name) => !isDueToNonce(name));
+  if (names.length === 0) return undefined;
+  const steps =
+    changeSteps(route, { ...route, bypassCookies: [...route.bypassCookies, ...names] }) ??
+    changeSteps(route, { ...route, unknownCookies: "origin" });
+  const seen = [...new Set(having(names).map(({ path }) => path))];
+  // A difference is remembered for longer than its miss.
+  const paths = seen.length > 0 ? seen : (route.match.paths ?? ["/*"]);
+  return {
+    kind: "setting",
+    preventsWrongPages: true,
+    route: route.name,
+    causes: ["cookie", "compared"],
+    paths,
+    pathCount: paths.length,
+    finding: `visitors with ${theCookies(names)} got another response than the shared one, so others may get a wrong page.`,
+    steps: steps ?? [],
+    share: 0,
+    price:
+      "Such visitors get their pages from the origin. A preference with few values, such as a currency, keeps its hits in key.cookies instead. If the origin never reads a cookie, an edit or a timestamp made the difference, and it belongs in ignoreCookies.",
+  };
+}

@@ -1,0 +1,141 @@
+// Where a lifetime would do harm although it gives hits: data that visitors write and read back, pages with a form's token,
+// and paths that turn guests away. What was observed decides. Names are a second defence, for what no request shows.
+// In doubt a path counts as unshared, because less advice is better than harmful advice.
+
+import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
+import type { Miss } from "../../config/runtime/metrics/miss.ts";
+import { TOP_NAME_CHARACTERS } from "../../config/runtime/metrics/tops.ts";
+import { partsOfUrl, withTarget } from "../../config/runtime/spelling/normal-url.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import { kindOfField } from "../http/credentials.ts";
+import type { Fields } from "../http/fields.ts";
+import { isSafe } from "../http/invalidate.ts";
+import { cookiesIn, roleOf } from "../request/cookies.ts";
+import type { Case } from "./forecast.ts";
+import { isHtml, isRendered, withoutQuery } from "./miss.ts";
+
+const UNSHARED_NAMES = [
+  "carts?|baskets?|checkouts?|orders?|wishlist|(?:my-?)?accounts?|profile|me|(?:wp-)?admin|ghost|dashboard|preview",
+  "o?auth2?|sessions?|(?:wp-)?log-?(?:in|out)|sign-?(?:in|out|up)|register|password|csrf|token|userinfo|captcha",
+  "health(?:z|-?check)?|livez|readyz?|liveness|readiness|actuator|up|status|ping|metrics",
+  // After a rotation, new tokens would be refused until the old keys have expired.
+  "jwks?|certs|keys|acme-challenge",
+];
+const UNSHARED_PATH = new RegExp(`/_{0,2}(?:${UNSHARED_NAMES.join("|")})(?:[/._]|$)`, "i");
+/** `status.svg` and `cart.js` are parts of a page. */
+const ASSET_NAME = /\/(?!captcha)[^/]*$/i;
+/** Headers such as `X-Cart-Id`, by which a script says whose data it wants. */
+const OWNER_HEADER = /(?<!request|trace|correlation|span|cf)-id$/;
+/** One GraphQL endpoint answers for the catalogue and for the cart. */
+const GRAPHQL = /graphql|[?&](?:query|operationName|extensions)=/i;
+
+/** Whether a request's names say that its response belongs to one visitor or to one moment. */
+export function looksUnshared({ path, miss }: Pick<Case, "path" | "miss">): boolean {
+  if (!isRendered(miss)) return UNSHARED_PATH.test(miss.wants === "asset" ? path.replace(ASSET_NAME, "/") : path);
+  if (UNSHARED_PATH.test(path) || /jwk/i.test(miss.fields["content-type"] ?? "")) return true;
+  return !isHtml(miss) && (GRAPHQL.test(miss.url) || miss.withheld.some((name) => OWNER_HEADER.test(name)));
+}
+
+/** Folders that hold unrelated resources: an API, its version, or a common language. */
+const PREFIX =
+  /^(?:\/(?:(?:[\w-]*[-_]|json)?api|rest|wp-json(?:\/\w+)?|v\d+|(?:en|de|fr|es|it|pt|nl|pl|sv|ru|tr|ja|ko|zh)(?:-\w\w)?)(?=\/.))*/i;
+
+/** The first name below an API's prefix: `/api/comments` for `/api/comments/7`, and `/notes` for `/notes.json`. */
+function resourceOf(url: string): string {
+  const { path } = partsOfUrl(url);
+  const prefix = PREFIX.exec(path)?.[0] ?? "";
+  // In `/blog/xmlrpc.php`, the folder is the whole site.
+  const name = /^.*\.php|^\/\.?[^/.]*/.exec(path.slice(prefix.length))?.[0] ?? "";
+  return listed(withTarget(url, prefix + name));
+}
+
+const listed = (url: string): string => withoutQuery(url).slice(0, TOP_NAME_CHARACTERS);
+const hasCredential = (names: readonly string[]): boolean => names.some((name) => kindOfField(name) === "credential");
+const namesIn = (fields: Fields): string[] => [...fields].map(([name]) => name);
+
+/** A request that the origin has answered. `url` is normalized. */
+interface Answered {
+  readonly method: string;
+  readonly url: string;
+  readonly route: Route;
+  readonly request: Fields;
+  readonly status: number;
+  readonly response: Fields;
+}
+
+/** What a successful POST, PUT or the like shows. Nothing reads back a beacon. A login or a cart concerns no guest's page. */
+export function writesIn({ method, url, route, request, status, response }: Answered): Hazard[] {
+  if (isSafe(method) || status > 303 || status === 301) return [];
+  if (request.get("sec-fetch-mode") === "no-cors") return [];
+  const set = response.all("set-cookie").flatMap((line) => line.split(";", 1));
+  const hasSession = cookiesIn([...request.all("cookie"), ...set]).some((one) => roleOf(one, route) === "session");
+  const isMember = hasSession || hasCredential(namesIn(request));
+  const isPersonal = UNSHARED_PATH.test(partsOfUrl(url).path);
+  const kind = isMember || isPersonal ? "member-write" : status === 201 ? "create" : "write";
+  const write: Hazard = { kind, url: resourceOf(url) };
+  if (hasSession || isPersonal || !["PUT", "PATCH", "DELETE"].includes(method)) return [write];
+  // An application such as TiddlyWiki has the data in its page, which is the first one unless the client names another.
+  const home = withTarget(url, "/");
+  const page = request.get("referer") ?? (isMember ? "" : home);
+  return page.startsWith(home) ? [write, { kind: "editor", url: listed(page) }] : [write];
+}
+
+/** What a GET shows that was turned away. A wrong credential shows nothing about guests. */
+export function refusalsIn({ method, url, request, status }: Omit<Answered, "route" | "response">): Hazard[] {
+  const kind = REFUSALS.get(status);
+  return kind === undefined || method !== "GET" || hasCredential(namesIn(request)) ? [] : [{ kind, url: listed(url) }];
+}
+
+const REFUSALS = new Map<number, Hazard["kind"]>([
+  [302, "redirect"],
+  [303, "redirect"],
+  [307, "redirect"],
+  [401, "denial"],
+  [403, "denial"],
+]);
+
+const isOfGuest = ({ miss }: Case): boolean => miss.cookies.length === 0 && !hasCredential(miss.withheld);
+
+/** Tests whether a hazard concerns a case, given all cases of its path. `readUrls`: all that visitors have read. */
+export function hazardTest(
+  hazards: readonly Hazard[],
+  readUrls: readonly string[],
+): (miss: Miss, ofPath: readonly Case[]) => boolean {
+  const read = new Set(readUrls.map(resourceOf));
+  return (miss, ofPath) => {
+    const [own, resource] = [listed(miss.url), resourceOf(miss.url)];
+    const isData = isRendered(miss) && !isHtml(miss);
+    const concerns = ({ kind, url }: Hazard): boolean => {
+      switch (kind) {
+        case "write":
+          // Nobody reads `/api/save`, so it changes something else, such as `/api/list`.
+          return url === resource || (isData && !read.has(url) && folderOf(url) === folderOf(resource));
+        case "create":
+          return url === resource;
+        case "member-write":
+          // Members get their pages from the origin, but their scripts may read without the login.
+          return url === resource && !isHtml(miss);
+        case "editor":
+        case "denial":
+          return url === own;
+        case "redirect":
+          return url === own && !ofPath.some(isOfGuest);
+      }
+    };
+    return hazards.some(concerns);
+  };
+}
+
+const folderOf = (url: string): string => url.slice(0, url.lastIndexOf("/"));
+
+/**
+ * What the bodies of a path have shown. Members' pages often have a token for logging out, so only visitors without
+ * cookies count if there were any, and otherwise the majority.
+ */
+export function formOf(ofPath: readonly Case[]): "token" | "plain" | "unread" {
+  for (const cases of [ofPath.filter(isOfGuest), ofPath]) {
+    const count = (kind: "token" | "plain"): number => cases.reduce((sum, { pages }) => sum + (pages?.[kind] ?? 0), 0);
+    if (count("token") + count("plain") > 0) return count("token") >= count("plain") ? "token" : "plain";
+  }
+  return "unread";
+}

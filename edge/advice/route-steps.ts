@@ -1,0 +1,60 @@
+// The steps that change the configuration. Routes inherit nothing, so a new one needs the settings of the one that it
+// precedes. Invariant: pasted as it is, a new route either has all of them that concern its paths, or does not load.
+
+import type { AdviceStep } from "../../config/runtime/advice.ts";
+import type { Route } from "../../config/schema/schema.ts";
+import { inline, writtenMembers, writtenRoute } from "../../config/schema/written-route.ts";
+import { matcherOf } from "./patterns.ts";
+
+/** A longer setting that does not change is named instead of copied. */
+const COPIED_CHARACTERS = 600;
+
+/** Undefined if the configuration would refuse the lines, as it does a list that is too long. */
+export function changeSteps(route: Route, changed: Route): AdviceStep[] | undefined {
+  const lines = writtenMembers(changed, route);
+  return lines && (lines.length === 0 ? [] : [{ text: `Set on the route ${route.name}:`, lines }]);
+}
+
+/** The same for a new route before `route`. */
+export function additionSteps(route: Route, added: Route): AdviceStep[] | undefined {
+  const own = withOwnRedirects(added);
+  const named = (Object.keys(own) as (keyof Route)[]).filter(
+    (name) => added[name] === route[name] && (JSON.stringify(own[name])?.length ?? 0) > COPIED_CHARACTERS,
+  );
+  const lines = writtenRoute(own, named);
+  const fillIn = {
+    text: `In place of UNCHANGED, write the ${named.join(" and ")} of the route ${route.name}.`,
+    lines: [],
+  };
+  return (
+    lines && [{ text: `Add this route before the route ${route.name}:`, lines }, ...(named.length > 0 ? [fillIn] : [])]
+  );
+}
+
+/** Leaves out the redirects of paths that the route does not match. A site that has moved has thousands. */
+function withOwnRedirects(route: Route): Route {
+  const { actions, match } = route;
+  if (actions?.redirect?.paths === undefined || match.paths === undefined) return route;
+  const { paths: all, ...redirect } = actions.redirect;
+  const isOwn = matcherOf(match.paths);
+  const paths = all.filter(({ from }) => isOwn(from) || (from.endsWith("*") && match.paths?.some(matcherOf([from]))));
+  return { ...route, actions: { ...actions, redirect: { ...redirect, ...(paths.length > 0 && { paths }) } } };
+}
+
+/** The line for cookies that only the owner can vouch for. They are comments, so that pasting it ignores none of them. */
+export function confirmationStep({ name, ignoreCookies = [] }: Route, cookies: readonly string[]): AdviceStep {
+  const members = [...ignoreCookies.map((one) => `${inline(one)},`), ...cookies.map((one) => `/* ${inline(one)}, */`)];
+  return {
+    text: `Visitors with a cookie in a comment get no hits. Uncomment each that the origin never reads, and set on the route ${name}:`,
+    lines: [`ignoreCookies: [${members.join(" ")}],`],
+  };
+}
+
+/** The first folder of the patterns, or a general name, with a number if that is among `taken`. */
+export function freeName(paths: readonly string[], taken: ReadonlySet<string>): string {
+  const [folder, ...others] = new Set(paths.map((path) => /^\/([a-z][a-z0-9-]{0,23})(?:\/|$)/.exec(path)?.[1]));
+  const base = (others.length === 0 && folder) || "pages";
+  let name = base;
+  for (let number = 2; taken.has(name); number += 1) name = `${base}-${number}`;
+  return name;
+}

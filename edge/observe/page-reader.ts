@@ -1,0 +1,101 @@
+// Reads a few uncached pages on their way to the client, so that the advisor knows which have a form's token. Only the
+// verdict leaves the isolate. The client sets the pace and gets the same bytes, and no hit is read.
+
+import { isAdvised } from "../../config/runtime/causes.ts";
+import { shortHash } from "../../config/runtime/hash.ts";
+import { KiB } from "../../config/runtime/units.ts";
+import { hasFormToken } from "../advice/form-token.ts";
+import { withoutQuery } from "../advice/miss.ts";
+import type { Body, ByteSource } from "../body/source.ts";
+import { cookiesOf } from "../request/cookies.ts";
+import type { RequestRecord } from "./record.ts";
+
+/** An isolate reads so many pages in a period: under one a second. */
+export const PERIOD_MILLIS = 300_000;
+export const READS_IN_A_PERIOD = 256;
+/** Of these, for one path's visitors with cookies, and as many for those without. */
+export const READS_OF_A_PATH = 6;
+/** Pages that are being read, and the bytes of each as it is sent: 2 MiB in all. */
+export const OPEN_READS = 4;
+export const PAGE_BYTES = 512 * KiB;
+
+export type PageVerdict = "token" | "plain";
+
+/** The text of a body in this Content-Encoding; undefined if it cannot be decoded. */
+type TextOf = (bytes: Uint8Array, coding: string | undefined) => string | undefined;
+
+export class PageReader {
+  readonly #textOf: TextOf;
+  #period = 0;
+  #reads: string[] = [];
+  /** The buffers, by their reader. A new period frees those of requests that the platform has ended in silence. */
+  readonly #open = new Map<ByteSource, Uint8Array>();
+
+  constructor(textOf: TextOf) {
+    this.#textOf = textOf;
+  }
+
+  /** The body to send. `report` gets the verdict, if the page is in the sample and its client reads it. */
+  watch(record: RequestRecord, body: Body, report: (verdict: PageVerdict) => void): Body {
+    if (body.kind === "none" || !this.#takes(record)) return body;
+    const coding = record.response.given?.fields.get("content-encoding");
+    const judge = (bytes: Uint8Array): void => {
+      const text = this.#textOf(bytes, coding);
+      if (text === undefined) return;
+      if (hasFormToken(text)) report("token");
+      // The rest of a longer page may have one.
+      else if (bytes.length < PAGE_BYTES) report("plain");
+    };
+    if (body.kind === "stream")
+      return { kind: "stream", length: body.length, open: () => this.#reading(body.open(), body.length, judge) };
+    judge(body.bytes.subarray(0, PAGE_BYTES));
+    return body;
+  }
+
+  #takes(record: RequestRecord): boolean {
+    const { admitted, received } = record.request;
+    const { status, given, answeredAt } = record.response;
+    if (status !== 200 || received.method !== "GET" || admitted.kind === "refused") return false;
+    if (!/html/i.test(given?.fields.get("content-type") ?? "")) return false;
+    const period = Math.floor(answeredAt / PERIOD_MILLIS);
+    if (period > this.#period) {
+      [this.#period, this.#reads] = [period, []];
+      this.#open.clear();
+    }
+    if (this.#reads.length >= READS_IN_A_PERIOD || this.#open.size >= OPEN_READS) return false;
+    if (!isAdvised(record.cause() ?? "")) return false;
+    const isGuest = cookiesOf(received.fields, admitted.route).every(({ role }) => role === "ignored");
+    const name = shortHash(`${isGuest} ${withoutQuery(admitted.url)}`);
+    if (this.#reads.filter((read) => read === name).length >= READS_OF_A_PATH) return false;
+    this.#reads.push(name);
+    return true;
+  }
+
+  #reading(source: ByteSource, length: number | undefined, judge: (bytes: Uint8Array) => void): ByteSource {
+    if (this.#open.size >= OPEN_READS) return source;
+    this.#open.set(source, new Uint8Array(Math.min(length ?? PAGE_BYTES, PAGE_BYTES)));
+    let filled = 0;
+    const take = (chunk: Uint8Array | undefined): Uint8Array | undefined => {
+      const buffer = this.#open.get(source);
+      if (buffer === undefined) return chunk;
+      const part = chunk?.subarray(0, buffer.length - filled) ?? [];
+      buffer.set(part, filled);
+      filled += part.length;
+      if (chunk !== undefined && filled < buffer.length) return chunk;
+      this.#open.delete(source);
+      judge(buffer.subarray(0, filled));
+      return chunk;
+    };
+    return {
+      read: (most) =>
+        source.read(most).then(take, (cause) => {
+          this.#open.delete(source);
+          throw cause;
+        }),
+      cancel: () => {
+        this.#open.delete(source);
+        source.cancel();
+      },
+    };
+  }
+}

@@ -1,0 +1,96 @@
+// Which paths lose their advice because of what visitors did, and which keep it.
+
+import { expect, test } from "vitest";
+import { halveTops } from "../../../config/runtime/metrics/tops.ts";
+import { hazardsIn } from "../../../control-plane/api/observe/traffic-evidence.ts";
+import { adviseOnProbes } from "../../../edge/advice/probes.ts";
+import { TwoTiers } from "../../fixtures/two-tiers.ts";
+import { adviceOn, topsOf } from "./owner.ts";
+
+const BROWSER = { "user-agent": "Mozilla/5.0" };
+const MEMBER = { cookie: "sessionid=ann" };
+const HTML = { "content-type": "text/html" };
+const TOKEN = '<input type="hidden" name="_token" value="secret">';
+const PAGES = ["/", "/blog/tea", "/de/tee", "/wiki/tea"];
+const DATA = ["/api/articles", "/api/comments", "/notes/_changes"];
+
+const advised = (cdn, options = {}) => adviceOn(cdn, options).flatMap(({ paths }) => paths);
+async function read(cdn, paths, fields = {}) {
+  for (const path of [...paths, ...paths]) await cdn.get(path, { ...BROWSER, ...fields });
+  return cdn;
+}
+
+async function afterWrite(line: string, fields = {}, said = {}) {
+  const cdn = new TwoTiers({}, ({ method, path }) =>
+    method === "GET" ? { fields: PAGES.includes(path) ? HTML : { "content-type": "application/json" } } : said,
+  );
+  const [method, target] = line.split(" ");
+  await cdn.get(target, { ...BROWSER, ...fields }, method);
+  return read(cdn, [...PAGES, ...DATA]);
+}
+
+test.each([
+  ["POST /api/comments", {}, {}, ["/api/comments"]],
+  ["POST /api/comments", {}, { status: 403 }, []],
+  ["PUT /api/comments/7", { authorization: "Bearer 1" }, {}, ["/api/comments"]],
+  ["POST /api/speichern", {}, {}, ["/api/articles", "/api/comments"]],
+  ["POST /api/subscribers", {}, { status: 201 }, []],
+  ["POST /api/zaehler", { "sec-fetch-mode": "no-cors" }, {}, []],
+  ["POST /api/auth/local", {}, {}, []],
+  ["POST /notes/_bulk_docs", {}, { status: 201 }, ["/notes/_changes"]],
+  ["PUT /notes/1", {}, {}, ["/", "/notes/_changes"]],
+  ["PUT /notes/1", { referer: "http://site.test/wiki/tea?a" }, {}, ["/wiki/tea", "/notes/_changes"]],
+  ["POST /wiki/mate/edit", {}, { status: 303 }, ["/wiki/tea"]],
+  ["POST /blog/anmelden", {}, { status: 302, fields: { "set-cookie": "sessionid=ann" } }, []],
+  ["POST /blog/neu", MEMBER, {}, []],
+  ["POST /blog/xmlrpc.php", {}, {}, []],
+  ["POST /de/kontakt", {}, {}, []],
+])("%s with %j, answered with %j, ends the advice for %j", async (line, fields, said, ended) => {
+  const paths = advised(await afterWrite(line, fields, said));
+  expect([...PAGES, ...DATA].filter((path) => !paths.includes(path))).toEqual(ended);
+});
+
+test("a write is still known hours later, and to the doctor", async () => {
+  const cdn = await afterWrite("POST /wiki/save");
+  const hazards = hazardsIn(Array.from({ length: 24 }).reduce(halveTops, topsOf(cdn)));
+  const [request, response] = [BROWSER, HTML].map(Object.entries);
+  const probes = [{ url: "http://site.test/wiki/tea", request, status: 200, response, cause: "new", at: 0 }];
+  const site = { routes: cdn.shard.config.routes, isPurged: false };
+  expect(adviseOnProbes(probes, site)).toHaveLength(1);
+  expect(adviseOnProbes(probes, { ...site, traffic: { hazards } })).toEqual([]);
+});
+
+test.each([
+  [403, {}, []],
+  [302, { cookie: "kunde=ann" }, []],
+  [302, {}, ["/a"]],
+])("a path that has sent %i, and its page to a visitor with %j, leaves advice for %j", async (status, sent, paths) => {
+  const cdn = new TwoTiers({}, ({ fields }) => (fields.has("x-stranger") ? { status } : { fields: HTML }));
+  await read(cdn, ["/a"], { "x-stranger": "1" });
+  expect(advised(await read(cdn, ["/a"], sent))).toEqual(paths);
+});
+
+test("a guests' token ends the advice, a members' token does not, and neither reaches the meter", async () => {
+  const cdn = new TwoTiers({}, ({ path, fields }) => ({
+    fields: { ...HTML, "cache-control": "private", "set-cookie": "sessionid=secret" },
+    body: path === "/kontakt" || fields.has("cookie") ? TOKEN : "Tea",
+  }));
+  for (const fields of [MEMBER, MEMBER, {}]) await read(cdn, ["/", "/kontakt"], fields);
+  expect(adviceOn(cdn)).toMatchObject([{ paths: ["/"], isUpperBound: true }]);
+  expect(JSON.stringify(topsOf(cdn))).not.toContain("secret");
+  expect(advised(cdn, { tops: topsOf({ ...cdn, pages: {} }) }), "before a page was read").toEqual([]);
+});
+
+test("a path whose URLs never repeat is left out beside one whose URLs do", async () => {
+  const cdn = await read(new TwoTiers({}, () => ({ fields: HTML })), ["/a"]);
+  for (let count = 0; count < 4; count++) await cdn.get(`/flows?t=${count}`, BROWSER);
+  expect(advised(cdn)).toEqual(["/a"]);
+});
+
+test("a page that guests get from the cache, and others in private, gets no lifetime", async () => {
+  const cdn = new TwoTiers({ unknownCookies: "origin" }, ({ fields }) => ({
+    fields: { ...HTML, "cache-control": fields.has("cookie") ? "private" : "max-age=60" },
+  }));
+  for (const fields of [{}, {}, { cookie: "kunde=ann" }]) await read(cdn, ["/a"], fields);
+  expect(adviceOn(cdn)).toEqual([]);
+});
