@@ -8,9 +8,11 @@ import { needsField } from "./checks/limits.ts";
 import { loadFaultsOf } from "./checks/load.ts";
 import { isPrivate, type Request, type Response } from "./messages.ts";
 import { Origin } from "./origin.ts";
-import { originsOf, play, type Run } from "./play.ts";
+import { originsOf, play, type Run, seedsFrom } from "./play.ts";
+import { ROBOT_CYCLE, robotSiteOf } from "./sites/robots.ts";
 import { withoutCampaign } from "./sites/routes.ts";
 import { scriptOf } from "./sites/script.ts";
+import { serve } from "./sites/serve.ts";
 import { type Site, siteOf } from "./sites/site.ts";
 
 const SITES = 200;
@@ -18,8 +20,10 @@ const SITES = 200;
 /** A cache for one site. A purge or an expiry empties its store. */
 type Policy = (request: Request, origin: Origin, store: Map<string, Response>) => Response;
 
-function runsWith(policy: Policy, sites = SITES): Promise<Run[]> {
-  const origins = originsOf(1, sites);
+const runsWith = (policy: Policy, sites = SITES): Promise<Run[]> => runsAt(seedsFrom(1, sites).map(siteOf), policy);
+
+function runsAt(sites: readonly Site[], policy: Policy): Promise<Run[]> {
+  const origins = originsOf(sites);
   const stores = new Map([...origins.keys()].map((seed) => [seed, new Map<string, Response>()]));
   return play(origins, {
     send: async ({ seed }, request) =>
@@ -240,5 +244,41 @@ describe("a proxy with right answers", () => {
       origin.answer({ ...request, fields }),
     );
     expect(runs.flatMap(loadFaultsOf)).toContainEqual(expect.stringContaining("sec-fetch-dest was changed"));
+  });
+});
+
+describe("the origin's load", () => {
+  /** Fetches everything for a HEAD or a range, and keeps nothing. */
+  const widening: Policy = (request, origin) => {
+    const { range: _, ...fields } = request.fields;
+    const method = request.method === "HEAD" ? "GET" : request.method;
+    return serve(request, origin.answer({ ...request, method, fields }));
+  };
+  const ROBOTS = seedsFrom(1, ROBOT_CYCLE).map(robotSiteOf);
+  const exceeding = (runs: readonly Run[], unit: string): Site[] =>
+    runs.filter((run) => loadFaultsOf(run).some((fault) => fault.includes(` ${unit}, but`))).map(({ site }) => site);
+
+  test("has too many bytes if parts are fetched whole, although no request is added", async () => {
+    const runs = await runsWith(widening);
+    expect(overloadedIn(runs)).toEqual([]);
+    expect(exceeding(runs, "bytes").length).toBeGreaterThan(10);
+    expect(exceeding(await runsWith(forwarding), "bytes")).toEqual([]);
+  });
+
+  test("has too many bytes for every monitor and reader of ranges behind that proxy", async () => {
+    const runs = await runsAt(ROBOTS, widening);
+    expect(exceeding(runs, "bytes")).toEqual(ROBOTS.filter(({ robot }) => robot !== "crawler"));
+  });
+
+  test("has too many requests if each of a crawler's pages is filled", async () => {
+    const crawled = ROBOTS.filter(({ robot }) => robot === "crawler");
+    expect(exceeding(await runsAt(crawled, filling(1)), "requests")).toHaveLength(4);
+    expect(exceeding(await runsAt(crawled, forwarding), "requests")).toEqual([]);
+  });
+
+  test("has too many requests if monitors and readers of ranges get no hits", async () => {
+    const faulty = exceeding(await runsAt(ROBOTS, forwarding), "requests");
+    const kinds = faulty.map(({ robot, validator }) => (robot === "ranges" ? validator : robot));
+    expect(new Set(kinds)).toEqual(new Set(["monitor", "strong", "weak", "changing-weak", "date", "none"]));
   });
 });

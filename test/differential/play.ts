@@ -2,8 +2,9 @@
 
 import type { Request, Response } from "./messages.ts";
 import { type Arrival, Origin } from "./origin.ts";
+import { robotScriptOf } from "./sites/robots.ts";
 import { scriptOf, type Visit } from "./sites/script.ts";
-import { type Site, siteOf } from "./sites/site.ts";
+import type { Site } from "./sites/site.ts";
 
 /** A cache under test. */
 export interface Cache {
@@ -38,10 +39,15 @@ export interface Run {
 
 /** Enough to fill the waits for slow origins and purges, and too few to overload two cores. */
 const SITES_AT_ONCE = 12;
+/** The files of so many robots fit a region's memory together, so none is evicted while it is read. */
+const ROBOTS_AT_ONCE = 4;
 
-/** New origins for so many sites, by seed. */
-export const originsOf = (firstSeed: number, length: number): ReadonlyMap<number, Origin> =>
-  new Map(Array.from({ length }, (_, index) => [firstSeed + index, new Origin(siteOf(firstSeed + index))]));
+export const seedsFrom = (first: number, length: number): number[] =>
+  Array.from({ length }, (_, index) => first + index);
+
+/** New origins for these sites, by seed. */
+export const originsOf = (sites: readonly Site[]): ReadonlyMap<number, Origin> =>
+  new Map(sites.map((site) => [site.seed, new Origin(site)]));
 
 /** The runs of all sites, by rising seed. `cache` must be in front of these origins. */
 export async function play(origins: ReadonlyMap<number, Origin>, cache: Cache): Promise<Run[]> {
@@ -50,7 +56,8 @@ export async function play(origins: ReadonlyMap<number, Origin>, cache: Cache): 
   const work = async (): Promise<void> => {
     for (const origin of waiting) runs.push(await playSite(origin, cache));
   };
-  await Promise.all(Array.from({ length: SITES_AT_ONCE }, work));
+  const hasRobots = [...origins.values()].some(({ site }) => site.robot !== undefined);
+  await Promise.all(Array.from({ length: hasRobots ? ROBOTS_AT_ONCE : SITES_AT_ONCE }, work));
   await cache.settle?.();
   return runs.sort((a, b) => a.site.seed - b.site.seed);
 }
@@ -63,9 +70,12 @@ async function playSite(origin: Origin, cache: Cache): Promise<Run> {
     const answer = await cache.send(site, visit.request);
     return { ...visit, step, edition: origin.edition, period: origin.period, answer, arrivals: arrivals.slice(before) };
   };
-  for (const [index, step] of scriptOf(site).entries()) {
+  const script = site.robot === undefined ? scriptOf(site) : robotScriptOf(site, site.robot);
+  for (const [index, step] of script.entries()) {
     if (step.kind === "visits") {
       exchanges.push(...(await Promise.all(step.visits.map((visit) => exchange(visit, index)))));
+      // A range ends before its fill does. Otherwise chance would decide whether the next one finds the file stored.
+      if (site.robot === "ranges") await cache.settle?.();
       continue;
     }
     // Otherwise chance would decide to which period a request in the background belongs.

@@ -1,6 +1,6 @@
-// npm run differential -- [--sites N] [--seed S] [--only CACHE]: plays generated sites through nginx, Varnish and
-// Meridian, and prints a table. It describes the sites at which Meridian has failed, or with `--only` that cache, and
-// then exits with 1.
+// npm run differential -- [--sites N] [--robots N] [--seed S] [--only CACHE]: plays generated sites through nginx,
+// Varnish and Meridian, and prints a table. Robots visit only the cache that is judged: Meridian, or that of `--only`.
+// It describes the sites at which that cache has failed, and then exits with 1.
 
 import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";
@@ -9,21 +9,25 @@ import { startMeridian } from "./caches/meridian.node.ts";
 import { tryCache } from "./caches/trial.node.ts";
 import { failuresIn } from "./checks/failures.ts";
 import { tableOf } from "./checks/table.ts";
-import type { Run } from "./play.ts";
+import { type Run, seedsFrom } from "./play.ts";
+import { robotSiteOf } from "./sites/robots.ts";
+import { siteOf } from "./sites/site.ts";
 
 const CACHES = { nginx: startNginx, Varnish: startVarnish, Meridian: startMeridian };
 /** A run keeps all its answers in memory. */
 const MOST_SITES = 5000;
 
 function refuse(reason: string): never {
-  console.error(`${reason}\nusage: npm run differential -- [--sites N] [--seed S] [--only nginx|varnish|meridian]`);
+  console.error(
+    `${reason}\nusage: npm run differential -- [--sites N] [--robots N] [--seed S] [--only nginx|varnish|meridian]`,
+  );
   process.exit(2);
 }
 
-function optionsOf(): { readonly sites?: string; readonly seed?: string; readonly only?: string } {
+function optionsOf(): Partial<Record<"sites" | "robots" | "seed" | "only", string>> {
   const text = { type: "string" } as const;
   try {
-    return parseArgs({ options: { sites: text, seed: text, only: text } }).values;
+    return parseArgs({ options: { sites: text, robots: text, seed: text, only: text } }).values;
   } catch (error) {
     return refuse((error as Error).message);
   }
@@ -35,25 +39,28 @@ function integerOf(option: string, text: string, least: number, most: number): n
 }
 
 const options = optionsOf();
-const sites = integerOf("sites", options.sites ?? "400", 1, MOST_SITES);
+const sites = integerOf("sites", options.sites ?? "400", 0, MOST_SITES);
+const robots = integerOf("robots", options.robots ?? `${Math.floor(sites / 10)}`, sites === 0 ? 1 : 0, MOST_SITES);
 const seed = integerOf("seed", options.seed ?? `${randomInt(2 ** 30)}`, 0, 2 ** 31);
 const only = options.only?.toLowerCase();
 const chosen = Object.entries(CACHES).filter(([name]) => only === undefined || name.toLowerCase() === only);
 if (chosen.length === 0) refuse(`--only does not know "${options.only}"`);
 
-console.log(`seeds ${seed} to ${seed + sites - 1}`);
+console.log(`seeds ${seed} to ${seed + Math.max(sites, robots) - 1}`);
 const runsByCache = new Map<string, readonly Run[]>();
-for (const [name, start] of chosen) {
+for (const [name, start] of sites === 0 ? [] : chosen) {
   const beganAt = performance.now();
-  const runs = await tryCache(start, seed, sites);
+  const runs = await tryCache(start, seedsFrom(seed, sites).map(siteOf));
   runsByCache.set(name, runs);
   const requests = runs.flatMap(({ exchanges }) => exchanges).length;
   console.log(`${name}: ${requests} requests in ${Math.round((performance.now() - beganAt) / 1000)} s`);
 }
 
 // Meridian runs last.
-const [judged = "", runs = []] = [...runsByCache].at(-1) ?? [];
+const [judged, startJudged] = chosen.at(-1) ?? ["Meridian", startMeridian];
+const ofRobots = robots === 0 ? [] : await tryCache(startJudged, seedsFrom(seed, robots).map(robotSiteOf));
+const runs = [...(runsByCache.get(judged) ?? []), ...ofRobots];
 const failures = failuresIn(runs, judged.toLowerCase());
-const verdict = `${judged} failed at ${failures.length} of ${sites} sites, by its answers or by the origin's load.`;
-console.log(["", ...failures, tableOf(runsByCache), verdict].join("\n\n").trimStart());
+const verdict = `${judged} failed at ${failures.length} of ${runs.length} sites, by its answers or by the origin's load.`;
+console.log(["", ...failures, ...(sites === 0 ? [] : [tableOf(runsByCache)]), verdict].join("\n\n").trimStart());
 process.exitCode = failures.length === 0 ? 0 : 1;

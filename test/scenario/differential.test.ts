@@ -4,13 +4,23 @@ import { expect, test } from "vitest";
 import { startMeridian } from "../differential/caches/meridian.node.ts";
 import { tryCache } from "../differential/caches/trial.node.ts";
 import { failuresIn } from "../differential/checks/failures.ts";
+import { seedsFrom } from "../differential/play.ts";
+import { ROBOT_CYCLE, robotSiteOf } from "../differential/sites/robots.ts";
+import { siteOf } from "../differential/sites/site.ts";
 
-const FIRST_SEED = 1;
-const SITES = 80;
+/** Seeds that have found a fault. 221: a cold crowd with a range, at a site that gives guests a cookie. */
+const KEPT_SEEDS = [221];
 
-test("visitors of generated sites get the origin's answers, at the promised cost", { timeout: 300_000 }, async () => {
-  const runs = await tryCache(startMeridian, FIRST_SEED, SITES);
-  expect(runs).toHaveLength(SITES);
-  const failures = failuresIn(runs, "meridian");
-  expect(failures.length, failures.join("\n\n")).toBe(0);
-});
+test.for([
+  ["visitors", [...seedsFrom(1, 80), ...KEPT_SEEDS].map(siteOf)],
+  ["robots", seedsFrom(1, ROBOT_CYCLE).map(robotSiteOf)],
+] as const)(
+  "%s of generated sites get the origin's answers, at the promised cost",
+  { timeout: 300_000 },
+  async ([, sites]) => {
+    const runs = await tryCache(startMeridian, sites);
+    expect(runs).toHaveLength(sites.length);
+    const failures = failuresIn(runs, "meridian");
+    expect(failures.length, failures.join("\n\n")).toBe(0);
+  },
+);

@@ -1,10 +1,13 @@
 // Meridian as the cache under test: the real script in workerd, in two regions of which one is the shield.
 
+import { fileURLToPath } from "node:url";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { startCdn } from "../../fixtures/cluster.node.ts";
 import { ROUTES } from "../sites/routes.ts";
 import { send } from "./client.node.ts";
 import type { StartCache } from "./trial.node.ts";
+
+const LIMITED = fileURLToPath(new URL("./limited.worker.ts", import.meta.url));
 
 const configOf = (originPort: number): ConfigInput => ({
   // All sites share this origin, so the failing ones must not open its breaker for the others.
@@ -18,8 +21,9 @@ const configOf = (originPort: number): ConfigInput => ({
   })),
 });
 
-export const startMeridian: StartCache = async (originPort) => {
-  const cdn = await startCdn({ input: configOf(originPort) });
+export const startMeridian: StartCache = async (originPort, sites) => {
+  const hasRobots = sites.some(({ robot }) => robot !== undefined);
+  const cdn = await startCdn({ input: configOf(originPort), ...(hasRobots && { workerEntry: LIMITED }) });
   const port = Number(new URL(cdn.cluster.frontDoor).port);
   return {
     send: ({ host }, request) => send(port, request, { host, "meridian-from": request.country ?? "" }),

@@ -2,10 +2,14 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Cache, originsOf, play, type Run } from "../play.ts";
+import type { Site } from "../sites/site.ts";
 import { serveOrigins } from "./origin-server.node.ts";
 
-/** Starts a cache in front of the origins' server. */
-export type StartCache = (originPort: number) => Promise<Omit<Cache, "expire"> & { stop(): Promise<void> }>;
+/** Starts a cache in front of the server of these sites' origins. */
+export type StartCache = (
+  originPort: number,
+  sites: readonly Site[],
+) => Promise<Omit<Cache, "expire"> & { stop(): Promise<void> }>;
 
 /**
  * The short lifetime of a second has certainly ended after this time, also in nginx, which counts whole seconds from a
@@ -13,12 +17,12 @@ export type StartCache = (originPort: number) => Promise<Omit<Cache, "expire"> &
  */
 const EXPIRY_MILLIS = 2200;
 
-/** The runs of so many sites, whose seeds count up from `firstSeed`. */
-export async function tryCache(start: StartCache, firstSeed: number, sites: number): Promise<Run[]> {
-  const origins = originsOf(firstSeed, sites);
+/** The runs of these sites, whose seeds must differ. */
+export async function tryCache(start: StartCache, sites: readonly Site[]): Promise<Run[]> {
+  const origins = originsOf(sites);
   const server = await serveOrigins(origins);
   try {
-    const cache = await start(server.port);
+    const cache = await start(server.port, sites);
     return await play(origins, { ...cache, expire: () => sleep(EXPIRY_MILLIS) }).finally(() => cache.stop());
   } finally {
     server.stop();

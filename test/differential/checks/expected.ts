@@ -2,10 +2,12 @@
 // and the URL and variant to which it belongs. All of it follows from the site, so it is the same for every cache.
 
 import type { Request, Response } from "../messages.ts";
+import type { Arrival } from "../origin.ts";
 import type { Exchange } from "../play.ts";
 import { CUSTOM_FIELDS } from "../sites/preferences.ts";
 import { memoryAt, respond } from "../sites/respond.ts";
 import { withoutCampaign } from "../sites/routes.ts";
+import { serve } from "../sites/serve.ts";
 import type { Site } from "../sites/site.ts";
 
 /** The fields whose variants are stored without a setting. */
@@ -53,3 +55,11 @@ export function differByStrongTags(one: Response, other: Response): boolean {
   const tags = [one.fields.etag, other.fields.etag];
   return tags.every((tag) => tag?.startsWith('"')) && tags[0] !== tags[1];
 }
+
+/** The bytes of the bodies that these visits would cost without a cache, before any compression. */
+export const bytesAskedIn = (site: Site, visits: readonly Exchange[]): number =>
+  visits.reduce((sum, visit) => sum + serve(visit.request, rightResponse(site, visit)).body.length, 0);
+
+/** The same for what has reached the origin. A body counts in full even if the cache has cancelled it. */
+export const bytesSentIn = (arrivals: readonly Arrival[]): number =>
+  arrivals.reduce((sum, arrival) => sum + serve(arrival, arrival.response).body.length, 0);

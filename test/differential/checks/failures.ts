@@ -21,7 +21,7 @@ function describe(run: Run, cacheName: string): string {
     ...exchanges.flatMap((exchange) => linesOf(run, exchange)),
     `  the origin got: ${arrivals.map((arrival) => nameOf(run, arrival)).join(", ")}`,
     ...loadFaultsOf(run).map((fault) => `  LOAD: ${fault}`),
-    `  again: npm run differential -- --seed ${site.seed} --sites 1 --only ${cacheName}`,
+    `  again: npm run differential -- --seed ${site.seed} ${site.robot ? "--sites 0 --robots 1" : "--sites 1"} --only ${cacheName}`,
   ].join("\n");
 }
 
@@ -30,7 +30,7 @@ function nameOf({ exchanges }: Run, arrival: Arrival): string {
   const step = exchanges.find(({ arrivals }) => arrivals.includes(arrival))?.step;
   const when = step === undefined ? "between steps" : `step ${step}`;
   const codings = address === undefined ? `, accepts ${fields["accept-encoding"] ?? "no coding"}` : "";
-  return `${method} ${address ?? "anonymous"} (${response.status}, ${when}${codings})`;
+  return `${method} ${address ?? "anonymous"} (${response.status}, ${when}${codings}${fields.range ? `, ${fields.range}` : ""})`;
 }
 
 function summaryOf({ seed: _seed, host: _host, input, resource, ...rest }: Site): string {

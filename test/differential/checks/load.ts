@@ -3,21 +3,26 @@
 // - A private response is made from its visitor's whole request, which the origin gets once.
 // - A URL gets at most one request for each visit. If it can be cached, one fill is added for each variant, and again
 //   after a purge of changed content. One more is added only if the origin's answer to a fill failed or differed.
-// hits.ts has the tighter bound for visitors who can share a response.
+// - A HEAD or a range costs the bytes that it asks for, unless it is the one that fetches the response for the others.
+// hits.ts has the tighter bound for visitors who can share a response, and robots.ts those for programs.
 
 import { isPrivate, type Request, type Response } from "../messages.ts";
 import type { Arrival } from "../origin.ts";
 import type { Exchange, Run } from "../play.ts";
 import { ALWAYS_VALIDATE, type Site } from "../sites/site.ts";
 import { differenceIn } from "./answers.ts";
-import { isSameKind, rightResponse, urlOf, variantOf } from "./expected.ts";
+import { bytesAskedIn, bytesSentIn, isSameKind, isWhole, rightResponse, urlOf, variantOf } from "./expected.ts";
 import { hitFaultsOf, repetitionsIn } from "./hits.ts";
+import { robotFaultsOf } from "./robots.ts";
 
 /** The fields that a cache may replace in a request that is still whole. */
 const REPLACEABLE = ["accept-encoding", "range", "if-none-match", "if-modified-since"];
 
 /** Each way in which the origin's load was not as promised. */
-export const loadFaultsOf = (run: Run): string[] => [
+export const loadFaultsOf = (run: Run): string[] =>
+  run.site.robot === undefined ? visitorFaultsOf(run) : robotFaultsOf(run, run.site.robot);
+
+const visitorFaultsOf = (run: Run): string[] => [
   ...run.exchanges.filter((exchange) => needsOrigin(run, exchange)).flatMap(forwardingFaultsOf),
   ...excessesOf(run),
   ...hitFaultsOf(run),
@@ -50,9 +55,22 @@ function excessesOf({ site, exchanges, arrivals }: Run): string[] {
   return [...Map.groupBy(arrivals, urlOf)].flatMap(([url, received]) => {
     const visits = exchanges.filter(({ request }) => urlOf(request) === url);
     const allowed = visits.length + fillsFor(site, visits, received) + fillsOfCodingsIn(site, visits, received);
-    if (received.length <= allowed) return [];
+    if (received.length <= allowed)
+      return excessBytesOf(site, visits, received, allowed - visits.length).map((excess) => `${url} ${excess}`);
     return [`${visits.length} visits of ${url} cost ${received.length} origin requests, but may cost ${allowed}`];
   });
+}
+
+/** `fills`: the requests that the URL may cost beyond its visits. Each of them may fetch a whole body. */
+function excessBytesOf(site: Site, visits: readonly Exchange[], received: readonly Arrival[], fills: number): string[] {
+  const parts = visits.filter(({ request }) => !isWhole(request));
+  const storing = parts
+    .filter((part) => fills > 0 && !isPrivate(rightResponse(site, part)))
+    .map(({ period, request }) => `${period} ${variantOf(site, request)} ${request.fields["accept-encoding"]}`);
+  const wholes = visits.length - parts.length + fills + new Set(storing).size;
+  const longest = Math.max(...received.map(({ response }) => response.body.length));
+  const [cost, allowed] = [bytesSentIn(received), bytesAskedIn(site, parts) + wholes * longest];
+  return cost <= allowed ? [] : [`cost ${cost} bytes, but may cost ${allowed}`];
 }
 
 /** The requests that a URL may cost beyond its visits. Neither an expiry nor a needless purge makes a URL new. */

@@ -1,6 +1,7 @@
 // A site as a pure function from a request to its whole response. The origin answers with this function, and the checks
 // call it with the visitor's own request. So the right answer is known without a second request to the origin.
 
+import { MiB } from "../../../config/runtime/units.ts";
 import { cookieOf, type Fields, type Request, type Response } from "../messages.ts";
 import type { Reading } from "./input.ts";
 import { admit, ENTRANCE } from "./logins.ts";
@@ -58,10 +59,22 @@ export function respond(site: Site, request: Request, memory: Memory): Response 
     ...(location !== undefined && { location }),
     ...(status === 401 && { "www-authenticate": 'Basic realm="members"' }),
     ...(status === 200 && validatorOf(site, content, memory)),
+    // A file server sends a date beside its tag.
+    ...(site.robot === "ranges" && site.validator !== "none" && dateOf(memory.edition)),
     ...extraOf(site, request),
     ...reading.fields,
   };
-  return { status, fields, body: content.padEnd(site.bodyBytes, "0123456789") };
+  return { status, fields, body: padded(content, site.bodyBytes) };
+}
+
+/** The few bodies of robots' files. A run keeps every response, and must not keep megabytes for each. */
+const largeBodies = new Map<string, string>();
+
+function padded(content: string, length: number): string {
+  const name = `${length} ${content}`;
+  const body = largeBodies.get(name) ?? content.padEnd(length, "0123456789");
+  if (length > MiB) largeBodies.set(name, body);
+  return body;
 }
 
 /** A page that a server sends instead of its content. */
@@ -90,7 +103,7 @@ function outcomeOf(site: Site, request: Request, reading: Reading): { status: nu
 }
 
 /** A tag follows the body. A date or a reused tag is the same for all versions of one edition, as a file's is. */
-function validatorOf({ validator }: Site, text: string, { edition }: Memory): Fields {
+function validatorOf({ validator }: Site, text: string, { edition, serial }: Memory): Fields {
   switch (validator) {
     case "strong":
       return { etag: `"${digest(text)}"` };
@@ -98,12 +111,20 @@ function validatorOf({ validator }: Site, text: string, { edition }: Memory): Fi
       return { etag: `W/"${digest(text)}"` };
     case "reused":
       return { etag: `"edition-${edition}"` };
+    case "changing":
+      return { etag: `"response-${serial}"` };
+    case "changing-weak":
+      return { etag: `W/"response-${serial}"` };
     case "date":
-      return { "last-modified": new Date(Date.UTC(2024, 0, 1 + edition)).toUTCString() };
+      return dateOf(edition);
     case "none":
       return {};
   }
 }
+
+const dateOf = (edition: number): Fields => ({
+  "last-modified": new Date(Date.UTC(2024, 0, 1 + edition)).toUTCString(),
+});
 
 function extraOf(site: Site, request: Request): Fields {
   const { extra } = site;

@@ -19,9 +19,13 @@ export type Story = "steady" | "purged" | "expired" | "published" | "failing" | 
 
 export type Coding = "zstd" | "br" | "gzip";
 
+/** A program that is a site's only visitor (robots.ts). */
+export type Robot = "crawler" | "monitor" | "ranges";
+
 export interface Site {
   readonly seed: number;
   readonly host: string;
+  readonly robot?: Robot;
   readonly route: RouteKind;
   readonly story: Story;
   /** Whether its content changes before the purge or the expiry. */
@@ -40,8 +44,11 @@ export interface Site {
   readonly sharedControl: string | undefined;
   /** `Cache-Control` of the others. */
   readonly privateControl: string;
-  /** `reused` is one strong tag for all bodies of an edition, as if the server took it from a template's file. */
-  readonly validator: "strong" | "weak" | "reused" | "date" | "none";
+  /**
+   * `reused` is one strong tag for all bodies of an edition, as if the server took it from a template's file. A
+   * `changing` tag differs in each response.
+   */
+  readonly validator: "strong" | "weak" | "reused" | "changing" | "changing-weak" | "date" | "none";
   /** Whether each response has a number of its own in its body. Only pages do. */
   readonly hasNonce: boolean;
   /** The server uses the first of these codings that a request lists. */

@@ -1,0 +1,14 @@
+// The tests' script with the local run's allowance of early fills, which that script lifts. Without a limit, each of a
+// crawler's pages would cost two requests.
+
+import { allowance } from "../../../edge/shard/isolate.worker.ts";
+import { FillAllowance, MOST_EARLY_FILLS } from "../../../edge/sharing/fill-allowance.ts";
+
+export * from "../../../edge/local/patient.worker.ts";
+export { default } from "../../../edge/local/patient.worker.ts";
+
+const limited = new FillAllowance();
+limited.add(MOST_EARLY_FILLS);
+allowance.add = (fills) => limited.add(fills);
+allowance.take = (key) => limited.take(key);
+allowance.countHit = (key) => limited.countHit(key);
