@@ -29,7 +29,7 @@ const SHORT_LIFE_MILLIS = 60_000;
 const RETENTION_SECONDS = 86_400;
 
 /** Parameters that advertisers and newsletters add to links. Only scripts in the browser read them. */
-const CAMPAIGN_PARAMETERS = ["utm_*", "fbclid", "gclid", "gad_source", "gbraid", "wbraid", "msclkid", "mc_eid"];
+export const CAMPAIGN_PARAMETERS = ["utm_*", "fbclid", "gclid", "gad_source", "gbraid", "wbraid", "msclkid", "mc_eid"];
 
 /** A miss on its present route, with what other observations add to it. */
 export interface Case {

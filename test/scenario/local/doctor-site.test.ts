@@ -101,6 +101,15 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
       ? { body: `Alice ${headers.cookie}` }
       : { fields: { "cache-control": "no-store" }, body: "Log in" },
   echo: (headers) => (isAlice(headers) ? redirect(`/home;${LOGIN}/home`) : {}),
+  contact: () => ({
+    fields: { "meridian-cdn-cache-control": "max-age=300" },
+    body: `<input type=hidden name=_token value=${randomUUID()}>`,
+  }),
+  newsletter: (headers) => ({
+    fields: { vary: "Accept-Language" },
+    body: `<input type=hidden name=nonce value=1a2b><input type=hidden name=lang value=${languageOf(headers)}>`,
+  }),
+  couch: ({ accept }) => ({ fields: { "content-type": accept === "application/json" ? accept : "text/plain" } }),
   trap: () => redirect("/logout"),
   portal: () => ({
     body: `<a href=/logout>Bye</a> <a href="http://localhost:1/foreign">Friend</a> <a href=/trap>More</a>
@@ -197,6 +206,7 @@ test.each([
 test.each([
   ["/shared/guest", /problem site cookies: .*share the cookie guest.*storeSetCookie: "never"/],
   ["/stripped/guest", /problem site cookies: .*gets the cookie guest directly, but not.*actions\.response/],
+  ["/contact", /warning site forms: .*cached page has one for all.*Meridian-CDN-Cache-Control: private/],
   ["/domain", /problem site cookies: .*Domain=internal\.example/],
   ["/missing", /warning site status: .*first page has status 404/],
   ["/trap", /^warning site: no page .* was compared.*\n.*redirects to \/logout, which was not requested/],
@@ -207,7 +217,7 @@ test.each([
   expect(await findings(page)).toMatch(finding);
 });
 
-test.each(["/noisy", "/translated", "/growing", "/huge", "/old/page", "/moved/page", "/counted"])(
+test.each(["/noisy", "/translated", "/growing", "/huge", "/old/page", "/moved/page", "/counted", "/newsletter"])(
   "%s raises no alarm, cold or stored",
   async (page) => {
     expect([await findings(page), await findings(page)]).toEqual(["", ""]);
@@ -240,6 +250,15 @@ test("of the headers that visitors send and a refused fill lacks, the one that m
   await expect.poll(withheld, { interval: 250 }).toEqual(expect.arrayContaining(["x-api-version", "x-client"]));
   const lines = (await report("/versioned", undefined, await tops())).join("\n");
   expect(lines).toMatch(/^warning site cache: .*paths: \["\/versioned"\].*variantHeaders: \["X-Api-Version"\]/m);
+});
+
+test("an API that answers scripts in another type gets the setting, and not the advice to run the doctor", async () => {
+  const visit = async () =>
+    (await cdn.visit("/couch", undefined, { headers: { accept: "application/json" } })).headers["cache-status"];
+  await expect.poll(visit, { interval: 250 }).toContain("fill-differs");
+  const found = await findings("/couch");
+  expect(found).toContain('variantHeaders: ["Accept"]');
+  expect(found).not.toContain("meridian doctor");
 });
 
 test("a private page with a session is a miss, but no difference", async () => {

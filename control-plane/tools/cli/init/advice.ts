@@ -7,6 +7,8 @@ import { FRAMEWORKS, type Framework, withFramework } from "../../../../config/sc
 import { whyReserved } from "../../../../config/schema/reserved-fields.ts";
 import type { ConfigInput } from "../../../../config/schema/schema.ts";
 import { type Route, routeSchema } from "../../../../config/schema/schema.ts";
+import { CAMPAIGN_PARAMETERS } from "../../../../edge/advice/forecast.ts";
+import { hasFormToken } from "../../../../edge/advice/form-token.ts";
 import { FILE_ENDINGS, isFile } from "../site/page-links.ts";
 import { cookieNamesOf, htmlOf, pathOnly, variesBy } from "../site/response.ts";
 import { isPrivate, purgeWarnings, saysHowLong } from "./lifetimes.ts";
@@ -36,8 +38,18 @@ export const routesInUse = ({ routes }: Advice): Route[] =>
 const SHORT_LIFE_SECONDS = 300;
 /** A path does not prove a file: `/chart.js` may be JSON. The cache applies this lifetime by each response. */
 const FOR_FILES = { fileSeconds: SHORT_LIFE_SECONDS } as const;
+/** WordPress has not agreed to sharing its pages, so it has not said which cookies change them. */
+const FOR_WORDPRESS = { ttl: { defaultSeconds: SHORT_LIFE_SECONDS }, unknownCookies: "origin" } as const;
+/** Where its plugins answer for one visitor or one moment. No first page needs to link there. */
+const UNSHARED_IN_WORDPRESS: readonly string[] = [
+  ...["*.php", "/wp-admin/*", "/.well-known/*", "/api/*"],
+  ...["cart", "basket", "checkout", "account", "my-account", "health", "healthz", "status"].flatMap((name) => [
+    `/${name}`,
+    `/${name}/*`,
+  ]),
+];
 /** Parameters of campaigns do not change a page. */
-const KEY = { query: { except: ["utm_*", "fbclid", "gclid"] } };
+const KEY = { query: { except: CAMPAIGN_PARAMETERS } };
 
 /** The settings for a site. */
 export function adviceOn(survey: SiteSurvey): Advice {
@@ -66,7 +78,10 @@ function routesForForge(): AdvisedRoute[] {
 
 function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Framework | undefined): AdvisedRoute[] {
   const silent = seen.filter((one) => one.status === 200 && !saysHowLong(one));
-  const isSilentWordPress = framework === "wordpress" && silent.some((one) => one === seen[0]);
+  const withToken = silent.filter((one) => hasFormToken(htmlOf(one)));
+  // A form on the first page is probably on every page.
+  const isSilentWordPress =
+    framework === "wordpress" && silent.some((one) => one === seen[0] && !withToken.includes(one));
   const onDisk = isSilentWordPress ? [] : silent.filter(isPageOnDisk);
   const hasSilentFiles = framework === "wordpress" || onDisk.length > 0 || silent.some(({ path }) => isFile(path));
   // A private response is made from the whole request anyway. Next.js's middleware also acts on pages that were not
@@ -96,20 +111,22 @@ function routesFor({ seen, byLanguage, hasOnlyFiles }: SiteSurvey, framework: Fr
       translated.length > 0 && "Files are stored once for all languages.",
     );
   }
-  if (onDisk.length > 0) {
+  routes.push(...routesOnDisk(onDisk, seen, pages));
+  if (isSilentWordPress) {
+    const paths = [...new Set([...UNSHARED_IN_WORDPRESS, ...withToken.map(exactPath)])];
     add(
-      { name: "static-pages", match: { paths: pathsOnDisk(onDisk, seen) }, ...pages, ttl: FOR_FILES },
-      "These pages are files on the server, and have no lifetime either. Add the paths of others.",
+      { name: "unshared", match: { paths }, ...pages },
+      "Carts, accounts, health checks and pages with a form's token get no lifetime. Add yours if they have other paths.",
     );
   }
   const unknown = isSilentWordPress ? [] : silent.filter((one) => !isFile(one.path) && !onDisk.includes(one));
   add(
-    { name: "all", ...pages, ...(isSilentWordPress && { ttl: { defaultSeconds: SHORT_LIFE_SECONDS } }) },
+    { name: "all", ...pages, ...(isSilentWordPress && FOR_WORDPRESS) },
     "Visitors with a common session cookie get their own pages. If your login cookie has an unusual name, add it to bypassCookies.",
     hasOnlyFiles &&
       "Every response was a file, and a file server reads no cookies: with unknownCookies, visitors who have some get cached pages at once. Remove it if a program answers other paths of this site.",
     isSilentWordPress &&
-      "WordPress gives its pages no lifetime, so guests see a change after at most five minutes. With the plugin in docs/recipes.md they see it at once, and pages are stored for longer.",
+      "WordPress gives its pages no lifetime, so guests see a change after at most five minutes. With the plugin in docs/recipes.md they see it at once, and pages are stored for longer. Visitors with an unknown cookie get their pages from WordPress: npx meridian top names such cookies for ignoreCookies.",
     framework === "next" &&
       "Next.js lets caches store static pages until they are purged. Install the cache handler (control-plane/client/README.md), or purge after each build and revalidation.",
     translated.length > 0 &&
@@ -133,11 +150,28 @@ const isPageOnDisk = (one: Seen): boolean =>
   cookieNamesOf(one).length === 0 &&
   !variesBy(one).includes("cookie");
 
-/** Patterns for pages that are files. If no other kind of page was seen, those with the same endings count too. */
-function pathsOnDisk(onDisk: readonly Seen[], seen: readonly Seen[]): string[] {
+const exactPath = ({ path }: Seen): string => pathOnly(path).replaceAll("*", "%2A");
+
+/** Routes for pages that are files. If no other kind of page was seen, they also cover those with the same endings. */
+function routesOnDisk(
+  onDisk: readonly Seen[],
+  seen: readonly Seen[],
+  settings: Omit<RouteInput, "name">,
+): AdvisedRoute[] {
+  if (onDisk.length === 0) return [];
   const isStatic = seen.every((one) => one.status !== 200 || htmlOf(one) === "" || isPageOnDisk(one));
-  const paths = onDisk.map(({ path }) => pathOnly(path).replaceAll("*", "%2A"));
-  return [...new Set(isStatic ? ["*.html", ...paths.map((path) => path.replace(/^.+(\/|\.html)$/, "*$1"))] : paths)];
+  const exact = [...new Set(onDisk.map(exactPath))];
+  const paths = isStatic ? ["*.html", ...exact.filter((path) => !path.endsWith(".html"))] : exact;
+  const pages = {
+    route: { name: "static-pages", match: { paths }, ...settings, ttl: FOR_FILES },
+    notes: ["These pages are files on the server, and have no lifetime either. Add the paths of others."],
+  };
+  // `fileSeconds` would also cache the plain text of `/health/`. A limit only shortens what the cache guesses anyway.
+  const folders = {
+    route: { name: "folders", match: { paths: ["*/"] }, ...settings, ttl: { maxSeconds: SHORT_LIFE_SECONDS } },
+    notes: ["Other pages that are files are cached for a tenth of their age, and here for at most five minutes."],
+  };
+  return isStatic && exact.some((path) => /.\/$/.test(path)) ? [pages, folders] : [pages];
 }
 
 /** Members of `Vary` that need no setting: they select variants by themselves, or have a note of their own. */

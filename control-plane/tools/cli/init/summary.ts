@@ -72,8 +72,12 @@ function treatmentOf(one: Seen, survey: SiteSurvey, routes: readonly Route[]): T
       ? "Checked: with the site for each request, because their Age exceeds their lifetime"
       : BY_SOURCE[source];
   if (isPrivate(one)) return "Not cached: the site forbids it";
-  if (cause === "set-cookie" && missCauseOf(next, one, route) === undefined)
-    return "Not cached: for new visitors, who get a cookie; returning ones share a page that is the same for all";
+  if (
+    cause === "set-cookie" &&
+    one.returning?.response.body === one.body &&
+    missCauseOf(next, one, route) === undefined
+  )
+    return "Not cached: for new visitors, who get a cookie; returning ones get hits";
   if (!["stale", "no-freshness", "never-usable"].includes(cause)) return `Not cached: ${explainCause(cause).text}`;
   const seconds = ownSeconds(one);
   if (seconds === undefined) return BY_SOURCE.silent;

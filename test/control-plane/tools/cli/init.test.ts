@@ -13,15 +13,17 @@ import { validate } from "../../../../config/schema/validate.ts";
 import { frontDoorBeside, mayReplace, register } from "../../../../control-plane/tools/cli/commands/init.node.ts";
 import { firstPathOf } from "../../../../control-plane/tools/cli/doctor/first-path.ts";
 import { adaptExample } from "../../../../control-plane/tools/cli/init/adapt-example.node.ts";
-import { type Advice, adviceOn } from "../../../../control-plane/tools/cli/init/advice.ts";
+import { type Advice, adviceOn, routesInUse } from "../../../../control-plane/tools/cli/init/advice.ts";
 import { configurationText } from "../../../../control-plane/tools/cli/init/configuration-text.ts";
 import { otherNode, servedState } from "../../../../control-plane/tools/cli/init/folder-warnings.node.ts";
 import { hitAdvice } from "../../../../control-plane/tools/cli/init/hit-advice.ts";
+import { lifetimeOn } from "../../../../control-plane/tools/cli/init/lifetimes.ts";
 import { askerOf } from "../../../../control-plane/tools/cli/init/look.node.ts";
 import type { AskSite, Seen } from "../../../../control-plane/tools/cli/init/seen.ts";
 import { summaryOf } from "../../../../control-plane/tools/cli/init/summary.ts";
 import { type SiteSurvey, survey } from "../../../../control-plane/tools/cli/init/survey.ts";
 import { htmlOf } from "../../../../control-plane/tools/cli/site/response.ts";
+import { routeOf } from "../../../../edge/advice/evidence.ts";
 import { runCommand } from "./run-command.ts";
 
 const SITE = "https://site.test";
@@ -370,6 +372,42 @@ describe("a lifetime", () => {
     expect(await withLifetime(() => wordPress(DOOR, { "meridian-cdn-cache-control": "max-age=9" }))).toEqual(["files"]);
   });
 
+  /** The seconds for which the routes for `site` would cache a response that the look has not seen. */
+  async function secondsFor(site: Site, path: string, response: Seen): Promise<number> {
+    const route = routeOf(routesInUse(await advised(site)), SITE + path) ?? expect.unreachable();
+    return lifetimeOn(route, { ...response, path }).freshFor / 1000;
+  }
+  const FORM = '<form method=post><input type=hidden name=_token value="9f86d081884c7d65"></form>';
+
+  test.each([
+    ["/tea/", 300],
+    ["/healthy-tea/", 300],
+    ["/cart/", 0],
+    ["/my-account/orders/", 0],
+    ["/health", 0],
+    ["/ping.php", 0],
+    ["/a", 0],
+  ])("for %s in WordPress, whose /a has a token, is %d seconds", async (path, seconds) => {
+    const site: Site = (_, asked) => (asked === "/a" ? seen(FORM, {}) : wordPress("site.test"));
+    expect(await secondsFor(site, path, seen("<p>", {}))).toBe(seconds);
+  });
+
+  test("for WordPress's pages is not for unknown cookies, and not given if the first page has a token", async () => {
+    expect((await routesOf(() => wordPress(DOOR))).at(-1)?.unknownCookies).toBe("origin");
+    expect(await withLifetime(() => ({ ...wordPress(DOOR), body: FORM }))).toEqual(["files"]);
+  });
+
+  test("of a static site covers the folders that were not seen, but no health check", async () => {
+    const file = seen("<a href=/docs/>", { ...DATED, date: "Tue, 08 Dec 2026 10:00:00 GMT", "accept-ranges": "bytes" });
+    expect(await secondsFor(() => file, "/tea/", file)).toBe(300);
+    expect(await secondsFor(() => file, "/health/", seen("ok", { "content-type": "text/plain" }))).toBe(0);
+  });
+
+  test("is not advised for a page with a form's token", async () => {
+    const found = await surveyed((_, path) => seen(path === "/" ? "<a href=/contact>" : FORM, {}));
+    expect(hitAdvice(found, adviceOn(found)).flatMap(({ paths }) => paths)).toEqual(["/"]);
+  });
+
   test("is not given to a program that only links to a blog and shows its pictures", async () => {
     const shop = seen('<a href="/blog"><img src="https://blog.test/wp-content/uploads/a.png">', {});
     expect(await withLifetime((_, path) => (path === "/" ? shop : wordPress("site.test")))).toEqual([]);
@@ -378,7 +416,7 @@ describe("a lifetime", () => {
   test("is given to pages that are files, and to their kind only if there are no others", async () => {
     const file = seen("<a href=docs><a href=/me/>", { ...DATED, "accept-ranges": "bytes" });
     const server: Site = (_, path) => (path === "/docs" ? redirect("/docs/") : file);
-    expect((await routesOf(server))[1]?.match?.paths).toEqual(["*.html", "/", "*/"]);
+    expect((await routesOf(server))[1]?.match?.paths).toEqual(["*.html", "/", "/me/", "/docs/"]);
     const mixed = await routesOf((_, path) => (path === "/me/" ? seen("<p>", {}) : server({}, path)));
     expect([mixed[1]?.match?.paths, mixed[2]?.ttl]).toEqual([["/", "/docs/"], undefined]);
   });

@@ -30,7 +30,10 @@ if (process.argv[2] === "Apollo") {
   const lifetimes = {
     onExecutionResult({ result, setResult }) {
       if (result.errors !== undefined || Object.keys(result.data).join() !== "price") return;
-      setResult({ ...result, extensions: { http: { headers: { "Cache-Control": "public, max-age=600" } } } });
+      setResult({
+        ...result,
+        extensions: { http: { headers: { "Meridian-CDN-Cache-Control": "public, max-age=600" } } },
+      });
     },
   };
   createServer(createYoga({ schema: createSchema({ typeDefs, resolvers }), context, plugins: [lifetimes] })).listen(

@@ -9,7 +9,7 @@ import { languageOf } from "../../site/page-facts.ts";
 import { isThrottled, mediaTypeOf, pathAndQuery, redirectTarget, type SeenResponse } from "../../site/response.ts";
 import { type CheckResult, problem, warning } from "../check-result.ts";
 import { headerAdvice, onRoute, privateHeaders, variantAdvice, variationsOf } from "./header-advice.ts";
-import { missCauseOf } from "./misses.ts";
+import { missCauseOf, withoutDoctor } from "./misses.ts";
 import {
   type Aspect,
   hostsOfSite,
@@ -96,7 +96,7 @@ function statusDifference(observed: ObservedUrl): CheckResult | undefined {
   const cause = missCauseOf(change.response);
   if (cause?.startsWith("origin-")) {
     const { text, advice = "" } = explainCause(cause);
-    return problem("site status", `${change.text}: ${text}`, advice);
+    return problem("site status", `${change.text}: ${text}`, withoutDoctor(advice));
   }
   return problem("site status", change.text, adviceFor(observed, aspect));
 }

@@ -101,6 +101,12 @@ export const isAboutChanges = (cause: string, observed: ObservedUrl): boolean =>
 const CHANGES = "the body changes by itself between equal requests, as with a nonce or a timing";
 const STEADY = "Let the origin send the same body each time";
 
+/** A cause's general advice for the reader of the doctor's report, who has just run that command. */
+export const withoutDoctor = (advice: string): string =>
+  advice
+    .replace(/npx meridian doctor asks every origin/, "npx meridian tail --status 5xx shows how its requests fail")
+    .replaceAll("npx meridian doctor", "this report");
+
 /** The advisor's advice as a result. */
 export const adviceResult = (advice: Advice): CheckResult =>
   warning("site cache", adviceHeading(advice), adviceBody(advice).join("\n"));
@@ -123,7 +129,7 @@ export function missesOf(observed: ObservedUrl, advice: readonly Advice[]): Chec
     if (hasAdvice(cause) || cause === "compared") return [];
     const detail = `no hit on the route ${route.name} (${cause}): ${explainCause(cause).text}`;
     const remedy = generalRemedyOf(cause);
-    return remedy === undefined ? ok("site cache", detail) : warning("site cache", detail, remedy);
+    return remedy === undefined ? ok("site cache", detail) : warning("site cache", detail, withoutDoctor(remedy));
   });
   const isUnnoticed =
     causes.length === 0 && (route.unknownCookies ?? "compare") === "compare" && changesByItself(observed);

@@ -22,6 +22,7 @@ import { longLifetimes } from "./lifetimes.ts";
 import { checkLogin, isLoginCompared, type LoginFacts } from "./login-checks.ts";
 import { adviceResult, hasHits, missesOf } from "./misses.ts";
 import { hostAtOrigin, hostsOfSite, isServedElsewhere, type ObservedUrl } from "./observation.ts";
+import { sharedTokens } from "./shared-tokens.ts";
 
 export type SiteFacts =
   | { readonly kind: "not-compared"; readonly reason: string; readonly advice: string }
@@ -53,7 +54,7 @@ export function whatWasNotCompared(facts: SiteFacts): "page" | "login" | undefin
 export const adviceOnSite = (facts: SiteFacts): Advice[] =>
   facts.kind === "observed" ? hitAdvice(facts.urls, facts) : [];
 
-/** A summary, then each finding once, with the URLs that have it. */
+/** A summary, advice against wrong pages, then each finding once, with the URLs that have it. */
 export function checkSite(facts: SiteFacts, advice: readonly Advice[] = adviceOnSite(facts)): CheckResult[] {
   if (facts.kind === "not-compared") return [warning("site", `nothing was compared: ${facts.reason}`, facts.advice)];
   const { urls } = facts;
@@ -66,16 +67,18 @@ export function checkSite(facts: SiteFacts, advice: readonly Advice[] = adviceOn
     ...loopFrom(observed, urls),
     ...originNamesIn(observed),
     ...refusedCookies(observed),
+    ...sharedTokens(observed),
     ...differencesOf(observed),
     ...(observed === urls.at(-1) && urls.slice(0, -1).every(lastTarget) ? deadEnd(observed, urls) : []),
   ]);
   const login = [...facts.forms, ...(facts.login === undefined ? [] : checkLogin(facts.login))];
   return [
     summaryOf(urls, [...findings, ...login]),
+    ...advice.filter((one) => one.preventsWrongPages).map(adviceResult),
     ...findings,
     ...login,
     ...(findings.some(({ check }) => check === "site links") ? [] : unseenLinks(urls)),
-    ...advice.map(adviceResult),
+    ...advice.filter((one) => !one.preventsWrongPages).map(adviceResult),
     ...grouped(urls, (observed) => missesOf(observed, advice)),
     ...longLifetimes(urls, facts.lastPurgeAt),
   ];

@@ -1,11 +1,12 @@
 // Requests one URL as two visitors, at the origin and through Meridian. Requests are GETs, one at a time, and go only to
-// the CDN and to the URL's configured origin. A URL usually costs 12 requests, and at most 36.
+// the CDN and to the URL's configured origin. A URL usually costs 12 requests, and at most 37.
 
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../../../../config/runtime/browser-fields.ts";
 import type { EpochMillis } from "../../../../../config/runtime/units.ts";
 import type { ConnectionFault } from "../../../connection-faults.ts";
 import { CookieJar } from "../../../cookie-jar.ts";
 import {
+  htmlOf,
   isThrottled,
   mediaTypeOf,
   pathAndQuery,
@@ -107,7 +108,10 @@ export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, por
   const usual = requestOf(observed, guests[0], "direct", ports);
   const varied: VariedResponse[] = [];
   const ofVisitors = Object.keys(step.plan.visitorFields ?? {}).map((name) => [name] as const);
-  for (const [header, value] of [...VARIATIONS, ...ofVisitors]) {
+  // An API such as CouchDB's answers browsers and fills alike, and differently only if a client asks for JSON.
+  const isData = step.destination === "document" && observed.direct[0].every((visit) => htmlOf(visit) === "");
+  const ofScripts = isData && isMissingHeader(observed) ? [["Accept", "application/json"] as const] : [];
+  for (const [header, value] of [...VARIATIONS, ...ofScripts, ...ofVisitors]) {
     const { [header.toLowerCase()]: _, ...others } = usual.fields;
     const fields = value === undefined ? others : { ...others, [header.toLowerCase()]: value };
     const response = await ports.get({ ...usual, fields });

@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { epochMillis } from "../../../../../config/runtime/units.ts";
 import { originSchema } from "../../../../../config/schema/origin-schema.ts";
 import { routeSchema } from "../../../../../config/schema/schema.ts";
+import { differencesOf } from "../../../../../control-plane/tools/cli/doctor/site/differences.ts";
 import { loginCookiesIn } from "../../../../../control-plane/tools/cli/doctor/site/login-cookie.ts";
 import { missCauseOf } from "../../../../../control-plane/tools/cli/doctor/site/misses.ts";
 import { whyNoCookie } from "../../../../../control-plane/tools/cli/doctor/site/site-facts.node.ts";
@@ -74,4 +75,28 @@ test.each([
 ])("Cache-Status: %s has the cause %s", (value, cause) => {
   const response = { status: 200, fields: { "cache-status": value }, setCookies: [], body: "", isWhole: true };
   expect(missCauseOf(response)).toBe(cause);
+});
+
+test("an origin that fails only behind Meridian is not referred to the doctor, which has just run", () => {
+  const visits = (status: number, fields = {}) => {
+    const visit = { status, fields, setCookies: [], body: "", isWhole: true, sent: {}, cookies: new Map() };
+    return [
+      [visit, visit],
+      [visit, visit],
+    ] as const;
+  };
+  const [route, origin] = [
+    routeSchema.parse({ name: "all", origin: "site" }),
+    originSchema.parse({ url: "https://o.example" }),
+  ];
+  const found = differencesOf({
+    url: new URL("https://a.example/"),
+    destination: "document",
+    plan: { route, origin, originPath: "/", originFields: {} },
+    direct: visits(200),
+    through: visits(502, { "cache-status": "meridian-shard;fwd=miss;detail=origin-connection-terminated" }),
+    faults: {},
+    varied: [],
+  });
+  expect(found).toMatchObject([{ advice: expect.stringMatching(/^(?!.*meridian doctor).*meridian tail/) }]);
 });
