@@ -105,7 +105,8 @@ test("logged-in users get their own pages until they log out", async () => {
 
 test("logged-in users share static files", async () => {
   const { seen } = await travel(ways.browser, cdn.url, async (newVisitor) => {
-    await (await logIn(await newVisitor(), "ada")).goto("/wp-admin/profile.php");
+    // A file is stored by its second request.
+    for (const _ of ["laptop", "phone"]) await (await logIn(await newVisitor(), "ada")).goto("/wp-admin/profile.php");
     const storageState = await (await logIn(await newVisitor(), "bob")).context().storageState();
     const bob = await newVisitor({ storageState });
     const files = new Map<string, string>();
