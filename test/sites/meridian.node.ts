@@ -4,6 +4,7 @@
 import { mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { ConfigInput } from "../../config/schema/schema.ts";
 import { loadConfiguration } from "../../control-plane/tools/local/prepare/configuration.node.ts";
 import { portPlan } from "../../control-plane/tools/local/prepare/ports.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
@@ -39,13 +40,18 @@ export async function meridianBefore(site: string, port: number): Promise<Meridi
 /** The deployed script under the platform's rules, with the routes of `init` and three regions. */
 export async function meridianOnPlatform(site: string): Promise<Meridian> {
   const configuration = await run(process.execPath, [COMMAND, "init", site, "--print"]);
-  const { folder, file } = await written(configuration);
-  const loaded = await loadConfiguration(file).finally(() => rm(folder, { recursive: true, force: true }));
-  if (loaded.kind === "unusable") throw new Error(loaded.lines.join("\n"));
-  const config = { ...loaded.input, regions: { weur: {}, enam: {}, apac: {} } };
+  const config = { ...(await settingsOf(configuration)), regions: { weur: {}, enam: {}, apac: {} } };
   const platform = await startPlatform({ config, entry: PATIENT });
   const { url, env } = platform;
   return { url, env, configuration, command: commandWith(env), stop: () => platform.stop() };
+}
+
+/** What the text of a configuration exports. */
+export async function settingsOf(configuration: string): Promise<ConfigInput> {
+  const { folder, file } = await written(configuration);
+  const loaded = await loadConfiguration(file).finally(() => rm(folder, { recursive: true, force: true }));
+  if (loaded.kind === "unusable") throw new Error(loaded.lines.join("\n"));
+  return loaded.input;
 }
 
 const commandWith =
