@@ -166,7 +166,11 @@ export class Predictor {
     // Other variants need no scouts of their own, unless they redirect: each language may have its own target.
     const other = known.fills.kind === "shared" || known.fills.kind === "scouted" ? expectedOf(known) : undefined;
     if (other === undefined || other.location !== undefined) return NOTHING_KNOWN;
-    return { ...NOTHING_KNOWN, fills: { kind: "scouted", scout: withoutContent(other) }, isFillDue: true };
+    // With `Vary: Accept`, one variant may be AVIF and the next WebP.
+    const isTypeOpen = item.selecting.includes("accept");
+    if (isTypeOpen && known.fills.kind !== "shared") return NOTHING_KNOWN;
+    const scout = { ...withoutContent(other), type: isTypeOpen ? undefined : other.type };
+    return { ...NOTHING_KNOWN, fills: { kind: "scouted", scout }, isFillDue: true };
   }
 
   #pathOf(request: Predicted, present: Present): KnownPath | undefined {

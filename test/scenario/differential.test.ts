@@ -8,8 +8,11 @@ import { seedsFrom } from "../differential/play.ts";
 import { ROBOT_CYCLE, robotSiteOf } from "../differential/sites/robots.ts";
 import { siteOf } from "../differential/sites/site.ts";
 
-/** Seeds that have found a fault. 221: a cold crowd with a range, at a site that gives guests a cookie. */
-const KEPT_SEEDS = [221];
+/**
+ * Seeds that have found a fault in a cold crowd. 221: a range, at a site that gives guests a cookie. 250: variants with
+ * different media types.
+ */
+const KEPT_SEEDS = [221, 250];
 
 test.for([
   ["visitors", [...seedsFrom(1, 80), ...KEPT_SEEDS].map(siteOf)],

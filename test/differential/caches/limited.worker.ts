@@ -9,6 +9,5 @@ export { default } from "../../../edge/local/patient.worker.ts";
 
 const limited = new FillAllowance();
 limited.add(MOST_EARLY_FILLS);
-allowance.add = (fills) => limited.add(fills);
 allowance.take = (key) => limited.take(key);
 allowance.countHit = (key) => limited.countHit(key);

@@ -11,8 +11,8 @@ interface Cost {
   readonly bytes: number;
 }
 
-/** The fills that may follow first requests in a region: 16 in the local run, and 4 for each of its four new shards. */
-const EARLY_FILLS = 32;
+/** The fills that may follow first requests in a region. */
+const EARLY_FILLS = 16;
 const MOST_WHOLE_BYTES = 8 * MiB;
 /** The segments that it takes to find out that a strong tag keeps changing. */
 const UNSTEADY_SEGMENTS = 6;
