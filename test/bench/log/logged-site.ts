@@ -3,6 +3,8 @@
 // the log shows most often, and its largest size. Files have validators, and pages only if the log has a 304 for them.
 
 import { KiB } from "../../../config/runtime/units.ts";
+import { CAMPAIGN_PARAMETERS } from "../../../edge/advice/forecast.ts";
+import { anyOf } from "../../../edge/route/match-route.ts";
 import { type BrowserFields, navigationFields, subresourceFields } from "../../fixtures/browser-fields.ts";
 import type { Logged } from "./access-log.node.ts";
 
@@ -10,7 +12,7 @@ import type { Logged } from "./access-log.node.ts";
 export const MOST_BODY_BYTES = 256 * KiB;
 
 const VALIDATORS = { etag: '"1"', "last-modified": "Mon, 01 Jan 2024 00:00:00 GMT" } as const;
-const CAMPAIGN_PARAMETER = /^(?:utm_|fbclid$|gclid$)/;
+const isCampaign = anyOf(CAMPAIGN_PARAMETERS);
 
 const MEDIA_TYPES = {
   page: "text/html",
@@ -48,7 +50,7 @@ export const isRead = ({ method }: Asked): boolean => method === "GET" || method
 /** Equal for requests that get the same response. Campaign parameters change none. */
 function resourceOf(asked: Asked): string {
   const [path, query = ""] = asked.target.split(/\?(.*)/);
-  const parameters = [...new URLSearchParams(query)].filter(([name]) => !CAMPAIGN_PARAMETER.test(name));
+  const parameters = [...new URLSearchParams(query)].filter(([name]) => !isCampaign(name));
   return `${isRead(asked) ? "GET" : asked.method} ${path}?${new URLSearchParams(parameters)}`;
 }
 

@@ -1,6 +1,7 @@
 // Sends a logged site's requests through the deployed script, on virtual time (test/cost/) and from an empty cache. It has
 // the five regions and the key that `init` writes. Clients are assigned in turn to data centres with one isolate each.
 
+import { CAMPAIGN_PARAMETERS } from "../../../edge/advice/forecast.ts";
 import { type Loaded, type ObjectClass, type StartIsolate, scriptOf } from "../../cost/isolate.node.ts";
 import { type Edge, FREE, Platform } from "../../cost/platform.node.ts";
 import { Usage } from "../../cost/usage.ts";
@@ -14,7 +15,7 @@ const CONFIG = {
   origins: { site: { url: ORIGIN } },
   regions: Object.fromEntries(["wnam", "enam", "weur", "apac", "oc"].map((id) => [id, { shards: 1 }])),
   // Node compresses in other threads, outside virtual time.
-  routes: [{ name: "all", origin: "site", compress: "off", key: { query: { except: ["utm_*", "fbclid", "gclid"] } } }],
+  routes: [{ name: "all", origin: "site", compress: "off", key: { query: { except: CAMPAIGN_PARAMETERS } } }],
 };
 /** Thirteen data centres. The busier ones appear more often. */
 const DATA_CENTRES = "LAX IAD AMS NRT SJC EWR FRA SIN LAX IAD LHR SYD SEA ORD CDG NRT IAD FRA EWR AMS".split(" ");
