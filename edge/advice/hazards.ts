@@ -29,11 +29,16 @@ const OWNER_HEADER = /(?<!request|trace|correlation|span|cf)-id$/;
 /** One GraphQL endpoint answers for the catalogue and for the cart. */
 const GRAPHQL = /graphql|[?&](?:query|operationName|extensions)=/i;
 
-/** Whether a request's names say that its response belongs to one visitor or to one moment. */
+/** Whether names and headers say that a response belongs to one visitor or to one moment. */
 export function looksUnshared({ path, miss }: Pick<Case, "path" | "miss">): boolean {
   if (!isRendered(miss)) return UNSHARED_PATH.test(miss.wants === "asset" ? path.replace(ASSET_NAME, "/") : path);
-  if (UNSHARED_PATH.test(path) || /jwk/i.test(miss.fields["content-type"] ?? "")) return true;
-  return !isHtml(miss) && (GRAPHQL.test(miss.url) || miss.withheld.some((name) => OWNER_HEADER.test(name)));
+  const { "content-type": type = "", "cache-control": control = "" } = miss.fields;
+  if (UNSHARED_PATH.test(path) || /jwk/i.test(type)) return true;
+  if (isHtml(miss)) return false;
+  // Nothing reads data for tokens, so its `no-store` is believed. A 204 answers questions such as "who am I?".
+  const isMomentary = /json/i.test(type) && /no-store/i.test(control);
+  const isOwn = miss.withheld.some((name) => OWNER_HEADER.test(name));
+  return isMomentary || isOwn || miss.status === 204 || /token|nonce|[cx]srf/i.test(path) || GRAPHQL.test(miss.url);
 }
 
 /** Folders that hold unrelated resources: an API, its version, or a common language. */

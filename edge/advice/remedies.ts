@@ -178,6 +178,8 @@ const BAR_UNKNOWN_COOKIES: SettingRemedy = {
   fits: ({ miss, route }) => isRendered(miss) && route.unknownCookies === undefined,
   settings: () => ({ unknownCookies: "origin" }),
   finding: () => undefined,
+  price: () =>
+    "The route sends visitors with unknown cookies to the origin, which may read them. Add new pages to its paths.",
 };
 
 /** The remedies, with the setting that makes a new lifetime safe if they need it. */

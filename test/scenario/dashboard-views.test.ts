@@ -7,6 +7,7 @@ import { join } from "node:path";
 import type { AxeResults, RunOptions } from "axe-core";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { EXAMPLES } from "../../control-plane/api/examples.ts";
 import { bundleDashboard } from "../../control-plane/dashboard/build.node.ts";
 import { VIEW_NAMES, type ViewName } from "../../control-plane/dashboard/views.ts";
 import { findBrowser } from "../../control-plane/tools/cli/doctor/find-browser.node.ts";
@@ -164,6 +165,17 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     await show("caching");
     expect(await page.getByText("each query is cached by itself").count()).toBe(3);
     expect(await page.getByText('See "What would give more hits".').count()).toBe(1);
+  });
+
+  it("put a cookie that changes pages before all other advice", async () => {
+    const [forHits] = EXAMPLES.tops.advice;
+    const urgent = { ...forHits, preventsWrongPages: true, steps: [{ text: "Set:", lines: ["bypassCookies"] }] };
+    await open();
+    await page.route("**/v1/top", (route) => route.fulfill({ json: { ...EXAMPLES.tops, advice: [urgent, forHits] } }));
+    await show("caching");
+    await page.getByText("Cookies that change pages", { exact: true }).waitFor();
+    expect(await page.locator(".advice-list").first().locator("code").allInnerTexts()).toEqual(["bypassCookies"]);
+    await page.unroute("**/v1/top");
   });
 
   it("name the cookies that cost hits, with the line to add", async () => {

@@ -151,7 +151,11 @@ test("a cached error passes with a warning, unless the test names the status tha
 
 test.each([
   ["/account", {}, /^\/account is not cached \(status 200, private\): \w/],
-  ["/behind", {}, /^\/behind is not cached \(status 200, no-store\): \w.*\n\/behind .*\n.*\n +Cache-Control: public, /],
+  [
+    "/behind",
+    {},
+    /^\/behind is not cached \(status 200, no-store\): \w.*\n\/behind .*\n.*\n +Meridian-CDN-Cache-Control: /,
+  ],
   ["/live", {}, /^\/live is not cached \(status 200, /],
   ["/page", { from: "Atlantis" }, /Meridian answers 400 itself.*must be a country/s],
 ])("waiting for %s with %j to be cached fails with the reason", async (path, init, reason) => {

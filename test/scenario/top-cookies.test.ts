@@ -12,7 +12,14 @@ import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 /** With the cookie `late`, the body of `/slow` ends only after this. */
 const slowBody = Promise.withResolvers<void>();
 
+/** The body of `/cut` fails after this. */
+const cut = Promise.withResolvers<void>();
+
 const origin = createServer(async ({ url = "", headers: { cookie = "" } }, response) => {
+  if (url === "/cut") {
+    response.writeHead(200, { "content-type": "text/html", "cache-control": "private" }).write("Hello");
+    return void cut.promise.then(() => response.destroy());
+  }
   if (url.startsWith("/private/")) {
     const ofSession = { "cache-control": "private", "set-cookie": "sessionid=secret" };
     response.writeHead(200, { "content-type": "text/html", "content-encoding": "gzip", ...ofSession });
@@ -95,3 +102,13 @@ test("of two compressed pages that start a session, only the one without a token
   await expect.poll(advice, PATIENTLY).toContain("/private/text");
   expect(await advice()).not.toContain("/private/form");
 }, 60_000);
+
+test("a page that the edge reads still streams, and fails if its origin does", async () => {
+  const { body } = await fetch(`${cdn.cluster.frontDoor}/cut`, {
+    headers: { cookie: "sessionid=1", "accept-encoding": "identity" },
+  });
+  const reader = body?.getReader();
+  expect(new TextDecoder().decode((await reader?.read())?.value)).toBe("Hello");
+  cut.resolve();
+  await expect(reader?.read()).rejects.toThrow();
+});

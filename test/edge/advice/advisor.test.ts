@@ -51,7 +51,7 @@ describe("a lifetime", () => {
         '      unknownCookies: "origin",',
         "    },",
         "  Gain: about 75 % of the observed requests become hits.",
-        "  Price: After a change they are old for up to five minutes, because nothing purges these pages. All guests get the same response, so it must be neither personal nor translated. Leave out what visitors edit: they would save over newer changes.",
+        "  Price: The route sends visitors with unknown cookies to the origin, which may read them. Add new pages to its paths. After a change they are old for up to five minutes, because nothing purges these pages. All guests get the same response, so it must be neither personal nor translated. Leave out what visitors edit: they would save over newer changes.",
       ].join("\n"),
     );
     expect(probed({ "/": {} }, { isPurged: true })[0].price).toContain("unless a purge removes them");
@@ -79,6 +79,9 @@ describe("a lifetime", () => {
     ["a cart", { "/cart": {}, "/my-account/orders": control("private") }, {}],
     ["keys", { "/jwks": JSON_TYPE, "/k": { "content-type": "application/jwk-set+json" } }, {}],
     ["GraphQL", { "/graphql": JSON_TYPE, "/shop-api?query=%7Ba%7D": JSON_TYPE }, {}],
+    ["a token as data", { "/members/api/integrity-token/": { "content-type": "text/plain" } }, {}],
+    ["data that says no-store", { "/korb": { ...JSON_TYPE, ...control("no-store") } }, {}],
+    ["an empty answer", { "/members/api/member/": { status: 204, "content-type": "" } }, {}],
     ["credentials", { "/api": {} }, { request: { authorization: "Bearer 1" } }],
     ["data that a header selects", { "/korb": JSON_TYPE }, { request: { "x-korb-id": "1" } }],
     ["a form's token", { "/kontakt": {} }, { hasFormToken: true }],
