@@ -10,6 +10,12 @@ import { REGION_IDS } from "../runtime/world/regions.ts";
 /** Reports a fault of the field at `path`. */
 export type Report = (detail: string, ...path: PropertyKey[]) => void;
 
+/** Reports at paths that begin with `start`. */
+export const below =
+  (report: Report, ...start: PropertyKey[]): Report =>
+  (detail, ...path) =>
+    report(detail, ...start, ...path);
+
 /** A rule for one value, for `superRefine`; `path` leads to the faulty field of an object. */
 export const rule =
   <Value>(whyNot: (value: Value) => string | undefined, ...path: PropertyKey[]) =>

@@ -131,14 +131,14 @@ const routeCovering = (earlier: readonly Route[], route: Route): Route | undefin
       methodsCovered(match.methods, route.match.methods),
   );
 
-/** An absent list matches everything. */
-function allCovered(wide: readonly string[] | undefined, narrow: readonly string[] | undefined): boolean {
+/** Whether `wide` covers each pattern of `narrow`. An absent list matches everything. */
+export function allCovered(wide: readonly string[] | undefined, narrow: readonly string[] | undefined): boolean {
   if (wide === undefined || wide.some((pattern) => pattern === "*" || pattern === "/*")) return true;
   return narrow?.every((pattern) => wide.some((other) => patternCovers(other, pattern))) ?? false;
 }
 
 /** Whether `wide` matches everything that `narrow` matches. */
-function patternCovers(wide: string, narrow: string): boolean {
+export function patternCovers(wide: string, narrow: string): boolean {
   if (wide === narrow) return true;
   if (wide.endsWith("*")) return !narrow.startsWith("*") && narrow.startsWith(wide.slice(0, -1));
   // `*.jpg` covers `*.tiny.jpg` and `/a.jpg`, but not patterns with a fixed start and any end.
@@ -147,7 +147,8 @@ function patternCovers(wide: string, narrow: string): boolean {
   );
 }
 
-function methodsCovered(wide: readonly string[] | undefined, narrow: readonly string[] | undefined): boolean {
+/** The same for methods. `GET` includes HEAD. */
+export function methodsCovered(wide: readonly string[] | undefined, narrow: readonly string[] | undefined): boolean {
   if (wide === undefined) return true;
   const taken = new Set(wide.includes("GET") ? [...wide, "HEAD"] : wide);
   return narrow?.every((method) => taken.has(method)) ?? false;

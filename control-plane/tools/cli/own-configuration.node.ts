@@ -18,7 +18,7 @@ export async function ownConfiguration(command: Command): Promise<Extract<Loaded
   return command.showHelpAfterError(false).error(`error: ${loaded.lines.join("\n")}`, { exitCode: EXIT.usage });
 }
 
-/** Prints notices about settings of an earlier release on standard error. */
+/** Prints notices about outdated settings, and those without effect, on standard error. */
 export function noteOldSettings(command: Command, notices: readonly string[]): void {
   for (const text of notices) command.configureOutput().writeErr?.(`Note: ${text}\n`);
 }

@@ -3,18 +3,25 @@
 import { hash } from "node:crypto";
 import { resolve } from "node:path";
 import { isJsonObject } from "../../../config/legacy/json-members.ts";
+import { upgradeSettings } from "../../../config/legacy/settings.ts";
 import { REGION_IDS } from "../../../config/runtime/world/regions.ts";
 import { lostCharacters } from "../../../config/schema/lost-characters.ts";
 import { durationSeconds } from "../../../config/schema/rules.ts";
 import { type Validation, validate, validateStored } from "../../../config/schema/validate.ts";
 import { type FixedSettings, fixedSettings } from "../../../config/version/fixed-settings.ts";
-import { invalidFile, readConfiguration, type Unusable } from "../local/prepare/configuration.node.ts";
+import { invalidFile, readConfiguration, type Unusable, withoutEffect } from "../local/prepare/configuration.node.ts";
 import { effectiveSettings, type StartedFrom } from "../local/prepare/effective-config.ts";
 import { asWritten, type WrittenSettings } from "../local/prepare/written-settings.ts";
 
 export type SettingsFile =
   /** `fixed`: the other settings that the file decides. One with `regions` is whole, and decides their defaults too. */
-  { readonly kind: "settings"; readonly settings: WrittenSettings; readonly fixed: FixedSettings } | Unusable;
+  | {
+      readonly kind: "settings";
+      readonly settings: WrittenSettings;
+      readonly fixed: FixedSettings;
+      readonly notices: readonly string[];
+    }
+  | Unusable;
 
 const ALL_REGIONS = Object.fromEntries(REGION_IDS.map((region) => [region, {}]));
 const ANY_SETTINGS = { origins: { any: { url: "https://any.example" } }, routes: [{ name: "any", origin: "any" }] };
@@ -41,7 +48,9 @@ export async function readSettingsFile(path: string): Promise<SettingsFile> {
   if (lost.length > 0) return invalidFile(file, lost);
   const fixed = Object.entries(await fixedSettings(around.config, (text) => hash("sha256", text)));
   const decided = fixed.filter(([name]) => "regions" in rest || name in rest);
-  return { kind: "settings", settings, fixed: Object.fromEntries(decided) };
+  const own = checked.kind === "valid" && { origins: checked.config.origins, routes: checked.config.routes };
+  const notices = [...upgradeSettings(settings).notices, ...withoutEffect({ ...around.config, ...own }, read.repeated)];
+  return { kind: "settings", settings, fixed: Object.fromEntries(decided), notices };
 }
 
 /**

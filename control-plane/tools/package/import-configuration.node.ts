@@ -43,25 +43,31 @@ export function sourceOf(file: string): string {
   throw new UnreadableSource(`${file}, line ${fault.line}, column ${fault.column}: ${fault.detail}`);
 }
 
-const load: LoadHookSync = (url, context, next) => {
-  const known = url.endsWith(".ts") ? { ...context, format: "module-typescript" } : context;
-  if (!url.startsWith("file:") || !isOwnSource(fileURLToPath(url))) return next(url, known);
-  const source = sourceOf(fileURLToPath(url));
-  // Without a package's "type", Node tells a module by its syntax, which it cannot see in UTF-16.
-  const isModule = !known.format && url.endsWith(".js") && /^\s*export\s/m.test(source);
-  return { ...next(url, isModule ? { ...known, format: "module" } : known), source };
-};
+const loadInto =
+  (sources: Set<string>): LoadHookSync =>
+  (url, context, next) => {
+    const known = url.endsWith(".ts") ? { ...context, format: "module-typescript" } : context;
+    if (!url.startsWith("file:") || !isOwnSource(fileURLToPath(url))) return next(url, known);
+    sources.add(fileURLToPath(url));
+    const source = sourceOf(fileURLToPath(url));
+    // Without a package's "type", Node tells a module by its syntax, which it cannot see in UTF-16.
+    const isModule = !known.format && url.endsWith(".js") && /^\s*export\s/m.test(source);
+    return { ...next(url, isModule ? { ...known, format: "module" } : known), source };
+  };
 
 /**
  * The module at this absolute path; JSON is its default export. Rejects with `UnreadableSource`, or with Node's error if
- * a module cannot be found, parsed or evaluated.
+ * a module cannot be found, parsed or evaluated. `sources` gets the paths of the own files that Node reads for it.
  */
-export async function importConfiguration(file: string): Promise<{ readonly default?: unknown }> {
+export async function importConfiguration(
+  file: string,
+  sources: Set<string> = new Set(),
+): Promise<{ readonly default?: unknown }> {
   if (isJson(file)) return { default: JSON.parse(sourceOf(file)) };
   const otherFormat = `${file} cannot be read: a configuration is a module (.ts or .js) or JSON (.json). To write one: npx meridian init`;
   // Node also runs a module without an extension.
   if (!/^(?:\.[cm]?[jt]s)?$/i.test(extname(file))) throw new UnreadableSource(otherFormat);
-  const hooks = registerHooks({ resolve: find, load });
+  const hooks = registerHooks({ resolve: find, load: loadInto(sources) });
   try {
     return await import(pathToFileURL(file).href);
   } catch (error) {

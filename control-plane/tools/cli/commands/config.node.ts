@@ -3,7 +3,6 @@
 
 import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
-import { upgradeSettings } from "../../../../config/legacy/settings.ts";
 import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
 import type { FixedSettings } from "../../../../config/version/fixed-settings.ts";
 import { whyTooLarge } from "../../../../config/version/size.ts";
@@ -168,7 +167,7 @@ async function readFileOf({ client, command, terminal }: ConfigCall, file?: stri
   const refuse = ({ lines }: Unusable): never => command.error(`error: ${lines.join("\n")}`, { exitCode: EXIT.usage });
   const read = await readSettingsFile(path);
   if (read.kind === "unusable") return refuse(read);
-  noteOldSettings(command, upgradeSettings(read.settings).notices);
+  noteOldSettings(command, read.notices);
   const checked = checkSettings(read.settings);
   const settings = started === undefined ? read.settings : settingsInRun(read.settings, started);
   const inRun = settings === read.settings ? checked : checkSettings(settings);

@@ -1,6 +1,6 @@
 // Reads a configuration and the settings of wrangler.toml.
 
-import { loadConfiguration, ownOrExample } from "../../local/prepare/configuration.node.ts";
+import { loadConfiguration, noticesOf, ownOrExample } from "../../local/prepare/configuration.node.ts";
 import { shown } from "../../package/locations.node.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
 import { processMachine } from "../deploy.node.ts";
@@ -11,7 +11,7 @@ export async function configurationFacts(file: string = ownOrExample()): Promise
   const loaded = await loadConfiguration(file);
   if (loaded.kind === "unusable") return loaded;
   try {
-    return { ...loaded, settings: processMachine.settings(undefined) };
+    return { ...loaded, notices: noticesOf(loaded), settings: processMachine.settings(undefined) };
   } catch (error) {
     return { kind: "unusable", lines: [`${shown(wranglerFile())} cannot be read: ${(error as Error).message}`] };
   }

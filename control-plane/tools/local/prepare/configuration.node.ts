@@ -2,7 +2,7 @@
 // name the field, or the line of the file; nothing starts with an invalid configuration. **Decided: commands load it
 // only when they need it.** Otherwise a typo in it would stop `meridian purge`, which does not.
 
-import { existsSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { upgradeSettings } from "../../../../config/legacy/settings.ts";
@@ -10,9 +10,11 @@ import { LIMITS } from "../../../../config/limits.ts";
 import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";
 import type { ConfigError } from "../../../../config/schema/schema-errors.ts";
 import { validate } from "../../../../config/schema/validate.ts";
+import { settingWarnings } from "../../../../config/schema/warnings/warnings.ts";
 import { startedUnlimited, whyTooLarge } from "../../../../config/version/size.ts";
 import { importConfiguration, UnreadableSource } from "../../package/import-configuration.node.ts";
 import { moduleFile, PROJECT } from "../../package/locations.node.ts";
+import { repeatedKeys } from "./repeated-keys.node.ts";
 
 /** The configuration used without `--config`. */
 export const DEFAULT_CONFIG: string = PROJECT.configuration;
@@ -30,16 +32,24 @@ export interface Unusable {
 }
 
 export type LoadedConfig =
-  /** `input` is the configuration as written, without defaults. */
-  { readonly kind: "loaded"; readonly config: Config; readonly input: ConfigInput } | Unusable;
+  /** `input` is the configuration as written, without defaults. `repeated`: notices about keys that come twice. */
+  | {
+      readonly kind: "loaded";
+      readonly config: Config;
+      readonly input: ConfigInput;
+      readonly repeated: readonly string[];
+    }
+  | Unusable;
 
 /** What the file at this absolute path contains, not yet validated. Every command reads through this. Never rejects. */
 export async function readConfiguration(
   file: string,
-): Promise<{ readonly kind: "read"; readonly content: unknown } | Unusable> {
+): Promise<{ readonly kind: "read"; readonly content: unknown; readonly repeated: readonly string[] } | Unusable> {
   try {
-    const { default: content } = await importConfiguration(file);
-    if (content !== undefined) return { kind: "read", content };
+    // Node names modules by their real paths.
+    const sources = new Set([realpathSync(file)]);
+    const { default: content } = await importConfiguration(file, sources);
+    if (content !== undefined) return { kind: "read", content, repeated: await repeatedKeys(sources) };
     return unusable(`${file} has no default export: add export default defineConfig({ ... })`);
   } catch (error) {
     return unusable(whyUnreadable(file, error as Error));
@@ -56,14 +66,21 @@ export async function loadConfiguration(path: string): Promise<LoadedConfig> {
   const { config } = result;
   const tooLarge = startedUnlimited(config) ? undefined : whyTooLarge(config);
   if (tooLarge !== undefined) return unusable(`${file} is too large: ${tooLarge}`);
-  return { kind: "loaded", config, input: read.content as ConfigInput };
+  return { kind: "loaded", config, input: read.content as ConfigInput, repeated: read.repeated };
 }
 
-/** What the user should change in a configuration that works only because an earlier release took it. */
-export function noticesOf({ config, input }: Extract<LoadedConfig, { kind: "loaded" }>): readonly string[] {
+/** What the user should change in a configuration that loads: forms of earlier releases, and settings without effect. */
+export function noticesOf({ config, input, repeated }: Extract<LoadedConfig, { kind: "loaded" }>): readonly string[] {
   const tooLarge = whyTooLarge(config);
   const size = tooLarge === undefined ? [] : [`this configuration cannot be applied or rolled back to: ${tooLarge}`];
-  return [...upgradeSettings(input).notices, ...size];
+  return [...upgradeSettings(input).notices, ...size, ...withoutEffect(config, repeated)];
+}
+
+/** The notices about settings without effect. A generated list repeats one mistake, so only the first are listed. */
+export function withoutEffect(config: Config, repeated: readonly string[]): readonly string[] {
+  const all = [...repeated, ...settingWarnings(config)];
+  const more = all.length - LIMITS.problemErrors;
+  return more > 1 ? [...all.slice(0, LIMITS.problemErrors), `${more} more settings have no effect`] : all;
 }
 
 /** The lines for a file's faults. One mistake in a generated list is a fault of each item, so only the first are listed. */

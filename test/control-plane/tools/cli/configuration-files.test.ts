@@ -8,6 +8,9 @@ import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { jsonFault } from "../../../../config/runtime/json-fault.ts";
 import { parseJson } from "../../../../config/runtime/parse-json.ts";
+import { checkConfiguration } from "../../../../control-plane/tools/cli/doctor/configuration-checks.ts";
+import { configurationFacts } from "../../../../control-plane/tools/cli/doctor/configuration-facts.node.ts";
+import { readSettingsFile } from "../../../../control-plane/tools/cli/settings-file.node.ts";
 import { bundleProject } from "../../../../control-plane/tools/local/prepare/bundle.node.ts";
 import { loadConfiguration, noticesOf } from "../../../../control-plane/tools/local/prepare/configuration.node.ts";
 import { whyWranglerMisreads } from "../../../../control-plane/tools/package/wrangler-file.node.ts";
@@ -97,6 +100,32 @@ test.each([
   expect(await loadConfiguration(save(name, text))).toMatchObject({
     lines: [expect.stringContaining("a configuration is a module (.ts or .js) or JSON")],
   });
+});
+
+test("a key that comes twice is named with both lines, also in an imported file", () => {
+  save("twice-part.ts", 'export const route: object = {\nkey: {},\nname: "a", origin: "site",\n"key": {} };');
+  const text = `import { route } from "./twice-part";\nexport default { routes: [], ...${TEXT},\nroutes: [route] };`;
+  const module = new URL("../../../../control-plane/tools/local/prepare/configuration.node.ts", import.meta.url);
+  const script = `const { loadConfiguration, noticesOf } = await import("${module}");
+    console.log(JSON.stringify(noticesOf(await loadConfiguration(process.argv[1]))));`;
+  const words = ["--input-type=module", "--eval", script, save("twice.ts", text)];
+  expect(JSON.parse(execFileSync(process.execPath, words, { encoding: "utf8" }))).toEqual([
+    expect.stringContaining('twice.ts:2: "routes" has no effect, because line 3'),
+    expect.stringContaining('twice-part.ts:2: "key" has no effect, because line 4'),
+  ]);
+});
+
+test("config and doctor give the same warnings, and only the first of a generated list", async () => {
+  const paths = Array.from({ length: 1_000 }, (_, n) => `/${n}/.*`);
+  const file = save(
+    "regex.json",
+    JSON.stringify({ ...SITE, routes: [{ name: "a", origin: "site", match: { paths } }] }),
+  );
+  const results = checkConfiguration(await configurationFacts(file), "machine");
+  const notices = results.filter(({ severity }) => severity === "warning").map(({ detail }) => detail);
+  expect(notices[0]).toContain('write "/0/*"');
+  expect(notices.at(-1)).toBe(`${1_001 - notices.length} more settings have no effect`);
+  expect(await readSettingsFile(file)).toMatchObject({ notices });
 });
 
 test("wrangler's files must be UTF-8", () => {

@@ -10,6 +10,7 @@ import example from "../../../../config/example.config.ts";
 import { adviceLines } from "../../../../config/runtime/advice.ts";
 import { configSchema } from "../../../../config/schema/schema.ts";
 import { validate } from "../../../../config/schema/validate.ts";
+import { settingWarnings } from "../../../../config/schema/warnings/warnings.ts";
 import { frontDoorBeside, mayReplace, register } from "../../../../control-plane/tools/cli/commands/init.node.ts";
 import { firstPathOf } from "../../../../control-plane/tools/cli/doctor/first-path.ts";
 import { adaptExample } from "../../../../control-plane/tools/cli/init/adapt-example.node.ts";
@@ -62,7 +63,8 @@ async function advised(site: Site, host?: string, url = SITE): Promise<Advice> {
   const found = await surveyed(site, host, url);
   const advice = adviceOn(found);
   const written = evaluated(configurationText(advice));
-  expect(validate(written)).toMatchObject({ kind: "valid" });
+  const checked = validate(written);
+  expect(checked.kind === "valid" ? settingWarnings(checked.config) : checked.errors).toEqual([]);
   expect(written).toMatchObject({ origins: { site: advice.origin }, routes: advice.routes.map(({ route }) => route) });
   return advice;
 }

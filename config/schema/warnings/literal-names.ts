@@ -1,0 +1,147 @@
+// Recognizes wildcards, regular expressions and variables in settings that take their text literally: the names of
+// headers, cookies and query parameters, and the values that Meridian compares or sends. HTTP allows a header named
+// `x-amz-*`, so the schema does too, but no origin sends one.
+
+import { isSlip } from "../../runtime/slip.ts";
+import type { Actions } from "../action-schema.ts";
+import { below, placesOf, type Report } from "../rules.ts";
+import type { Config, Route } from "../schema.ts";
+import { inline } from "../written-route.ts";
+
+type Texts = string | Parameters<typeof placesOf>[0] | undefined;
+
+/** Reports each text for which `why` has a reason. Of an object, it checks the keys. */
+function checkEach(texts: Texts, why: (text: string) => string | undefined, report: Report): void {
+  for (const [place, text] of typeof texts === "string" ? [[undefined, texts] as const] : placesOf(texts ?? [])) {
+    const reason = why(text);
+    if (reason !== undefined) report(`${inline(text)} ${reason}`, ...(place === undefined ? [] : [place]));
+  }
+}
+
+/** Reports such texts in all settings. */
+export function checkNames({ routes, origins, aliases }: Config, report: Report): void {
+  for (const [index, route] of routes.entries()) {
+    checkRoute(route, below(report, "routes", index));
+    checkActionTexts(route.actions ?? {}, below(report, "routes", index, "actions"));
+  }
+  for (const [name, { sticky }] of Object.entries(origins)) {
+    if (typeof sticky === "object")
+      checkEach(sticky.cookie, whyNoName, below(report, "origins", name, "sticky", "cookie"));
+  }
+  checkEach(aliases, whyNoName, below(report, "aliases"));
+}
+
+function checkRoute(route: Route, report: Report): void {
+  const { key, match } = route;
+  const { fields = {}, cookies = {}, share } = match.when ?? {};
+  for (const setting of ["variantHeaders", "targets", "tagHeader"] as const) {
+    checkEach(route[setting], whyNoName, below(report, setting));
+  }
+  for (const part of ["headers", "cookies"] as const) checkEach(key[part], whyNoName, below(report, "key", part));
+  for (const list of ["bypassCookies", "ignoreCookies"] as const)
+    checkEach(route[list], whyNoPrefix, below(report, list));
+  for (const [list, names] of typeof key.query === "string" ? [] : Object.entries(key.query)) {
+    checkEach(names, whyNoPrefix, below(report, "key", "query", list));
+  }
+  checkEach(match.methods, whyNoMethod, below(report, "match", "methods"));
+  checkEach(share?.cookie, whyNoName, below(report, "match", "when", "share", "cookie"));
+  for (const [part, conditions] of Object.entries({ fields, cookies })) {
+    checkEach(conditions, whyNoName, below(report, "match", "when", part));
+    for (const [name, patterns] of Object.entries(conditions)) {
+      checkEach(patterns, (pattern) => whyNoValue(name, pattern), below(report, "match", "when", part, name));
+    }
+  }
+}
+
+function checkActionTexts(
+  { request, response, cors, jwt, errorPages = [], waitingRoom }: Actions,
+  report: Report,
+): void {
+  for (const [side, rules] of Object.entries({ request, response })) {
+    for (const kind of ["remove", "set", "add"] as const)
+      checkEach(rules?.[kind], whyNoName, below(report, side, kind));
+    for (const kind of ["set", "add"] as const) {
+      for (const [name, value] of Object.entries(rules?.[kind] ?? {})) {
+        if (typeof value !== "string") continue;
+        checkEach(value, (text) => whyNoConstant(side, text), below(report, side, kind, name));
+      }
+    }
+  }
+  checkEach(jwt?.cookie, whyNoName, below(report, "jwt", "cookie"));
+  checkEach(cors?.origins, whyNoSender, below(report, "cors", "origins"));
+  checkEach(cors?.methods, whyNoMethod, below(report, "cors", "methods"));
+  // Browsers take a lone `*` for all headers, unless the request has credentials (Fetch standard, "CORS protocol").
+  const whyNotAllowed = (name: string): string | undefined =>
+    name === "*" && !cors?.credentials ? undefined : whyNoName(name);
+  for (const list of ["headers", "expose"] as const)
+    checkEach(cors?.[list], whyNotAllowed, below(report, "cors", list));
+  for (const [index, { body }] of errorPages.entries()) {
+    checkPlaceholders(body, ["{{status}}", "{{request-id}}"], below(report, "errorPages", index, "body"));
+  }
+  checkPlaceholders(waitingRoom?.page ?? "", ["{{wait}}"], below(report, "waitingRoom", "page"));
+}
+
+const whyNoName = (name: string): string | undefined =>
+  /[*|]|^\^|\.\+|\$$/.test(name)
+    ? "is compared literally, because this setting has no wildcards; write each name in full"
+    : undefined;
+
+/** For lists of names and prefixes. `.AspNetCore.*` is a real prefix, but `utm_.*` and `SESS.*` are not. */
+function whyNoPrefix(name: string): string | undefined {
+  const meant = name.split(/[|,&]/).map((one) =>
+    one
+      .trim()
+      .replace(/^[\^?(]+|=.*|[$)]+$/g, "")
+      .replace(/(?<=[_-]|^[A-Z]+)\.\*$|(?:\.\+|\[\w-\w|\\[dw]).*/, "*"),
+  );
+  if (meant[0] === name) return undefined;
+  return `is compared literally with each name, because the only wildcard is a * at the end; write ${meant.map(inline).join(" and ")}`;
+}
+
+/** For the patterns of a condition on the header or cookie `name`. */
+function whyNoValue(name: string, pattern: string): string | undefined {
+  const isAgent = name.toLowerCase() === "user-agent";
+  if (pattern === ".*" || pattern === ".+") return 'is no regular expression here; for any value, write "*"';
+  if (isAgent && /^[\w-]*(?:bot|spider|crawler)$/i.test(pattern)) {
+    return `is compared with the whole header, in which crawlers say more; write ${inline(`*${pattern}*`)}`;
+  }
+  const isRegex = /^\^|^\(\?i\)|\$$|\\\.|^\*?\([^|]*\|/.test(pattern) || (isAgent && pattern.includes("|"));
+  if (!isRegex) return undefined;
+  const choices = pattern.replace(/\(\?i\)|\.?\*|[()^$\\]/g, "").split("|");
+  const meant = choices.map((one) =>
+    inline(`${pattern.includes("^") ? "" : "*"}${one}${pattern.endsWith("$") ? "" : "*"}`),
+  );
+  return `is no regular expression here; write ${meant.join(" and ")}`;
+}
+
+const COMMON_METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
+
+function whyNoMethod(method: string): string | undefined {
+  if (method === "ALL" || method === "ANY") return 'is no wildcard; list each method, such as "GET" and "POST"';
+  const meant = COMMON_METHODS.includes(method) ? undefined : COMMON_METHODS.find((known) => isSlip(known, method));
+  return meant && `is no known method; write "${meant}"`;
+}
+
+function whyNoSender(origin: string): string | undefined {
+  if (!/^https:.*:443$|^http:.*:80$/.test(origin)) return undefined;
+  return `matches no request, because browsers leave out the default port; write ${inline(origin.replace(/:\d+$/, ""))}`;
+}
+
+/** The variables of nginx, Apache and Caddy. */
+const SERVER_VARIABLE =
+  /\$(?:host|scheme|uri|(?:remote|request|http|proxy|upstream|server|geoip2?)_\w+)\b|%\{\w+\}|^\{(?:host|scheme|remote\w*|http\.[\w.-]+)\}$/;
+
+function whyNoConstant(side: string, value: string): string | undefined {
+  if (!SERVER_VARIABLE.test(value)) return undefined;
+  const facts = ', or { client: "address" }, or the same with "host", "scheme", "country" or "device"';
+  return `is sent literally, because headers have no variables; write a constant${side === "request" ? facts : ""}`;
+}
+
+/** Other text in braces may be for a script of the page. */
+function checkPlaceholders(page: string, known: readonly string[], report: Report): void {
+  const lettersOf = (text: string): string => text.toLowerCase().replace(/[^a-z]/g, "");
+  for (const [written] of page.matchAll(/\{\{[\w .-]+\}\}/g)) {
+    const meant = known.find((one) => lettersOf(written).startsWith(lettersOf(one)));
+    if (meant !== undefined && meant !== written) report(`${written} is not filled in; write ${meant}`);
+  }
+}

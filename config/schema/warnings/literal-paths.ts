@@ -1,0 +1,76 @@
+// Recognizes paths in the syntax of another tool: regular expressions, globs, and the parameters of routers. Meridian
+// compares them as text, so an access rule for `/admin/.*` does not guard `/admin/users`. Paths that real sites have must
+// get no warning: `/wiki/Special:Search`, `/wiki/Mercury_(planet)`, `/odata/$metadata`, `/c++/*`, `/favicon.*`.
+
+import { below, type Report } from "../rules.ts";
+import type { Config, Route } from "../schema.ts";
+import { inline } from "../written-route.ts";
+
+/** Alternatives of one pattern that a warning spells out. */
+const SPELT_ALTERNATIVES = 32;
+
+/** `(a|b)` or `{a,b}`. */
+const ALTERNATIVES = /\(([^()|]*\|[^()]*)\)|\{([^{},]*,[^{}]*)\}/;
+/** A part that stands for any text: `:id`, `{id}`, `<id>`, `[id]`, `[0-9]`, `\d`, `.+` or `/.*`. */
+const VARIABLE = /(?<=\/):[a-z_]|\$?\{|<|(?<=\/)\[[^/]*\](?:\/|$)|\(?(?:\[(?:\^|\w-\w)|\\[dws]|\.\+)|(?<=[/_-])\.\*/i;
+/** Several patterns in one string. */
+const BETWEEN_PATHS = /(?:,? +|\||(?<=[a-z]),)(?=\/[^ ])|\|(?=\.)/i;
+/** Text of the request in a target: `$1`, `$request_uri`, `:splat` or `{id}`. */
+const CAPTURE = /\$(?:\d\b|(?:request_)?uri\b)|(?<=\/):[a-z_]\w*(?![\w:])|[$%]?\{\w+\}/i;
+
+/** Reports such paths in matches, redirects and rewrites. */
+export function checkPaths({ routes }: Config, report: Report): void {
+  for (const [position, route] of routes.entries()) {
+    const { match, actions = {} } = route;
+    const inRoute = below(report, "routes", position);
+    for (const [index, path] of (match.paths ?? []).entries()) {
+      // `/admin.*` may mean files, like `/favicon.*`. It is worth a warning where a mistake leaves pages open.
+      checkPattern(path, isGuard(route) ? path.replace(/\.\*$/, "*") : path, below(inRoute, "match", "paths", index));
+    }
+    checkRules(actions.redirect?.paths ?? [], below(inRoute, "actions", "redirect", "paths"));
+    checkRules(actions.rewrite ?? [], below(inRoute, "actions", "rewrite"));
+  }
+}
+
+const isGuard = ({ mode, actions = {} }: Route): boolean =>
+  mode === "bypass" || (actions.access ?? actions.jwt ?? actions.signed ?? actions.rateLimit) !== undefined;
+
+function checkRules(rules: readonly Readonly<Record<"from" | "to", string>>[], report: Report): void {
+  for (const [index, { from, to }] of rules.entries()) {
+    checkPattern(from, from, below(report, index, "from"));
+    const [capture] = CAPTURE.exec(to) ?? [];
+    if (capture === undefined) continue;
+    const right = inline(to.replace(CAPTURE, "*"));
+    report(`${inline(capture)} is not replaced; write ${right}, whose * is the text of the * in from`, index, "to");
+  }
+}
+
+function checkPattern(written: string, pattern: string, report: Report): void {
+  // Next.js names its files after its routes.
+  if (written.startsWith("/_next/static/")) return;
+  const meant = [...new Set(alternativesOf(pattern.trim()).map(ownSpelling))];
+  if (meant.length === 1 && meant[0] === written) return;
+  const advice = `write ${meant.map(inline).join(" and ")}`;
+  const extent = VARIABLE.test(pattern) ? ", where * matches the whole rest of the path" : "";
+  report(`${inline(written)} is compared literally, because the only wildcard is a * at one end; ${advice}${extent}`);
+}
+
+/** `/a/*` and `/b/*` for `/(a|b)/*`. */
+function alternativesOf(pattern: string): string[] {
+  let all = [pattern];
+  while (all.some((one) => ALTERNATIVES.test(one))) all = all.flatMap(expanded).slice(0, SPELT_ALTERNATIVES);
+  return all.flatMap((one) => one.split(BETWEEN_PATHS)).map((one) => (one.startsWith(".") ? `*${one}` : one));
+}
+
+function expanded(pattern: string): string[] {
+  const [, ofRegex, ofGlob] = ALTERNATIVES.exec(pattern) ?? [];
+  const choices = ofRegex?.split("|") ?? ofGlob?.split(",");
+  return choices?.map((choice) => pattern.replace(ALTERNATIVES, () => choice.trim())) ?? [pattern];
+}
+
+/** The nearest pattern of Meridian's. It ends at the first variable part. */
+function ownSpelling(pattern: string): string {
+  const variable = pattern.search(VARIABLE);
+  const cut = variable < 0 ? pattern.replace(/\$$/, "") : `${pattern.slice(0, variable).replace(/^\*.*/, "/")}*`;
+  return cut.replace(/\\(?=\W)/g, "");
+}

@@ -1,0 +1,70 @@
+// Finds settings that another setting cancels, such as a lifetime on a route that caches nothing. A value that equals its
+// default gets no warning, because earlier releases stored their versions with all defaults filled in.
+
+import { originGroup } from "../origin-group.ts";
+import { originSchema } from "../origin-schema.ts";
+import { ttlSchema } from "../route-parts.ts";
+import { below, type Report } from "../rules.ts";
+import type { Config, Route } from "../schema.ts";
+import { patternCovers } from "../validate-routes.ts";
+import { inline } from "../written-route.ts";
+
+/** Reports such settings of routes and origins. */
+export function checkOverridden(config: Config, report: Report): void {
+  const withoutEffect: Report = (reason, ...path) => report(`has no effect, because ${reason}`, ...path);
+  for (const [index, route] of config.routes.entries()) {
+    const inRoute = below(withoutEffect, "routes", index);
+    checkLifetimes(route, below(inRoute, "ttl"));
+    checkIgnoredCookies(route, below(inRoute, "ignoreCookies"));
+    checkAccess(route, below(inRoute, "actions", "access"));
+  }
+  const usual = originSchema.shape.failoverStatuses.parse(undefined);
+  for (const name of new Set(config.routes.map(({ origin }) => origin))) {
+    const hasOthers = config.origins[name]?.failoverStatuses.some((status) => !usual.includes(status));
+    if (!hasOthers || originGroup(name, config).length > 1) continue;
+    withoutEffect("there is no next origin; name one in backups", "origins", name, "failoverStatuses");
+  }
+}
+
+function checkLifetimes(route: Route, report: Report): void {
+  const [{ ttl }, usual, uncached] = [route, ttlSchema.parse({}), whyUncached(route)];
+  if (uncached !== undefined && inline(ttl) !== inline(usual)) report(uncached);
+  const first = ttl.edgeSeconds === undefined ? "defaultSeconds" : "edgeSeconds";
+  if (ttl.fileSeconds !== undefined && ttl[first] !== undefined && ttl[first] !== ttl.fileSeconds) {
+    report(`${first} applies to files too; remove it, or give the files a route of their own`, "fileSeconds");
+  }
+  for (const window of ["staleWhileRevalidateSeconds", "staleIfErrorSeconds"] as const) {
+    if (ttl.maxStaleSeconds !== 0 || ttl[window] === 0 || ttl[window] === usual[window]) continue;
+    report("maxStaleSeconds is 0; remove one of the two", window);
+  }
+}
+
+function whyUncached({ mode, match: { methods = ["GET"] }, safePost, storePost }: Route): string | undefined {
+  if (mode === "bypass") return 'mode: "bypass" caches nothing; remove one of the two';
+  const mayCache = methods.some((method) => ["GET", "HEAD", "QUERY"].includes(method));
+  if (mayCache || safePost !== "never" || storePost !== "never") return undefined;
+  return 'no method of this route is cached; add "GET" to match.methods, or set safePost for POSTs that only read';
+}
+
+function checkIgnoredCookies({ ignoreCookies = [], bypassCookies, key }: Route, report: Report): void {
+  for (const [index, name] of ignoreCookies.entries()) {
+    const login = bypassCookies.find((pattern) => patternCovers(pattern, name));
+    if (login !== undefined) report(`"${login}" of bypassCookies or the framework wins; remove one of the two`, index);
+    if (key.cookies.includes(name)) report(`"${name}" is in key.cookies; remove one of the two`, index);
+  }
+}
+
+function checkAccess({ actions }: Route, report: Report): void {
+  if (actions?.access === undefined) return;
+  const { allow, deny } = actions.access;
+  if (allow === undefined && deny === undefined) report("it admits everybody; add allow or deny");
+  // nginx takes the first rule that matches, so its lists end with `deny all`.
+  const everybodyLike = (address: string): string => (address.includes(":") ? "::/0" : "0.0.0.0/0");
+  for (const list of ["countries", "addresses"] as const) {
+    for (const [index, client] of (allow?.[list] ?? []).entries()) {
+      const denied = deny?.[list]?.find((one) => one === client || one === everybodyLike(client));
+      if (denied === undefined) continue;
+      report(`deny wins; remove "${denied}" there, since allow alone refuses all others`, "allow", list, index);
+    }
+  }
+}

@@ -1,0 +1,126 @@
+// Finds rules that no request reaches, because an earlier rule takes their requests, or their route does not match them.
+// It reports only certain cases. Several routes often share one `actions` object, so a redirect or a rewrite gets a
+// warning only if it applies on none of them. A whole route that is hidden is an error (validate-routes.ts).
+
+import { spellPart } from "../../runtime/spelling/normal-url.ts";
+import { below, type Report } from "../rules.ts";
+import type { Config, Route } from "../schema.ts";
+import { allCovered, methodsCovered, patternCovers } from "../validate-routes.ts";
+import { inline } from "../written-route.ts";
+
+/** Patterns with what they belong to. A route may have 20,000 redirects, so they are looked up, not compared in pairs. */
+class PatternIndex<Owner> {
+  readonly #owners = new Map<string, Owner>();
+  /** The lengths of the texts beside a `*`. */
+  readonly #lengths = new Set<number>();
+
+  add(pattern: string, owner: Owner): void {
+    if (!this.#owners.has(pattern)) this.#owners.set(pattern, owner);
+    if (pattern.includes("*")) this.#lengths.add(pattern.length - 1);
+  }
+
+  /** The owner of a pattern that matches everything that `pattern` matches. */
+  covering(pattern: string): Owner | undefined {
+    const wider = [...this.#lengths].flatMap((length) => [
+      `${pattern.slice(0, length)}*`,
+      `*${pattern.slice(-length)}`,
+    ]);
+    return this.#owners.get(wider.find((one) => this.#owners.has(one) && patternCovers(one, pattern)) ?? pattern);
+  }
+}
+
+/** A redirect or a rewrite on one route. `id` is the same for its copies on other routes. */
+interface JudgedRule {
+  readonly id: string;
+  readonly place: readonly PropertyKey[];
+  readonly whyUnreached: string | undefined;
+}
+
+/** Reports the paths, hosts, redirects, rewrites and grants that never apply. */
+export function checkReach(config: Config, report: Report): void {
+  const spelt = new Map(config.routes.map((route) => [route, route.match.paths?.map(spellPart) ?? ["/*"]]));
+  const rules = config.routes.flatMap((route, position) => {
+    const [paths, taken] = [spelt.get(route) ?? [], new PatternIndex<string>()];
+    for (const earlier of config.routes.slice(0, position).filter((one) => takesRequestsOf(one, route))) {
+      for (const path of spelt.get(earlier) ?? []) taken.add(path, earlier.name);
+    }
+    for (const [index, path] of (route.match.paths ?? []).entries()) {
+      const earlier = taken.covering(spellPart(path));
+      if (earlier === undefined) continue;
+      const detail = `${inline(path)} never gets here, because the earlier route ${earlier} matches it`;
+      report(`${detail}; put this route first, or remove the path`, "routes", position, "match", "paths", index);
+    }
+    checkAliasedHosts(route, config, below(report, "routes", position, "match", "hosts"));
+    return [...pathRulesOf(route, paths, taken), ...hostRulesOf(route)].map((rule) => ({ ...rule, position }));
+  });
+  const reached = new Set(rules.filter(({ whyUnreached }) => whyUnreached === undefined).map(({ id }) => id));
+  for (const { id, position, place, whyUnreached } of rules) {
+    if (!reached.has(id)) report(`never applies, because ${whyUnreached}`, "routes", position, "actions", ...place);
+  }
+  checkGrants(config, report);
+}
+
+/** Whether `earlier` gets all requests of `route` whose paths it matches. */
+const takesRequestsOf = ({ match: earlier }: Route, { match }: Route): boolean =>
+  earlier.when === undefined &&
+  allCovered(earlier.hosts, match.hosts) &&
+  methodsCovered(earlier.methods, match.methods);
+
+/** `paths`: those of the route's match. `taken`: those of earlier routes, with their names. */
+function* pathRulesOf({ actions }: Route, paths: readonly string[], taken: PatternIndex<string>): Iterable<JudgedRule> {
+  const own = new PatternIndex<true>();
+  for (const path of paths) own.add(path, true);
+  const isMatched = (from: string): boolean =>
+    own.covering(from) ??
+    (from.endsWith("*") && paths.some((path) => path.startsWith("*") || patternCovers(from, path)));
+  const lists = [
+    [["redirect", "paths"], actions?.redirect?.paths],
+    [["rewrite"], actions?.rewrite],
+  ] as const;
+  for (const [list, rules = []] of lists) {
+    const before = new PatternIndex<string>();
+    const whyUnreached = (from: string, shown: string): string | undefined => {
+      const [rule, route] = [before.covering(from), taken.covering(from)];
+      if (rule !== undefined) return `the earlier rule for ${inline(rule)} matches ${shown}; put this rule first`;
+      if (route !== undefined) return `the earlier route ${route} matches ${shown}; move this rule there`;
+      return isMatched(from) ? undefined : `the route does not match ${shown}; add that to match.paths`;
+    };
+    for (const [index, { from, to }] of rules.entries()) {
+      const path = spellPart(from);
+      yield {
+        id: `${list} ${path} ${to}`,
+        place: [...list, index, "from"],
+        whyUnreached: whyUnreached(path, inline(from)),
+      };
+      before.add(path, from);
+    }
+  }
+}
+
+const hostRulesOf = ({ match, actions }: Route): JudgedRule[] =>
+  (actions?.redirect?.hosts?.from ?? []).map((host, index) => ({
+    id: host,
+    place: ["redirect", "hosts", "from", index],
+    whyUnreached: allCovered(match.hosts, [host])
+      ? undefined
+      : `the route does not match "${host}"; add that to match.hosts`,
+  }));
+
+function checkAliasedHosts({ match: { hosts = [] } }: Route, { aliases }: Config, report: Report): void {
+  for (const [index, host] of hosts.entries()) {
+    const site = Object.hasOwn(aliases, host) ? aliases[host]?.replace(/:\d+$/, "") : undefined;
+    if (site === undefined || allCovered(hosts, [site])) continue;
+    report(`"${host}" never matches, because an alias gets the routes of its site; write "${site}"`, index);
+  }
+}
+
+function checkGrants({ controlAccess }: Config, report: Report): void {
+  const before = new PatternIndex<string>();
+  for (const [index, { who }] of (controlAccess?.grants ?? []).entries()) {
+    const earlier = before.covering(who.toLowerCase());
+    before.add(who.toLowerCase(), who);
+    if (earlier === undefined) continue;
+    const detail = `never applies, because the earlier grant for ${inline(earlier)} matches; put this grant first`;
+    report(detail, "controlAccess", "grants", index);
+  }
+}

@@ -1,0 +1,24 @@
+// Finds settings that are valid, but cannot do what their author expects. **Decided: these are warnings.** Earlier releases
+// accepted them, and a path such as `/users/:id` can be meant literally. Each warning says what to write instead. Only
+// commands run these checks, so the Worker carries none of them.
+
+import { printable } from "../../runtime/printable.ts";
+import type { Report } from "../rules.ts";
+import type { Config } from "../schema.ts";
+import { formatPath } from "../schema-errors.ts";
+import { checkNames } from "./literal-names.ts";
+import { checkPaths } from "./literal-paths.ts";
+import { checkOverridden } from "./overridden.ts";
+import { checkReach } from "./unreachable.ts";
+
+/** A line for each setting without effect, which begins with the setting's place. */
+export function settingWarnings(config: Config): string[] {
+  const byPlace = new Map<string, string>();
+  const report: Report = (detail, ...path) => {
+    const place = formatPath(path);
+    // A wrong spelling is reported first, and explains the rest.
+    if (!byPlace.has(place)) byPlace.set(place, printable(`${place}: ${detail}`));
+  };
+  for (const check of [checkPaths, checkNames, checkReach, checkOverridden]) check(config, report);
+  return [...byPlace.values()];
+}

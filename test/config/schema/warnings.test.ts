@@ -1,0 +1,189 @@
+// A setting without effect gets a warning with its place and the right spelling. Settings that work get none.
+
+import { runInNewContext } from "node:vm";
+import { expect, test } from "vitest";
+import example from "../../../config/example.config.ts";
+import { FRAMEWORK_NAMES } from "../../../config/schema/frameworks.ts";
+import type { Config } from "../../../config/schema/schema.ts";
+import { validate } from "../../../config/schema/validate.ts";
+import { settingWarnings } from "../../../config/schema/warnings/warnings.ts";
+import { matchRoute } from "../../../edge/route/match-route.ts";
+import { readTree } from "../../tidy/source-tree.ts";
+
+const ORIGIN = { url: "https://origin.example" };
+const GUARD = { access: { allow: { countries: ["DE"] } } };
+
+const siteWith = (routes: readonly object[], rest: object = {}): object => ({
+  origins: { site: ORIGIN, shop: ORIGIN, candidate: ORIGIN },
+  regions: { weur: {}, eeur: {}, enam: {} },
+  routes: routes.map((route, index) => ({ name: `r${index}`, origin: "site", ...route })),
+  ...rest,
+});
+
+function configOf(routes: readonly object[], rest?: object): Config {
+  const checked = validate(siteWith(routes, rest));
+  if (checked.kind === "invalid") throw new Error(JSON.stringify(checked.errors));
+  return checked.config;
+}
+const warned = (...routes: object[]): string[] => settingWarnings(configOf(routes));
+const redirects = (...from: string[]) => ({ redirect: { paths: from.map((one) => ({ from: one, to: "/new" })) } });
+
+test.each([
+  ["/admin/.*", "/admin/users"],
+  ["/admin.*", "/admin/users"],
+  ["/admin/(.+)", "/admin/users"],
+  ["/admin(/|$)", "/admin"],
+  ["/users/:id", "/users/7"],
+  ["/users/:path*", "/users/7/a"],
+  ["/users/{id}/edit", "/users/7/edit"],
+  ["/users/[id]", "/users/7"],
+  ["/users/<int:id>", "/users/7"],
+  ["/users/\\d+", "/users/7"],
+  ["/v[0-9]/*", "/v2/a"],
+  ["/(api|staff)/*", "/staff/pay"],
+  ["*.{jpg,png}", "/a.png"],
+  ["*.(jpg|png)$", "/a.png"],
+  ["*.jpg|.png", "/a.png"],
+  ["/login\\.php$", "/login.php"],
+  ["/cart, /account", "/account"],
+  ["/cart|/account", "/account"],
+  ["/cart ", "/cart"],
+])("%j does not match %s, and the advised spelling does", (pattern, path) => {
+  const routeFor = (paths: string[]) => ({ match: { paths }, actions: GUARD });
+  const matches = (paths: string[]) =>
+    matchRoute(configOf([routeFor(paths)]).routes, { host: "h", method: "GET", path }) !== undefined;
+  const [place, advice = ""] = warned(routeFor([pattern]))
+    .join()
+    .split("; write ");
+  const advised = [...advice.matchAll(/"(.*?)"/g)].map(([, one = ""]) => one);
+  expect(place).toContain(`routes[0].match.paths[0]: ${JSON.stringify(pattern)}`);
+  expect([matches([pattern]), matches(advised), warned(routeFor(advised))]).toEqual([false, true, []]);
+});
+
+test.each([
+  ["/%2E*", "/.env"],
+  ["/users/%3Aid", "/users/:id"],
+  ["/a%24", "/a$"],
+])("%s matches %s, without a warning", (pattern, path) => {
+  const config = configOf([{ match: { paths: [pattern] }, actions: GUARD }]);
+  expect(matchRoute(config.routes, { host: "h", method: "GET", path })).toBeDefined();
+  expect(settingWarnings(config)).toEqual([]);
+});
+
+test.each<[string, object, string]>([
+  ["actions.response.remove[0]", { actions: { response: { remove: ["x-amz-*"] } } }, "each name in full"],
+  ["actions.request.set.IP", { actions: { request: { set: { IP: "$remote_addr" } } } }, '{ client: "address" }'],
+  ["actions.rewrite[0].to", { actions: { rewrite: [{ from: "/a/*", to: "/b/$1" }] } }, '"/b/*"'],
+  ["actions.redirect.paths[0].from", { actions: redirects("/a/:slug") }, '"/a/*"'],
+  ["actions.redirect.paths[1].from", { actions: redirects("/a/*", "/a/b") }, "this rule first"],
+  ["actions.redirect.paths[0].from", { match: { paths: ["/a/*"] }, actions: redirects("/a") }, "match.paths"],
+  [
+    "actions.redirect.hosts.from[0]",
+    { match: { hosts: ["b"] }, actions: { redirect: { hosts: { from: ["a"], to: "b" } } } },
+    "match.hosts",
+  ],
+  ["actions.cors.origins[0]", { actions: { cors: { origins: ["https://a:443"] } } }, '"https://a"'],
+  [
+    "actions.cors.headers[0]",
+    { actions: { cors: { origins: ["https://a"], headers: ["*"], credentials: true } } },
+    "in full",
+  ],
+  [
+    "actions.errorPages[0].body",
+    { actions: { errorPages: [{ statuses: [404], body: "{{ requestId }}" }] } },
+    "{{request-id}}",
+  ],
+  ["actions.access", { actions: { access: {} } }, "add allow"],
+  [
+    "actions.access.allow.addresses[0]",
+    { actions: { access: { allow: { addresses: ["192.0.2.1"] }, deny: { addresses: ["0.0.0.0/0"] } } } },
+    "deny wins",
+  ],
+  ["key.cookies[0]", { key: { cookies: ["cart_*"] } }, "in full"],
+  ["key.query.except[0]", { key: { query: { except: ["^utm_.*"] } } }, '"utm_*"'],
+  ["key.query.only[0]", { key: { query: { only: ["page, q"] } } }, '"page" and "q"'],
+  ["bypassCookies[0]", { bypassCookies: ["SESS.*"] }, '"SESS*"'],
+  ["ignoreCookies[0]", { bypassCookies: ["wp_*"], ignoreCookies: ["wp_test"] }, '"wp_*"'],
+  ["match.methods[0]", { match: { methods: ["OPTION"] } }, '"OPTIONS"'],
+  ['match.when.fields["User-Agent"][0]', { match: { when: { fields: { "User-Agent": ["GPTBot"] } } } }, '"*GPTBot*"'],
+  ["match.when.cookies.a[0]", { match: { when: { cookies: { a: ["^(1|on)$"] } } } }, '"1" and "on"'],
+  ["ttl", { mode: "bypass", ttl: { edgeSeconds: 5 } }, "caches nothing"],
+  ["ttl", { match: { methods: ["POST"] }, ttl: { edgeSeconds: 5 } }, "safePost"],
+  ["ttl.fileSeconds", { ttl: { defaultSeconds: 5, fileSeconds: 600 } }, "a route of their own"],
+  ["ttl.staleIfErrorSeconds", { ttl: { maxStaleSeconds: 0, staleIfErrorSeconds: 600 } }, "maxStaleSeconds"],
+])("%s gets a warning in %j", (place, route, advice) => {
+  expect(warned(route)).toEqual([expect.stringContaining(`routes[0].${place}: `)]);
+  expect(warned(route)[0]).toContain(advice);
+});
+
+test("a path or a redirect that an earlier route takes gets a warning, unless that leaves some requests", () => {
+  const later = [{ match: { paths: ["/b", "/a/admin/*"] }, actions: GUARD }, { actions: redirects("/c.jpg") }];
+  const paths = ["/a/*", "*.jpg"];
+  expect(warned({ match: { paths } }, ...later)).toEqual([
+    expect.stringMatching(/^routes\[1\].match.paths\[1\]: .* route r0/),
+    expect.stringMatching(/^routes\[2\].actions.redirect.* route r0/),
+  ]);
+  for (const narrower of [{ hosts: ["a"] }, { methods: ["GET"] }, { when: { countries: ["DE"] } }]) {
+    expect(warned({ match: { paths, ...narrower } }, ...later)).toEqual([]);
+  }
+});
+
+test("a route for an alias, a hidden grant and a failover to no origin get warnings", () => {
+  const grants = ["*@a.example", "Ada@a.example"].map((who) => ({ who, scopes: ["read"] }));
+  const config = configOf([{ match: { hosts: ["www.a.example"] } }], {
+    aliases: { "www.a.example": "a.example" },
+    controlAccess: { team: "t.example", audience: "a", grants },
+    origins: { site: { ...ORIGIN, failoverStatuses: [404] } },
+  });
+  expect(settingWarnings(config).map((line) => line.split(":")[0])).toEqual([
+    "routes[0].match.hosts[0]",
+    "controlAccess.grants[1]",
+    "origins.site.failoverStatuses",
+  ]);
+});
+
+test.each<object>([
+  { match: { paths: ["/wiki/Special:*", "/Mercury_(planet)", "/odata/$metadata", "/c++/*", "/favicon.*", "/@ada"] } },
+  { match: { paths: ["/.well-known/*", "/my file.pdf", "/iiif/200,/0/*", "/_next/static/chunks/app/[id]/*", "*/"] } },
+  { bypassCookies: [".AspNetCore.*", "next-auth.*"], key: { query: { only: ["a[]", "filter.*", "$top", "a[b]"] } } },
+  { match: { methods: ["PURGE", "PROPFIND", "PUT"] } },
+  { match: { paths: ["*.jpg"] }, actions: redirects("/a/b.jpg", "/a/*") },
+  { match: { paths: ["*"] }, actions: redirects("/a") },
+  { actions: { cors: { origins: "any", headers: ["*"] }, response: { set: { NEL: '{"max_age":1}', Price: "$5" } } } },
+  ...FRAMEWORK_NAMES.map((framework) => ({ framework })),
+])("%j gets no warning", (route) => expect(warned(route)).toEqual([]));
+
+test("routes may share their redirects, also thousands", () => {
+  const actions = redirects("/a/old", ...Array.from({ length: 10_000 }, (_, n) => `/${n}/*`));
+  expect(warned({ match: { paths: ["/a/*"] }, actions }, { actions })).toEqual([]);
+});
+
+test("the manual's examples and the example shop get no warning", () => {
+  const blocks = readTree(".md").flatMap(({ text }) => [...text.matchAll(/^```ts\n(.*?)^```/gms)]);
+  const values = blocks.flatMap(([, block = ""]) => {
+    const code = block.replace(/^import .*|export default |[;,]\s*(?![\s\S])/gm, "");
+    return [`[${code}\n]`, `[{${code}\n}]`].flatMap((text): object[] => {
+      try {
+        return JSON.parse(JSON.stringify(runInNewContext(text, { defineConfig: (config: object) => config })));
+      } catch {
+        // The block has the other form, or is a program.
+        return [];
+      }
+    });
+  });
+  const configs = [example, ...values]
+    .flatMap(
+      (value) =>
+        [
+          siteWith([{}], value),
+          siteWith([{ origin: "shop" }], value),
+          siteWith([value]),
+          siteWith([{ actions: value }]),
+        ]
+          .map(validate)
+          .find(({ kind }) => kind === "valid") ?? [],
+    )
+    .flatMap((checked) => (checked.kind === "valid" ? [checked.config] : []));
+  expect(configs.length).toBeGreaterThan(25);
+  expect(configs.flatMap(settingWarnings)).toEqual([]);
+});
