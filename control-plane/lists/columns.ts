@@ -122,7 +122,16 @@ export class TableScopes {
       const site = siteOf(cell.text.trim());
       if (this.#hosts.has(hostOf(cell.text)) || site === cell.text.trim()) beside ??= site;
     }
-    return isEmpty ? refusal(row, "it has no URL; if it is a total or a note, delete it") : undefined;
+    return isEmpty ? this.#withoutUrl(row, cells) : undefined;
+  }
+
+  /** An empty cell is no mistake: in a shop's export, a product may have no image. */
+  #withoutUrl(row: ListPosition, cells: readonly Cell[]): ListRefusal | undefined {
+    const own = cells.filter(({ column }) => this.#own.has(column));
+    const isLeftEmpty = own.length > 0 && own.every(({ text }) => text.trim() === "");
+    if (!isLeftEmpty) return refusal(row, "it has no URL; if it is a total or a note, delete it");
+    this.warn(row, "it is skipped, because the cell for its URL is empty");
+    return undefined;
   }
 
   finish(): ReadList {

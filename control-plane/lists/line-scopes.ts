@@ -5,20 +5,24 @@
 import { SCOPE_AS_TEXT } from "./columns.ts";
 import { type Item, isPlain, isScope, type LinePart } from "./items.ts";
 import { type ListOptions, type ListPosition, type ListRefusal, ListScopes, type ReadList } from "./scopes.ts";
+import { urlOfLine } from "./whole-lines.ts";
 
 const SCOPE_IN_QUERY = "what looks like a scope is read as a part of the query; if it is one, put a space before it";
+const AS_ONE_URL = "it is read as one URL; if it has several items, give each a line of its own";
 const ENDS_IN_SCOPE = /^[^?]*\?.*[,;|](?:prefix|tag|host):[^&,;|]*$/;
 
 type Side = "before" | "after";
 
 /** The scopes of a list's lines. Its methods return a refusal if they meet one. */
 export class LineScopes {
+  readonly #options: ListOptions;
   readonly #scopes: ListScopes;
   readonly #sidesWithWords = new Set<Side>();
   /** Scopes that count only if their side has nothing else. */
   readonly #doubtful: { readonly position: ListPosition; readonly item: Item; readonly side: Side }[] = [];
 
   constructor(options: ListOptions) {
+    this.#options = options;
     this.#scopes = new ListScopes(options);
   }
 
@@ -45,12 +49,20 @@ export class LineScopes {
     return this.#scopes.add(position, items);
   }
 
+  /** Takes a line as the one `url` that it is, because its parts cannot be read as items. */
+  addWhole(position: ListPosition, url: string): ListRefusal | undefined {
+    this.#scopes.warn(position, AS_ONE_URL);
+    return this.#scopes.add(position, [{ kind: "url", text: url, isDelimited: true }]);
+  }
+
   finish(): ReadList {
     for (const { position, item, side } of this.#doubtful) {
       const isText = this.#sidesWithWords.has(side);
       if (isText) this.#scopes.warn(position, SCOPE_AS_TEXT);
       const refused = isText ? undefined : this.#scopes.add(position, [item]);
-      if (refused !== undefined) return refused;
+      const url = refused && urlOfLine(position.written, this.#options);
+      const left = url === undefined ? refused : this.addWhole(position, url);
+      if (left !== undefined) return left;
     }
     return this.#scopes.list;
   }

@@ -7,6 +7,7 @@ import { isPlain, isScope, isUnclear, type LinePart, partsOf, seemsUrl, wordsOf 
 import { readJsonList } from "./json-list.ts";
 import { LineScopes } from "./line-scopes.ts";
 import { CONTROL_CHARACTERS, type ListOptions, type ListPosition, leftOut, type ReadList, refusal } from "./scopes.ts";
+import { urlOfLine, withWholeLines } from "./whole-lines.ts";
 
 /** Characters of a line by which its format is recognised. */
 const RECOGNISED_CHARACTERS = 4_096;
@@ -37,6 +38,8 @@ export function readLines(text: string, options: ListOptions, readTable: TableRe
   if (json !== undefined) return json;
   const { usual = "url" } = options;
   const lines = new LineScopes(options);
+  /** The distinct lines with items. */
+  const read = new Map<string, ListPosition>();
   let tried: { readonly table: ReadList | undefined } | undefined;
   const asTable = (): ReadList | undefined => {
     tried ??= { table: SEPARATOR.test(text) ? readTable(text, options) : undefined };
@@ -58,15 +61,18 @@ export function readLines(text: string, options: ListOptions, readTable: TableRe
     const other = OTHER_FORMATS.find(([sign]) => sign.test(start))?.[1];
     if (other !== undefined) return refusal(position, other);
     const parts = partsOf(written, usual);
-    if (!isReadable(parts)) {
-      const hint = lines.isEmpty && heading === undefined ? ". If it is a heading or a title, delete it" : "";
-      return asTable() ?? refusal(position, `${whyNoItems(start)}${hint}. ${FORMS}`);
-    }
-    hasRows ||= seemsRow(parts, written) && asTable()?.kind === "list";
-    const refused = lines.add(position, parts);
-    if (refused !== undefined) return (hasRows && asTable()) || refused;
+    const isRead = isReadable(parts);
+    read.set(written, read.get(written) ?? position);
+    hasRows ||= (!isRead || seemsRow(parts, written)) && asTable()?.kind === "list";
+    const hint = lines.isEmpty && heading === undefined ? ". If it is a heading or a title, delete it" : "";
+    const refused = isRead ? lines.add(position, parts) : refusal(position, `${whyNoItems(start)}${hint}. ${FORMS}`);
+    if (refused === undefined) continue;
+    const url = urlOfLine(written, options);
+    if (url !== undefined && lines.addWhole(position, url) === undefined) continue;
+    return ((hasRows || !isRead) && asTable()) || refused;
   }
-  return hasRows ? withUrlsOf(asTable() as ReadList, lines.finish()) : lines.finish();
+  const list = hasRows ? withUrlsOf(asTable() as ReadList, lines.finish()) : lines.finish();
+  return withWholeLines(list, [...read.values()], options);
 }
 
 /** A table without a heading, and its URLs as they are on its lines: a separator may be a URL's own. */

@@ -23,6 +23,8 @@ export interface Listed {
   readonly line?: number;
   /** It is a less likely reading of its line (readings.ts). */
   readonly isAlternative?: boolean;
+  /** It is its line as written, so a prefetch takes it even as a less likely reading (whole-lines.ts). */
+  readonly isWholeLine?: boolean;
   /** It stands beside a table's own URLs, and is on another host or no URL. Only a purge takes it. */
   readonly isAside?: boolean;
 }
@@ -195,13 +197,21 @@ export function leftOut(scopes: readonly Listed[], why: string): ListWarning[] {
 export const CONTROL_CHARACTERS =
   "it has control characters, such as a terminal's colours; remove them (for grep and git: --color=never)";
 
-/** The URLs of a list, each in its likeliest reading: for what requests them. */
+const REQUESTED_TWICE = "it can be read in two ways, so both are requested; if the list is a table, give it a heading";
+
+/** The URLs of a list, each in its likeliest reading and as its whole line: for what requests them. */
 export function urlsOf(list: ReadList): ReadList {
   if (list.kind === "invalid") return list;
-  const scopes = list.scopes.filter(({ isAlternative, isAside }) => !isAlternative && !isAside);
+  const scopes = list.scopes.filter(
+    ({ isAlternative, isAside, isWholeLine }) => isWholeLine || (!isAlternative && !isAside),
+  );
   const other = scopes.find(({ kind, value }) => kind !== "url" || value.startsWith("//"));
   const asides = list.scopes.filter(({ isAside }) => isAside);
   const warnings = [...list.warnings, ...leftOut(asides, "it is not requested, because it is no URL of the site")];
+  const [twice, ...more] = scopes.filter(({ isAlternative }) => isAlternative);
+  if (twice !== undefined) {
+    warnings.push(warningOf(refusal({ line: twice.line ?? 1, written: twice.value }, REQUESTED_TWICE), more.length));
+  }
   if (other === undefined) return { kind: "list", scopes, warnings };
   const [line, why] = [other.line ?? 1, "only URLs that begin with https:// or http:// can be requested"];
   return { kind: "invalid", line, why, detail: `line ${line}: ${why}` };

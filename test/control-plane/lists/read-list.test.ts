@@ -110,7 +110,7 @@ test.each([
   [`prefix,${H}/blog`, "unclear what the text beside its URL means"],
   [`purge --prefix ${H}/blog`, "unclear what the text beside its URL means"],
   ["About Host: example", "not a scope"],
-  [`${H}/b,h.test/c`, "does not begin with https://"],
+  [`${H}/b, h.test/c`, "does not begin with https://"],
   [`${H}/b htps://h.test/c`, "does not begin with https://"],
   ['192.0.2.1 - - [01/Dec/2026:10:00:00 +0000] "GET /b HTTP/1.1" 200 5 "https://search.test/" "a; b"', "access log"],
   [`2026-12-01\t10:00:00\tGET\t/b\t200\thttps://search.test/`, "access log"],
@@ -200,7 +200,6 @@ describe("of a table, the URLs count", () => {
     [`type,value\nprefix,${H}/a\nurl,${H}/b`, /^line 1 .*begin each line with prefix:/],
     [`prefix,note\n${H}/a,old`, /^line 1 .*begin each line with prefix:/],
     [`url,n\n${H}/a,"1\n2"\nTotal,3`, /^line 4 .*"Total,3".*if it is a total/],
-    [`url,n\n${H}/a,1\n,2`, /^line 3 /],
     [`url,n\n${H}/a,"1\n${H}/b,2`, /^line 2 .*does not end/],
     [`url,referrer\nh.test/a,https://other.test/`, /^line 2, column "url" /],
     [`url,image\n${H}/*.css,${H}/a`, /^line 2, column "url" .*no pattern/],
@@ -217,6 +216,8 @@ describe("what looks like an item and is not taken gets a warning with its place
     (list.kind === "list" ? list.warnings : []).map((one) => one.detail).join("\n");
 
   test.each([
+    [`url,n\n${H}/a,1\n,2`, /^line 3 .*is empty/],
+    [`Handle,Title,Image Src\nhat,Hat,\ntea,Tea,${H}/a\ntea,,`, /^line 2 .*is empty.* 1 more/],
     [`url,h1\n${H}/a,Host: example`, /^line 2, column "h1" \("Host: example"\): .*may be a title/],
     [`url,more\n${H}/a,tag:x\n${H}/a,Hats\n${H}/a,tag:y`, /^line 2, column "more" .*The list has 1 more like it$/],
     [`url,note\n${H}/a,see ${H}/b`, /^line 2, column "note" .*no whole URL/],

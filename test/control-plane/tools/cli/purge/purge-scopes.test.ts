@@ -43,3 +43,16 @@ it("is described in one line", () => {
   expect(describeScopes({ ...none, urls: ["a", "b"], tags: ["t"] })).toBe("2 URLs, tag t");
   expect(describeScopes({ ...none, everything: true })).toBe("everything");
 });
+
+it.each([
+  [{ tag: ["x", "https://h/a"] }, ["url https://h/a", "tag x", "tag https://h/a"], /as a URL too/],
+  [{ tag: ["x", "https://h/a,b"] }, ["url https://h/a,b", "tag x"], /as a URL too/],
+  [{ tag: ["x"], notEtag: ["v1", "https://h/a"] }, ["url https://h/a", "tag x"], /follows --not-etag/],
+  [{ tag: ["x", "/a"] }, ["tag x", "tag /a"], /not purged as a URL.*write the whole URL/],
+  [{ tag: ["/a", "x"] }, ["tag /a", "tag x"], /^$/],
+])("loses no URL that an option has taken in %j", (options, scopes, warning) => {
+  const read = gatherScopes(options, undefined, (text) => text);
+  if (read.kind === "invalid") throw new Error(read.detail);
+  expect(read.scopes.map(({ kind, value }) => `${kind} ${value}`)).toEqual(scopes);
+  expect(read.warnings.join()).toMatch(warning);
+});
