@@ -3,13 +3,13 @@
 // with the same key finds it. An unneeded purge costs a refetch; a false acknowledgement would break the guarantee.
 
 import { storageFault } from "../../config/runtime/storage-fault.ts";
-import { millis } from "../../config/runtime/units.ts";
 import type { PurgeEvent, Scope } from "../purge/event.ts";
 import { respelt, scopeKey } from "../purge/scope.ts";
 import { type Dot, formatDot } from "../purge/vector.ts";
 import type { PurgeCommand, Refusal } from "./commands.ts";
 import { HUB_LIMITS } from "./limits.ts";
 import type { Ledger, Unlogged } from "./log/ledger.ts";
+import { awaitPeers } from "./peers/peer-wait.ts";
 import type { Peers } from "./peers/peers.ts";
 import type { HubPorts } from "./ports.ts";
 import type { Condition } from "./wait-until.ts";
@@ -94,12 +94,12 @@ export class Acceptance {
 
   /** Waits until another hub has stored it. */
   async #waitUntilDurable(event: PurgeEvent): Promise<Accepted | RefusedCommand> {
-    const { ledger, peers, condition } = this.#parts;
+    const { ledger, peers } = this.#parts;
     const hub = ledger.hub;
     const isSafe = (): boolean => ledger.hub === hub && peers.isDurable(event.dot);
     if (!isSafe()) peers.push();
     // mutant: ack-before-durable
-    if (await condition.until(isSafe, millis(HUB_LIMITS.durableTimeoutMillis))) return { kind: "accepted", event };
+    if (await awaitPeers(this.#parts, isSafe, HUB_LIMITS.durableTimeoutMillis)) return { kind: "accepted", event };
     // If the log was abandoned, the purge is gone with it.
     if (ledger.hub !== hub) return refused("not-durable", "this hub's log was an old copy and has been abandoned");
     return refused(
@@ -113,7 +113,7 @@ export class Acceptance {
     const { joining, leasePermission } = this.#parts.peers;
     if (joining.isDone) return true;
     leasePermission.query();
-    return this.#parts.condition.until(() => joining.isDone, millis(HUB_LIMITS.consultTimeoutMillis));
+    return awaitPeers(this.#parts, () => joining.isDone, HUB_LIMITS.consultTimeoutMillis);
   }
 
   /**
@@ -132,7 +132,7 @@ export class Acceptance {
     }
     const isKnown = (): boolean => ports.log.findByKey(by, key) !== undefined;
     const isEnough = (): boolean => answers >= peers.others.length - 1;
-    await condition.until(() => isKnown() || isEnough(), millis(HUB_LIMITS.consultTimeoutMillis));
+    await awaitPeers(this.#parts, () => isKnown() || isEnough(), HUB_LIMITS.consultTimeoutMillis);
   }
 }
 

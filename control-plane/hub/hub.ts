@@ -35,6 +35,7 @@ import { HUB_LIMITS } from "./limits.ts";
 import { FoldNotes } from "./log/fold-notes.ts";
 import { Ledger } from "./log/ledger.ts";
 import { OwedChanges } from "./owed-changes.ts";
+import { awaitPeers } from "./peers/peer-wait.ts";
 import { catchUp, Peers, type PeersEvents } from "./peers/peers.ts";
 import type { HubPorts, HubSetup } from "./ports.ts";
 import { AppliedPurges } from "./receipts/applied-purges.ts";
@@ -292,7 +293,7 @@ export class HubCore {
     this.#notifyShards(events);
     this.#peers.push();
     const areDurable = (): boolean => events.every(({ dot }) => this.#peers.isDurable(dot));
-    await this.#condition.until(areDurable, millis(HUB_LIMITS.durableTimeoutMillis));
+    await awaitPeers({ peers: this.#peers, condition: this.#condition }, areDurable, HUB_LIMITS.durableTimeoutMillis);
     return this.state();
   }
 
@@ -347,7 +348,8 @@ export class HubCore {
   readonly #mayLease = (): Promise<boolean> => this.#peers.leasePermission.mayLease(this.#untilHeard);
 
   /** Waits a bounded time for answers of other hubs. */
-  readonly #untilHeard = (holds: () => boolean) => this.#condition.until(holds, millis(HUB_LIMITS.hearTimeoutMillis));
+  readonly #untilHeard = (holds: () => boolean) =>
+    awaitPeers({ peers: this.#peers, condition: this.#condition }, holds, HUB_LIMITS.hearTimeoutMillis);
 
   #catchUp(want: Vector, duration: Millis): Promise<void> {
     return catchUp({ ledger: this.#ledger, peers: this.#peers, condition: this.#condition }, want, duration);

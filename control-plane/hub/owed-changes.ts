@@ -15,6 +15,7 @@ import { bytesOf, isWide, widened } from "../purge/widen.ts";
 import type { OwedChange, OwedResponse } from "../purge/wire.ts";
 import type { AcceptanceParts } from "./acceptance.ts";
 import { HUB_LIMITS } from "./limits.ts";
+import { awaitPeers } from "./peers/peer-wait.ts";
 
 /** Purges of changes that a hub logs at once, and a second in the long run. Further changes share a later one. */
 export const OWED_BURST = 10;
@@ -77,7 +78,7 @@ export class OwedChanges {
 
   /** Takes a change, which is on this hub's disk afterwards. Rejects if the disk fails. */
   async take({ scopes, by, extent, missed, isAnnounced }: OwedChange): Promise<OwedResponse> {
-    const { ports, peers, condition } = this.#parts;
+    const { ports, peers } = this.#parts;
     const before = this.#owed;
     const others = missed.filter((region) => peers.others.includes(region));
     const name = extent === "region" && others.length > 0 && others.length === missed.length ? "held" : "prompt";
@@ -92,7 +93,7 @@ export class OwedChanges {
     if (event === undefined || !isLogged) return { v: 1, state: "deferred" };
     // The client does not wait for hubs that are known to be lost.
     const isAlone = (): boolean => peers.others.every((region) => missed.includes(region) || peers.isSilent(region));
-    await condition.until(() => peers.isDurable(event.dot) || isAlone(), millis(HUB_LIMITS.durableTimeoutMillis));
+    await awaitPeers(this.#parts, () => peers.isDurable(event.dot) || isAlone(), HUB_LIMITS.durableTimeoutMillis);
     return { v: 1, state: peers.isDurable(event.dot) ? "accepted" : "deferred" };
   }
 

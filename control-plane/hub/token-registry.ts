@@ -3,7 +3,6 @@
 // least half of all hubs, and one of them has every revocation that a majority has stored. A hub that is cut off
 // answers for no token.
 
-import { millis } from "../../config/runtime/units.ts";
 import type { RegionId } from "../../config/runtime/world/regions.ts";
 import { recordOf } from "../api/access/access.ts";
 import { rightsBeyond } from "../api/access/token-limits.ts";
@@ -24,6 +23,7 @@ import type {
 } from "./commands.ts";
 import { HUB_LIMITS } from "./limits.ts";
 import type { Unlogged } from "./log/ledger.ts";
+import { awaitPeers } from "./peers/peer-wait.ts";
 import { formatCursor, parseCursor } from "./receipts/purge-list.ts";
 
 /** Refused requests of one name that a hub logs at once, and how often afterwards: 300 entries a day. */
@@ -160,11 +160,11 @@ export class TokenRegistry {
 
   /** Waits until every hub has stored these events, or for a limited time. A majority must have. */
   async #spread(dots: readonly Dot[]): Promise<TokenChange | RefusedCommand> {
-    const { peers, condition } = this.#parts;
+    const { peers } = this.#parts;
     const missing = (): readonly RegionId[] =>
       peers.others.filter((region) => !dots.every((dot) => peers.holds(region, dot)));
     peers.push();
-    await condition.until(() => missing().length === 0, millis(HUB_LIMITS.durableTimeoutMillis));
+    await awaitPeers(this.#parts, () => missing().length === 0, HUB_LIMITS.durableTimeoutMillis);
     const isDurable = dots.every((dot) => peers.quorum.heldByMajoritySince(dot) !== undefined);
     if (isDurable) return { v: 1, ids: dots.map(formatDot), missing: missing() };
     return refused(

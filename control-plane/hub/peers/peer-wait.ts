@@ -1,0 +1,33 @@
+// Waits for something that only other hubs can bring about, such as a second copy of a purge. In a deployment, a timeout
+// ends the wait. A local run lifts its timeouts (config/runtime/waits.ts), and would wait ten minutes for a hub whose
+// process is gone. So there the wait ends once each other hub has answered or refused one more exchange. A hub that is
+// merely slow is still waited for.
+
+import { millis } from "../../../config/runtime/units.ts";
+import { ENDLESS_MILLIS } from "../../../config/runtime/waits.ts";
+import type { Condition } from "../wait-until.ts";
+import type { Peers } from "./peers.ts";
+
+/** The time before that exchange: as long as a deployment waits at most, so a short fault has the same outcome. */
+const LAST_EXCHANGE_AFTER_MILLIS = 2_500;
+
+interface WaitingHub {
+  readonly peers: Pick<Peers, "consult" | "others">;
+  readonly condition: Condition;
+}
+
+/** Waits until `holds` returns true, for at most `limitMillis`. Returns its last result. */
+export function awaitPeers(hub: WaitingHub, holds: () => boolean, limitMillis: number): Promise<boolean> {
+  return limitMillis < ENDLESS_MILLIS ? hub.condition.until(holds, millis(limitMillis)) : untilRefused(hub, holds);
+}
+
+async function untilRefused({ peers, condition }: WaitingHub, holds: () => boolean): Promise<boolean> {
+  if (await condition.until(holds, millis(LAST_EXCHANGE_AFTER_MILLIS))) return true;
+  let isOver = false;
+  void peers.consult(peers.others).then(() => {
+    isOver = true;
+    condition.notify();
+  });
+  await condition.until(() => isOver || holds(), millis(ENDLESS_MILLIS));
+  return holds();
+}
