@@ -111,7 +111,7 @@ export interface Arrival {
   /** The client address that the local front door asserted, verified. */
   readonly assertedAddress: string | undefined;
   /** The same for the scheme, in a run for tests. */
-  readonly assertedScheme?: "https" | undefined;
+  readonly assertedScheme?: "http" | "https" | undefined;
   readonly local: boolean;
   readonly region: RegionId | undefined;
   readonly countryOf: (address: string) => string | undefined;

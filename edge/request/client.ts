@@ -29,7 +29,7 @@ export interface TrustedClient {
 export function clientOf(input: {
   readonly cf?: CfFacts | undefined;
   readonly assertion?: string | undefined;
-  readonly assertedScheme?: "https" | undefined;
+  readonly assertedScheme?: "http" | "https" | undefined;
   readonly meridianFrom?: string | undefined;
   readonly local: boolean;
 }): TrustedClient {

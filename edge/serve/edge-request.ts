@@ -267,7 +267,8 @@ export class EdgeRequest {
   async #actOn(admitted: Admitted, actions: RouteActions): Promise<State> {
     const { received, arrivedAt: now } = this.#arrived;
     const { method, url: askedUrl, fields } = received;
-    const local = this.#ports.ownRegion !== undefined;
+    // A test that names its scheme is redirected to https as in a deployment.
+    const local = this.#ports.ownRegion !== undefined && this.#arrived.assertedScheme === undefined;
     this.#actions ??= countedOnce(this.#ports.actions());
     const before = await actBefore(actions, { admitted, method, fields, askedUrl, local, now }, this.#actions);
     const pages = before.kind === "refused" ? before.pages : undefined;

@@ -41,7 +41,11 @@ async function answerClient(
   if (!isLocal) restoreAcceptEncoding(sent, fields);
   const cf = isLocal ? undefined : cfFacts(sent, fields);
   const { assertedAddress, assertedScheme } = isLocal ? await vouchedFacts(env, headers, arrivedAt) : NOT_VOUCHED;
-  const received = { method, url: assertedScheme ? sent.url.replace(/^http:/, "https:") : sent.url, fields };
+  const received = {
+    method,
+    url: assertedScheme === "https" ? sent.url.replace(/^http:/, "https:") : sent.url,
+    fields,
+  };
   const arrived = { received, requestId, arrivedAt, cf, assertedAddress, assertedScheme, countryOf };
   const request = new EdgeRequest(ports.edge, ports, arrived);
   try {

@@ -38,6 +38,7 @@ beforeAll(async () => {
     regions: { enam: {}, weur: {}, apac: {} },
     routes: [
       { name: "api", match: { hosts: ["api.shop.example"] }, origin: "site", ttl: { maxSeconds: 60 } },
+      { name: "tls", match: { paths: ["/tls"] }, origin: "site", actions: { redirect: { https: true } } },
       { name: "live", match: { paths: ["/live"] }, origin: "site", mode: "bypass" as const },
       { name: "pages", origin: "site" },
     ],
@@ -108,6 +109,19 @@ test("a purge finds a page that was requested with the other scheme", async () =
   await Promise.all(pages.map(cdn.cached as (page: string) => Promise<Response>));
   await cdn.purge({ urls: ["http://a.shop.example/other", "https://b.shop.example/other", "/other"] });
   for (const page of pages) expect((await cdn.fetch(page)).cache.outcome, page).toBe("miss");
+});
+
+test("a path is purged on every host that the test has used", async () => {
+  const visits = [["/b"], ["https://www.shop.example/b"], ["/b", { headers: { host: "de.shop.example" } }]] as const;
+  for (const [url, init] of visits) await cdn.cached(url, init);
+  await cdn.purge({ urls: "/b" });
+  for (const [url, init] of visits) expect((await cdn.fetch(url, init)).cache.outcome).toBe("miss");
+});
+
+test("a public URL is redirected to https, and a path is not", async () => {
+  const { status, headers } = await cdn.fetch("http://www.shop.example/tls?a");
+  expect([status, headers.get("location")]).toEqual([301, "https://www.shop.example/tls?a"]);
+  for (const url of ["https://www.shop.example/tls?a", "/tls"]) expect((await cdn.fetch(url)).status).toBe(200);
 });
 
 test("a visitor sends a Secure cookie back over https", async () => {
@@ -232,6 +246,12 @@ describe("in an outage", () => {
     await expect(cdn.purge({ urls: "/alone" })).rejects.toThrow(
       "End the outage first, or start the CDN with 3 regions.",
     );
+    const headers = { authorization: `Bearer ${cdn.control.token}`, "content-type": "application/json" };
+    const changes = Object.entries({ purges: { tags: ["tea"] }, tokens: { name: "ci", scopes: ["purge"] } });
+    const answers = changes.map(([path, body]) =>
+      fetch(`${cdn.control.api}/v1/${path}`, { method: "POST", headers, body: JSON.stringify(body) }),
+    );
+    expect((await Promise.all(answers)).map(({ status }) => status)).toEqual([503, 503]);
     await outage.end();
     expect((await cdn.fetch("/alone", { from: "DE" })).cache.region).toBe("weur");
   });

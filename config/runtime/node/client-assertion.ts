@@ -1,9 +1,9 @@
 // How the local front door passes a client's address to an edge: one field with the address, a timestamp, a nonce and a
 // signature with the cluster key. The format is defined here for both sides; signing and verifying need a platform's
 // HMAC and are in their shells. An edge ignores an address that is unsigned, old or replayed. Only the door of a run for
-// tests asserts https, for which the signature is enough: a busy machine or a wrong clock must not change a request's URL.
+// tests asserts a scheme, for which the signature is enough: a busy machine or a wrong clock must not change a request's URL.
 //
-// Meridian-Internal-Client: v1;<address>;<timestamp in ms>;<nonce>[;https];<base64url HMAC-SHA256>
+// Meridian-Internal-Client: v1;<address>;<timestamp in ms>;<nonce>[;<scheme>];<base64url HMAC-SHA256>
 
 /** The field, in lower case. Data ports remove it from clients' requests if it does not verify. */
 export const CLIENT_FIELD = "meridian-internal-client";
@@ -19,9 +19,13 @@ export interface ClientAssertion {
   readonly timestampMillis: number;
   /** Unique for every request: 8 to 64 characters of `A-Z a-z 0-9 _ -`. */
   readonly nonce: string;
-  /** Present if the request counts as sent over TLS. */
-  readonly scheme?: "https" | undefined;
+  /** Present if a test has named the request's scheme. */
+  readonly scheme?: "http" | "https" | undefined;
 }
+
+/** The scheme of this name; undefined if there is none. */
+export const schemeNamed = (name: unknown): ClientAssertion["scheme"] =>
+  name === "http" || name === "https" ? name : undefined;
 
 /**
  * The text whose UTF-8 bytes are signed: HMAC-SHA256, keyed by the UTF-8 bytes of the cluster key as written. Its first
@@ -37,11 +41,17 @@ const partsOf = ({ address, timestampMillis, nonce, scheme }: ClientAssertion): 
 export const formatClientAssertion = (assertion: ClientAssertion, signature: string): string =>
   ["v1", ...partsOf(assertion), signature].join(";");
 
-const PATTERN = /^v1;([0-9A-Fa-f:.]{2,45});(\d{1,15});([\w-]{8,64})(;https)?;([\w-]{43})$/;
+const PATTERN = /^v1;([0-9A-Fa-f:.]{2,45});(\d{1,15});([\w-]{8,64})(?:;(https?))?;([\w-]{43})$/;
 
 /** Parses a field's value; undefined if it has another form. The signature is not verified here. */
 export function parseClientAssertion(text: string): (ClientAssertion & { readonly signature: string }) | undefined {
-  const [, address, timestamp, nonce, secure, signature] = PATTERN.exec(text) ?? [];
+  const [, address, timestamp, nonce, scheme, signature] = PATTERN.exec(text) ?? [];
   if (address === undefined || nonce === undefined || signature === undefined) return undefined;
-  return { address, timestampMillis: Number(timestamp), nonce, ...(secure && { scheme: "https" }), signature };
+  return {
+    address,
+    timestampMillis: Number(timestamp),
+    nonce,
+    ...(scheme && { scheme: schemeNamed(scheme) }),
+    signature,
+  };
 }

@@ -74,8 +74,8 @@ export interface Cdn extends Visitor, AsyncDisposable {
   /** A new visitor, who keeps its cookies. */
   visitor(options?: VisitorOptions): Visitor;
   /**
-   * Purges, and waits until no old response is left. `urls` and `prefixes` may be paths. While a region is lost, it waits
-   * for the others, and the receipt is `partial`.
+   * Purges, and waits until no old response is left. `urls` and `prefixes` may be paths, which count for every host that
+   * has been requested. While a region is lost, it waits for the others, and the receipt is `partial`.
    */
   purge(request: TestPurge): Promise<Receipt>;
   /** What the origins have received, oldest first, once none is under way. A path without a query matches any query. */
@@ -148,11 +148,13 @@ class RunningCdn implements Cdn {
   /** Requests that wait for their response's head. */
   #open = 0;
   #advancedMillis = 0;
-  readonly #secureHosts = new Set<string>();
+  /** Scheme and host of the CDN's address, and of each request so far. */
+  readonly #sites: Set<string>;
   readonly #marks = new WeakSet<Mark>();
 
   constructor(launcher: LauncherProcess, { url, ...control }: RunAddresses) {
     this.url = url;
+    this.#sites = new Set([url]);
     this.control = control;
     this.#launcher = launcher;
   }
@@ -175,7 +177,7 @@ class RunningCdn implements Cdn {
   }
 
   async purge(purge: TestPurge): Promise<Receipt> {
-    const request = requestOf(purge, this.url, this.#secureHosts);
+    const request = requestOf(purge, this.#sites);
     await this.#awaitEarlier();
     const partial = await this.#launcher.ask({ kind: "purge-in-outage", request });
     return partial ?? new MeridianClient(this.control).purge({ wait: "complete", ...request });
@@ -236,9 +238,11 @@ class RunningCdn implements Cdn {
   #requestOf(method: string, given: unknown, visit: VisitInit, person: Person | undefined): Request {
     const { from, ...init } = { from: person?.from, ...visit };
     const url = urlOf(method, given, this.url);
-    if (url.protocol === "https:") this.#secureHosts.add(url.host);
     try {
       const request = new Request(url, init);
+      const site = `${url.protocol}//${request.headers.get("host") ?? url.host}`;
+      // A test may send an invalid Host on purpose.
+      if (URL.canParse(site)) this.#sites.add(new URL(site).origin);
       const cookies = [
         ...(this.#jarOf(person)?.pairsFor(url.pathname) ?? []),
         request.headers.get("cookie") ?? [],

@@ -26,14 +26,15 @@ const DECODERS: ReadonlyMap<string, () => Transform> = new Map([
 /** `door`: the front door's address. The request's URL gives the scheme, the host, the path and the query. */
 export async function send(door: string, request: Request): Promise<Response> {
   const { method, signal } = request;
-  const { protocol, host, pathname, search } = new URL(request.url);
+  const { origin, protocol, host, pathname, search } = new URL(request.url);
   const body = request.body === null ? undefined : Buffer.from(await request.arrayBuffer());
   const headers = {
     ...BROWSER_HEADERS,
     // Browsers ask for ranges without a coding (Fetch Standard, "HTTP-network-or-cache fetch").
     ...(request.headers.has("range") && { "accept-encoding": "identity" }),
     ...(body !== undefined && { "content-length": body.byteLength }),
-    ...(protocol === "https:" && { [SCHEME_FIELD]: "https" }),
+    // The door's own address has no https, so a route must not redirect it there.
+    ...(origin !== door && { [SCHEME_FIELD]: protocol.slice(0, -1) }),
     host,
     ...Object.fromEntries(request.headers),
   };

@@ -15,14 +15,10 @@ export interface TestPurge extends Omit<PurgeRequest, "dryRun" | Scopes> {
 }
 
 /**
- * The request for a CDN at the address `base`, from which the test has requested `secureHosts` over https. Throws a
- * `TypeError` that names a value of the wrong type.
+ * The request for a CDN from which the test has requested `sites`, such as "https://www.example.com". A path is purged on
+ * all of them. Throws a `TypeError` that names a value of the wrong type.
  */
-export function requestOf(
-  purge: TestPurge,
-  base: string,
-  secureHosts: ReadonlySet<string>,
-): Omit<PurgeRequest, "dryRun"> {
+export function requestOf(purge: TestPurge, sites: ReadonlySet<string>): Omit<PurgeRequest, "dryRun"> {
   if (typeof purge !== "object" || purge === null || Array.isArray(purge) || purge instanceof URL) {
     throw new TypeError(`cdn.purge takes an object such as { urls: ["/a"] }, not ${JSON.stringify(purge)}.`);
   }
@@ -30,15 +26,16 @@ export function requestOf(
   if ("dryRun" in others && others.dryRun)
     throw new TypeError("cdn.purge has no option dryRun. Use new MeridianClient(cdn.control).dryRun(...).");
   // Tests may request a page with one scheme and purge it with the other. To the API, `//host/path` means both.
-  const local = (given: string): string => {
-    const url = /^\/(?!\/)/.test(given) ? base + given : given;
-    const mayBeSecure = /^https:/i.test(url) || (URL.canParse(url) && secureHosts.has(new URL(url).host));
+  const local = (url: string): string => {
+    const mayBeSecure = /^https:/i.test(url) || (URL.canParse(url) && sites.has(`https://${new URL(url).host}`));
     return mayBeSecure ? url.replace(/^https?:(?=\/\/)/i, "") : url;
   };
+  const whole = (given: string): string[] =>
+    /^\/(?!\/)/.test(given) ? [...new Set([...sites].map((site) => local(site + given)))] : [local(given)];
   return {
     ...others,
-    ...(urls && { urls: textsOf("urls", urls).map(local) }),
-    ...(prefixes && { prefixes: textsOf("prefixes", prefixes).map(local) }),
+    ...(urls && { urls: textsOf("urls", urls).flatMap(whole) }),
+    ...(prefixes && { prefixes: textsOf("prefixes", prefixes).flatMap(whole) }),
     ...(tags !== undefined && { tags: textsOf("tags", tags) }),
     ...(hosts !== undefined && { hosts: textsOf("hosts", hosts) }),
   };

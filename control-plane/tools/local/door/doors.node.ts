@@ -9,6 +9,7 @@ import {
   CLIENT_FIELD,
   formatClientAssertion,
   SCHEME_FIELD,
+  schemeNamed,
   signedText,
 } from "../../../../config/runtime/node/client-assertion.ts";
 import { DATA_CENTRE_FIELD } from "../../../../config/runtime/node/emulated-edges.ts";
@@ -89,11 +90,8 @@ export function createFrontDoor(
         silentUntil.set(port, Date.now() + LOCAL_LIMITS.silentEdgeMillis);
       };
       const address = request.socket.remoteAddress ?? "127.0.0.1";
-      const isSecure = surroundings.schemes === "claimed" && request.headers[SCHEME_FIELD] === "https";
-      const proof = (): ProxyField => [
-        CLIENT_FIELD,
-        signClient(clusterKey, address, Date.now(), isSecure ? "https" : undefined),
-      ];
+      const scheme = surroundings.schemes === "claimed" ? schemeNamed(request.headers[SCHEME_FIELD]) : undefined;
+      const proof = (): ProxyField => [CLIENT_FIELD, signClient(clusterKey, address, Date.now(), scheme)];
       const fields: ProxyField[] = centre === undefined ? [] : [[DATA_CENTRE_FIELD, centre.code]];
       return { targets, fields, proof, drop: INTERNAL, ...(surroundings.waits() === "as-deployed" && { onSilent }) };
     },
@@ -159,7 +157,7 @@ export function signClient(
   clusterKey: KeyObject | string,
   address: string,
   nowMillis: number,
-  scheme?: "https",
+  scheme?: "http" | "https",
 ): string {
   // A dual-stack socket reports IPv4 clients as mapped IPv6 addresses; a zone has no meaning beyond this machine.
   const plain = address.replace(/^::ffff:(?=\d+\.)/i, "").replace(/%.*$/, "");

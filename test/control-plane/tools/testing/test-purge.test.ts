@@ -4,12 +4,15 @@ import { expect, test } from "vitest";
 import { requestOf, type TestPurge } from "../../../../control-plane/tools/testing/test-purge.ts";
 
 const BASE = "http://cdn.test";
-const SECURE = new Set(["secure.test"]);
+const SITES = new Set([BASE, "https://secure.test", "http://secure.test"]);
 
 test.each<[TestPurge, unknown]>([
-  [{ urls: ["/a", "//b.test/", "https://b.test/"] }, { urls: [`${BASE}/a`, "//b.test/", "//b.test/"] }],
+  [
+    { urls: ["/a", "//b.test/", "https://b.test/"] },
+    { urls: [`${BASE}/a`, "//secure.test/a", "//b.test/", "//b.test/"] },
+  ],
   [{ urls: ["http://b.test/", "HTTP://Secure.test/"] }, { urls: ["http://b.test/", "//Secure.test/"] }],
-  [{ urls: "/a,b" }, { urls: [`${BASE}/a,b`] }],
+  [{ urls: "/a,b" }, { urls: [`${BASE}/a,b`, "//secure.test/a,b"] }],
   [{ prefixes: new URL("https://b.test/a") }, { prefixes: ["//b.test/a"] }],
   [
     { tags: "/a", hosts: "b.test", soft: true },
@@ -17,7 +20,7 @@ test.each<[TestPurge, unknown]>([
   ],
   [{ everything: true, urls: undefined }, { everything: true }],
 ])("%j is sent as %j", (purge, request) => {
-  expect(requestOf(purge, BASE, SECURE)).toStrictEqual(request);
+  expect(requestOf(purge, SITES)).toStrictEqual(request);
 });
 
 test.each([
@@ -29,5 +32,5 @@ test.each([
   [{ tags: 7 }, "in tags, but it has 7"],
   [{ prefixes: new Set(["/a"]) }, "in prefixes, but it has [object Set]"],
 ])("%j is refused with what is wrong", (purge, message) => {
-  expect(() => requestOf(purge as never, BASE, SECURE)).toThrow(message);
+  expect(() => requestOf(purge as never, SITES)).toThrow(message);
 });
