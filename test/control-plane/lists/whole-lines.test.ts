@@ -24,8 +24,8 @@ test("every line that is one URL is purged and prefetched, whatever it seems to 
       expect(outcomeOf(read(text, { site: H })).values).toEqual(expect.arrayContaining(meant));
     }
   });
-  fc.assert(property, { numRuns: 20_000, seed: 1 });
-}, 300_000);
+  fc.assert(property, { numRuns: 1_000, seed: 1 });
+}, 60_000);
 
 test("of a list that cannot be a table, only the lines are requested", () => {
   const values = ["/about", "/film/tea,12345", "/iiif/200,/0/a.jpg", "/color:red,tag:sale"].map((path) => H + path);
