@@ -323,13 +323,14 @@ export class HubCore {
     // Idle shards must learn of a version, too: it may forbid what they have on disk.
     const isForAll = (event: ControlEvent): boolean => event.kind === "activation" || purgesIn(event).length > 0;
     const purges = events.filter(isForAll).map((event) => event.dot);
-    if (purges.length > 0) this.#sendToShards(purges);
+    const hasReceipt = events.some(({ kind }) => kind === "purge");
+    if (purges.length > 0) this.#sendToShards(purges, hasReceipt ? "counted" : "uncounted");
     if (events.some((event) => event.kind === "drain" || event.kind === "undrain")) this.#holders.notifyDrains();
     this.#condition.notify();
   }
 
-  #sendToShards(purges: readonly Dot[]): void {
-    this.#holders.notify(purges);
+  #sendToShards(purges: readonly Dot[], entries: "counted" | "uncounted"): void {
+    this.#holders.notify(purges, entries);
     this.#applied.add(purges);
   }
 
@@ -339,7 +340,7 @@ export class HubCore {
   #purgeEverything(upTo: readonly Dot[], by: RegionId): void {
     const missing = Object.fromEntries(upTo.map(({ hub, counter }) => [hub, counter]));
     this.#ports.note({ kind: "emptied", region: this.#setup.region, by, lacked: missing });
-    this.#sendToShards(upTo);
+    this.#sendToShards(upTo, "uncounted");
     this.#holders.notifyDrains();
     this.#condition.notify();
   }

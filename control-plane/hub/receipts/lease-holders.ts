@@ -125,8 +125,9 @@ export class LeaseHolders {
   }
 
   /** Sends newly logged purges to every holder and every idle shard. */
-  notify(dots: readonly Dot[]): void {
-    this.entryCounts.begin(dots, this.#context.now());
+  notify(dots: readonly Dot[], entries: "counted" | "uncounted" = "uncounted"): void {
+    if (entries === "counted") this.entryCounts.begin(dots, this.#context.now());
+    else this.entryCounts.skip(dots);
     this.#purgedAt = this.#context.now();
     this.#deadlines.push({ vector: this.#context.purges().vector, at: addMillis(this.#purgedAt, LEASES_EXPIRE_AFTER) });
     // After a restart, too, shards without a lease must be waited for.

@@ -4,7 +4,7 @@
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
-import { type Dot, formatDot, type Vector } from "../../purge/vector.ts";
+import { covers, type Dot, formatDot, type Vector } from "../../purge/vector.ts";
 import { HUB_LIMITS } from "../limits.ts";
 
 /**
@@ -27,6 +27,9 @@ export class PurgedEntryCounts {
   /** Counts by purge, the latest last. */
   readonly #counts = new Map<string, Count>();
   #lastBegunAt: EpochMillis | undefined;
+  /** The events that were last sent to the shards, and those that were sent before them. */
+  #latest: readonly Dot[] = [];
+  #previous: readonly Dot[] = [];
 
   /** `shards`: how many shards of the region may have stored responses. */
   constructor(shards: () => number) {
@@ -35,6 +38,7 @@ export class PurgedEntryCounts {
 
   /** Starts to count the entries of these new purges, if it is a single one and the last count is not too recent. */
   begin(purges: readonly Dot[], now: EpochMillis): void {
+    this.skip(purges);
     const [only, ...more] = purges;
     if (only === undefined || more.length > 0) return;
     if (this.#lastBegunAt !== undefined && now - this.#lastBegunAt < COUNT_ENTRIES_MILLIS) return;
@@ -42,15 +46,20 @@ export class PurgedEntryCounts {
     setLatest(this.#counts, formatDot(only), { shards: new Set<number>(), entries: 0 }, HUB_LIMITS.receiptsRemembered);
   }
 
+  /** The shards are sent events without a receipt, such as a hub's join. They leave the count to the next purge. */
+  skip(events: readonly Dot[]): void {
+    [this.#previous, this.#latest] = [this.#latest, events];
+  }
+
   /**
    * The purge whose entries a shard should count that is sent what lies between these vectors; undefined if it is not
-   * alone.
+   * the only one. Events that purge nothing, such as a new token, may come with it.
    */
   counted(before: Vector, after: Vector): Dot | undefined {
-    const changed = Object.entries(after).filter(([hub, counter]) => counter > (before[hub] ?? 0));
-    const [[hub, counter] = ["", 0], ...more] = changed;
-    const isAlone = more.length === 0 && counter === (before[hub] ?? 0) + 1;
-    return isAlone && this.#counts.has(formatDot({ hub, counter })) ? { hub, counter } : undefined;
+    const [dot] = this.#latest;
+    if (dot === undefined || !this.#counts.has(formatDot(dot))) return undefined;
+    const isAlone = this.#previous.every((earlier) => covers(before, earlier));
+    return isAlone && !covers(before, dot) && covers(after, dot) ? dot : undefined;
   }
 
   /** Adds the counts of an isolate's shards, by index. A second count of the same shard is ignored. */

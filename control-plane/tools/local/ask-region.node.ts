@@ -7,6 +7,7 @@ import type { Millis } from "../../../config/runtime/units.ts";
 import { WAITS_PATH, type Waits } from "../../../config/runtime/waits.ts";
 import { isRegionId, type RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Refusal, TokenCommand } from "../../hub/commands.ts";
+import { coversAll, type Vector } from "../../purge/vector.ts";
 
 /** Shows a region that a command comes from the launcher. */
 const macOf = (clusterKey: string, command: string): string =>
@@ -29,20 +30,38 @@ export async function askHealth(controlPort: number): Promise<"well" | { readonl
   }
 }
 
-/** The drained regions according to the control API behind `port`; undefined if it does not answer. */
-export async function askDrained(port: number, token: string): Promise<ReadonlySet<RegionId> | undefined> {
+/** What the launcher reads of a region in `GET /v1/regions`. */
+interface ListedRegion {
+  readonly id?: string;
+  readonly drained?: boolean;
+  readonly hub?: { readonly vector: Vector };
+}
+
+async function askRegions(port: number, token: string): Promise<readonly ListedRegion[] | undefined> {
   try {
     const answer = await fetch(`http://127.0.0.1:${port}/v1/regions`, {
       headers: { Authorization: `Bearer ${token}` },
     });
-    const { regions } = (await answer.json()) as { regions?: { id?: string; drained?: boolean }[] };
-    if (!Array.isArray(regions)) return undefined;
-    const ids = regions.flatMap(({ id, drained }) => (drained === true && id !== undefined ? [id] : []));
-    return new Set(ids.filter(isRegionId));
+    const { regions } = (await answer.json()) as { regions?: ListedRegion[] };
+    return Array.isArray(regions) ? regions : undefined;
   } catch {
     // The region is stopping, or its API is down: the caller tries the next one.
     return undefined;
   }
+}
+
+/** The drained regions according to the control API behind `port`; undefined if it does not answer. */
+export async function askDrained(port: number, token: string): Promise<ReadonlySet<RegionId> | undefined> {
+  const regions = await askRegions(port, token);
+  const ids = regions?.flatMap(({ id, drained }) => (drained === true && id !== undefined ? [id] : []));
+  return ids && new Set(ids.filter(isRegionId));
+}
+
+/** The regions whose hubs lack an event that another hub has. A hub that does not answer is not among them. */
+export async function askBehind(port: number, token: string): Promise<readonly string[]> {
+  const regions = (await askRegions(port, token)) ?? [];
+  const lacks = (own: Vector): boolean => regions.some(({ hub }) => hub !== undefined && !coversAll(own, hub.vector));
+  return regions.flatMap(({ id = "", hub }) => (hub !== undefined && lacks(hub.vector) ? [id] : []));
 }
 
 /**

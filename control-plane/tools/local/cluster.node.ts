@@ -9,7 +9,7 @@ import type { Millis } from "../../../config/runtime/units.ts";
 import type { Waits } from "../../../config/runtime/waits.ts";
 import type { Coordinates, RegionId } from "../../../config/runtime/world/regions.ts";
 import type { Controls, RegionStatus } from "./admin.node.ts";
-import { askDrained, askHealth, sendClock, sendWaits } from "./ask-region.node.ts";
+import { askBehind, askDrained, askHealth, sendClock, sendWaits } from "./ask-region.node.ts";
 import { closeDoor } from "./door/door.node.ts";
 import type { Door } from "./door/nearest.ts";
 import { closePool } from "./door/pool.node.ts";
@@ -256,6 +256,22 @@ export class Cluster implements Controls {
       }),
     );
     await this.#learnDrained();
+  }
+
+  /**
+   * Waits until every hub has the events of all others. A hub may join with a purge of everything, which would
+   * otherwise reach some region after its first visitors, and empty its cache.
+   */
+  async untilHubsAgree(): Promise<void> {
+    const [first] = this.#regions.values();
+    const deadline = performance.now() + REGION_GREETING_MILLIS;
+    while (first !== undefined && this.#regions.size > 1 && !this.isStopping) {
+      const isLast = performance.now() > deadline;
+      const behind = await askBehind(first.process.options.ports.control, this.token);
+      if (behind.length === 0) return;
+      if (isLast) return this.#parts.onEvent({ kind: "notice", text: `still catching up: ${behind.join(" ")}` });
+      await sleep(50);
+    }
   }
 
   /** Rewrites `run.json`. Writes are sequential, so that the last state remains. */

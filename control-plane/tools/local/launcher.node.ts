@@ -157,6 +157,7 @@ async function start(plan: Plan): Promise<Cluster> {
     await cluster.startRegions();
     await cluster.record();
     await cluster.greetRegions();
+    await cluster.untilHubsAgree();
     step("every region has joined");
     await importOldTokens(cluster, plan);
     await openDoors(cluster, plan, findAddress);

@@ -82,6 +82,21 @@ describe("a hub", () => {
     expect(counts.counted(upTo(4), upTo(5))).toEqual(dot(5));
   });
 
+  test("counts a purge that follows a join at once, in shards that have applied the join", () => {
+    const counts = new PurgedEntryCounts(() => 1);
+    counts.skip([dot(2)]);
+    expect(counts.counted(upTo(1), upTo(2))).toBeUndefined();
+    counts.begin([dot(3)], at(0));
+    expect(counts.counted(upTo(2), upTo(3))).toEqual(dot(3));
+    expect(counts.counted(upTo(1), upTo(3))).toBeUndefined();
+  });
+
+  test("counts a purge that reaches a shard together with events that purge nothing", () => {
+    const counts = new PurgedEntryCounts(() => 1);
+    counts.begin([dot(3)], at(0));
+    expect(counts.counted(upTo(1), { ...upTo(3), other: 2 })).toEqual(dot(3));
+  });
+
   test("remembers counts for as many purges as receipts", () => {
     const counts = new PurgedEntryCounts(() => 1);
     for (let counter = 1; counter <= HUB_LIMITS.receiptsRemembered + 1; counter += 1) {
