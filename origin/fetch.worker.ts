@@ -8,6 +8,7 @@ import { bucketRedirect } from "../config/runtime/bucket-redirect.ts";
 import { isEventStream } from "../config/runtime/event-stream.ts";
 import { type Environment, secretNamed } from "../config/runtime/node/environment.worker.ts";
 import { configOf, ownRegion } from "../config/runtime/node/nodes.worker.ts";
+import { linkedBinding } from "../config/runtime/node/reload.ts";
 import { now } from "../config/runtime/node/timers.worker.ts";
 import type { After } from "../config/runtime/timers.ts";
 import { millis, seconds, toMillis } from "../config/runtime/units.ts";
@@ -125,8 +126,11 @@ export async function sendOnward(request: Request, target: Target): Promise<Resp
 const hasMoved = (environment: Environment, name: string, { url }: Origin): boolean =>
   environment.MERIDIAN_CONFIG !== undefined && configOf(environment).origins[name]?.url !== url;
 
-const bindingFor = (environment: Environment, name: string, origin: Origin): ReturnType<typeof bindingOf> =>
-  hasMoved(environment, name, origin) ? undefined : bindingOf(environment[originBinding(name)]);
+function bindingFor(environment: Environment, name: string, origin: Origin): ReturnType<typeof bindingOf> {
+  const linked = linkedBinding(environment.MERIDIAN_LINKED_ORIGINS, name, origin);
+  if (linked !== undefined) return bindingOf(environment[linked]);
+  return hasMoved(environment, name, origin) ? undefined : bindingOf(environment[originBinding(name)]);
+}
 
 /** The origin's settings with the `host` that `originSender` really sends for a client. */
 export const asReached = (environment: Environment, name: string, origin: Origin, clientHost: string): Origin =>

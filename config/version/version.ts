@@ -10,6 +10,9 @@ export type VersionId = string;
 
 export const COMPILED: VersionId = "0";
 
+/** The comment of the versions that a local run makes from its configuration file. */
+export const SAVED_COMMENT = "the saved file, applied by meridian up";
+
 /** The version that each region uses; absent regions use the compiled one. */
 export type ActiveVersions = Readonly<Partial<Record<RegionId, VersionId>>>;
 

@@ -18,6 +18,7 @@ import { addressReader, namesPublicAddress } from "./addresses.worker.ts";
 import { edgeFor } from "./data-centres.worker.ts";
 import { setClock } from "./local-clock.worker.ts";
 import { setWaits } from "./patience.ts";
+import { takeReload } from "./reload.worker.ts";
 
 export { Internal } from "../worker.ts";
 export { LocalHub as Hub, LocalMeter as Meter, LocalShard as Shard } from "./local-clock.worker.ts";
@@ -28,7 +29,7 @@ const nowhere = (): undefined => undefined;
 
 export class Control extends WorkerEntrypoint<Environment> {
   override async fetch(request: Request): Promise<Response> {
-    for (const command of [setClock, takeWaits, importToken]) {
+    for (const command of [setClock, takeWaits, takeReload, importToken]) {
       const answer = await command(request, this.env);
       if (answer !== undefined) return answer;
     }

@@ -34,6 +34,7 @@ const HELP = `Usage: npm run bench -- [part] [options]
   alarms      how often saved runs of \`meridian latency\` that should be equal differ (files)
   door        what a hit through the local front door costs in all processes, beside a bare Worker
   downloads   what a cold download of 50 MiB and the second one cost, beside their floor
+  reload      the time from saving a file to the first changed response of the local run
   at-rest     how long the local run takes to start, and its memory before the first request`;
 
 /** By name: the script, and its default options, which precede the given ones. */
@@ -60,6 +61,7 @@ const PARTS: Readonly<Record<string, readonly [script: string, ...options: strin
   "new-urls": ["./new-urls.node.ts"],
   overload: ["./overload.node.ts"],
   refill: ["./refill.node.ts"],
+  reload: ["./reload.node.ts"],
   "slow-origin": ["./slow-origin.node.ts"],
   "start-up": ["./start-up.node.ts"],
   traces: ["./traces.node.ts"],

@@ -16,6 +16,7 @@ import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 
 export interface LocalRun {
   readonly ports: PortPlan;
+  readonly configFile: string;
   /** The admin token. */
   readonly token: string;
   /** The launcher, and the processes that it has started and that are still running. */
@@ -24,13 +25,23 @@ export interface LocalRun {
   stop(): Promise<void>;
 }
 
+/** A configuration as a file of this name has it. */
+export const configText = (input: ConfigInput, name: string): string =>
+  name.endsWith(".json")
+    ? JSON.stringify(input)
+    : `import { defineConfig } from "meridian";\nexport default defineConfig(${JSON.stringify(input)});\n`;
+
 /** Starts a run with these options of `up`, and with the example's configuration unless there is an `input`. */
-export async function startLocalRun(options: readonly string[], input?: ConfigInput): Promise<LocalRun> {
+export async function startLocalRun(
+  options: readonly string[],
+  input?: ConfigInput,
+  name = "config.json",
+): Promise<LocalRun> {
   if (process.platform !== "linux") throw new Error("this benchmark needs Linux");
   const folder = await mkdtemp(join(tmpdir(), "meridian-bench-"));
   const ports = portPlan(await freeFrontDoor(19_420));
-  const config = input === undefined ? moduleFile("config/example.config.ts") : join(folder, "config.json");
-  if (input !== undefined) await writeFile(config, JSON.stringify(input));
+  const config = input === undefined ? moduleFile("config/example.config.ts") : join(folder, name);
+  if (input !== undefined) await writeFile(config, configText(input, name));
   const state = join(folder, "state");
   const own = ["--port", `${ports.frontDoor}`, "--state", state, "--config", config];
   const startedAt = performance.now();
@@ -45,6 +56,7 @@ export async function startLocalRun(options: readonly string[], input?: ConfigIn
   });
   return {
     ports,
+    configFile: config,
     startMillis: performance.now() - startedAt,
     token: await new StateFolder(state).token(),
     processes: (await listProcesses()).filter(({ pid, parent }) => pid === launcher.pid || parent === launcher.pid),

@@ -1,5 +1,6 @@
 // Follows docs/tutorial.md with the installed package, outside the checkout. A `js` block is saved under the name in its
-// first line. A command of a `console` block must print the lines that follow it, in their order.
+// first line. A command of a `console` block must print the lines that follow it, in their order. A `diff` block
+// adds lines to the configuration.
 
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -13,11 +14,11 @@ const port = await freeFrontDoor();
 const tutorial = readFileSync(`${ROOT}docs/tutorial.md`, "utf8")
   .replaceAll(/\b8787\b/g, `${port}`)
   .replaceAll(/\b3000\b/g, `${port + 12}`)
-  .replace("$ npx meridian up", `$& --port ${port}`);
+  .replace("$ npx meridian up", `$& --watch --port ${port}`);
 const blocks = (kind: string): string[] =>
-  [...tutorial.matchAll(new RegExp(`^\`\`\`${kind}\n(.*?)^\`\`\``, "gms"))].map(([, text = ""]) => text);
-const steps = blocks("console")
-  .flatMap((block) => block.split(/^\$ /m).slice(1))
+  [...tutorial.matchAll(new RegExp(`^\`\`\`(?:${kind})\n(.*?)^\`\`\``, "gms"))].map(([, text = ""]) => text);
+const steps = blocks("console|diff")
+  .flatMap((block) => block.split(/^\$ /m).filter((step) => step !== ""))
   .map((step) => step.trim().split("\n"))
   .map(([command = "", ...lines]) => ({ command, lines: lines.filter((line) => line !== "...") }));
 
@@ -63,6 +64,12 @@ test.each(steps)("$command", async ({ command, lines }) => {
     const server = project.start("sh -c", `exec ${command}`);
     servers.push(server);
     await server.until(() => shownOf(server.output(), lines).length === lines.length);
+  } else if (lines[0]?.startsWith("+")) {
+    const edited = [command, ...lines.map((line) => line.slice(1))].join("\n");
+    project.write("meridian.config.ts", project.read("meridian.config.ts").replace(command, edited));
+    const up = servers.at(-1) as Program;
+    await up.until(() => up.output().includes("meridian.config.ts: "));
+    expect(up.output()).toContain("meridian.config.ts: changed routes.cart");
   } else if (lines.some((line) => line.includes("meridian-shard;hit"))) {
     // A reader takes longer to type the second request than the CDN takes to cache the page.
     await expect.poll(printed).toEqual(expected);

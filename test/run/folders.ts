@@ -42,10 +42,12 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/tools/cli/doctor/": [...scenarios("local/doctor local/doctor-site"), "platform/doctor"],
   "control-plane/tools/cli/init/": ["package/tutorial", ...sites("better-auth django express nginx")],
   "control-plane/tools/cli/site/": ["scenario/local/doctor-site", "package/tutorial", ...sites("express nginx")],
+  "control-plane/tools/cli/up/": ["scenario/local/up", "package/edits"],
   "control-plane/tools/latency/": scenarios("latency/report-page"),
   "control-plane/tools/local/": [
     ...scenarios("local/busy-edge local/check-origins local/data-centres local/door local/held-ports local/launcher"),
     ...scenarios("local/link local/silent-edge local/stalled-regions local/up hostile-requests upgrade wrangler-dev"),
+    "package/edits",
   ],
   "control-plane/tools/monitoring/": scenarios("alerts"),
   "control-plane/tools/package/": ["package/install"],

@@ -22,6 +22,8 @@ export interface Environment {
   readonly MERIDIAN_FIXED_SETTINGS?: string;
   /** Local: the name of its routes and origins, which does not depend on the release's defaults. */
   readonly MERIDIAN_SETTINGS_NAME?: string;
+  /** In a local region that has crashed after a reload: the JSON of `LinkedOrigins`. */
+  readonly MERIDIAN_LINKED_ORIGINS?: string;
   /** Local: the region of this process. Absent in production, where one script serves all regions. */
   readonly MERIDIAN_REGION?: string;
   /**

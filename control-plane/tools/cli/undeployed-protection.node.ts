@@ -2,7 +2,7 @@
 // both from the control API, because the file on this machine may be neither. A deployment of other routes ends the
 // version, and so the notice. The notice never changes an exit code.
 
-import { COMPILED, type VersionId } from "../../../config/version/version.ts";
+import { COMPILED, SAVED_COMMENT, type VersionId } from "../../../config/version/version.ts";
 import { ROUTES } from "../../api/routes.ts";
 import type { ApiClient } from "./client.node.ts";
 import { type CheckResult, warning } from "./doctor/check-result.ts";
@@ -25,6 +25,8 @@ export async function findUndeployed(client: ApiClient, version: VersionId): Pro
   const answers = await Promise.all(
     [version, COMPILED].map((id) => client.ask(ROUTES.version, { parameters: { id } })),
   );
+  // The file of a local run is what a deployment would have.
+  if (answers[0]?.kind === "answer" && answers[0].value.comment === SAVED_COMMENT) return undefined;
   const [applied, deployed] = answers.map((answer) =>
     answer.kind === "answer" ? checkSettings(answer.value) : answer,
   );

@@ -82,6 +82,18 @@ export async function sendWaits(controlPort: number, clusterKey: string, waits: 
   await answer.body?.cancel();
 }
 
+/** Sends a command of config/runtime/node/reload.ts, and returns the answer; undefined if the region is down. */
+export async function sendReload(
+  controlPort: number,
+  clusterKey: string,
+  path: string,
+  value = "",
+): Promise<string | undefined> {
+  const query = new URLSearchParams({ value, mac: macOf(clusterKey, `${path} ${value}`) });
+  const answer = fetch(`http://127.0.0.1:${controlPort}${path}?${query}`, { method: "POST" });
+  return answer.then((response) => response.text()).catch(() => undefined);
+}
+
 /** Has the hub behind `controlPort` create a token, and returns its refusal, if any. Rejects if it gives no answer. */
 export async function sendToken(
   controlPort: number,

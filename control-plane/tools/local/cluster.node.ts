@@ -18,6 +18,7 @@ import type { LaunchEvent } from "./events.ts";
 import type { ExampleOrigin } from "./example-origin.node.ts";
 import type { Link } from "./link/link.node.ts";
 import { Cables, type LinkEnd, linkName } from "./link/links.node.ts";
+import type { OriginWay } from "./link/origin-ways.node.ts";
 import type { StartedFrom } from "./prepare/effective-config.ts";
 import type { LocalRegion } from "./region.node.ts";
 import type { RegionRecord, RunRecord } from "./state/state-files.ts";
@@ -41,7 +42,6 @@ export interface Addresses {
 interface Parts {
   readonly folder: StateFolder;
   readonly token: string;
-  readonly startedFrom?: StartedFrom;
   readonly waits?: Waits | undefined;
   readonly onEvent: (event: LaunchEvent) => void;
 }
@@ -68,7 +68,11 @@ export class Cluster implements Controls {
   #recorded: Promise<void> = Promise.resolve();
   readonly waits: RunWaits;
   cables = new Cables(new Map());
+  ways: readonly OriginWay[] = [];
   servers: Server[] = [];
+  /** The servers that only the regions call. */
+  receivers: Server[] = [];
+  startedFrom: StartedFrom | undefined;
   origin: ExampleOrigin | undefined;
   distantOrigin: RunRecord["distantOrigin"];
   addresses: Addresses = { frontDoor: "", control: "", direct: "", admin: "" };
@@ -78,7 +82,7 @@ export class Cluster implements Controls {
     this.waits = new RunWaits({
       fixed: parts.waits,
       hasFault: () => this.#hasFault(),
-      listening: () => [...this.#regions].flatMap(([id, member]) => (isListening(member) ? [id] : [])),
+      listening: () => this.listening().map(({ id }) => id),
       send: (region, waits) => this.#sendWaits(region, waits),
     });
   }
@@ -139,6 +143,20 @@ export class Cluster implements Controls {
 
   async startRegions(): Promise<void> {
     await Promise.all([...this.#regions.values()].map(({ supervised }) => supervised.start()));
+  }
+
+  /** Stops all regions and their links, so that others can be added. Their state on disk is kept. */
+  async removeRegions(): Promise<void> {
+    const members = [...this.#regions.values()];
+    await Promise.all(members.map(({ supervised }) => supervised.stop()));
+    for (const { process } of members) this.#supervised.delete(process);
+    this.#regions.clear();
+    await this.#disconnect();
+  }
+
+  /** The regions whose processes can answer. */
+  listening(): LocalRegion[] {
+    return [...this.#regions.values()].filter(isListening).map(({ process }) => process);
   }
 
   /** The regions' state for the doors. */
@@ -213,6 +231,7 @@ export class Cluster implements Controls {
   }
 
   async #sendWaits(region: RegionId, waits: Waits): Promise<void> {
+    if (!this.#regions.has(region)) return;
     const { ports, bindings } = this.region(region).options;
     await sendWaits(ports.control, bindings.CLUSTER_KEY ?? "", waits).catch(() => undefined);
   }
@@ -284,14 +303,13 @@ export class Cluster implements Controls {
   }
 
   async #record(): Promise<void> {
-    const { origin, addresses, distantOrigin } = this;
+    const { origin, addresses, distantOrigin, startedFrom } = this;
     const regions = this.regions().map(({ region, edge, pid }): [RegionId, RegionRecord] => {
       const control = `http://127.0.0.1:${this.region(region).options.ports.control}`;
       const { sign } = this.region(region);
       return [region, { edge, control, sign, ...(pid === undefined ? {} : { pid }) }];
     });
-    const { folder, startedFrom } = this.#parts;
-    await folder.writeRun({
+    await this.#parts.folder.writeRun({
       v: 1,
       launcherPid: process.pid,
       startedAt: this.#startedAt,
@@ -339,13 +357,18 @@ export class Cluster implements Controls {
     }
   }
 
+  async #disconnect(): Promise<void> {
+    const links = [this.cables, ...this.ways].flatMap((part) => [...part.links.values()]);
+    await Promise.all([...links.map((link) => link.close()), ...this.receivers.splice(0).map(closeDoor)]);
+  }
+
   async #end(): Promise<void> {
     const processes = [...this.#regions.values()].map(({ process }) => process);
     const pids = processes.flatMap(({ pid }) => (pid === undefined ? [] : [pid]));
     const all = Promise.all([
       ...this.servers.map(closeDoor),
       ...[...this.#supervised.values()].map((supervised) => supervised.stop()),
-      ...[...this.cables.links.values()].map((link) => link.close()),
+      this.#disconnect(),
     ]);
     closePool();
     const inTime = await Promise.race([all.then(() => true), sleep(LIMITS.stopMillis, false, { ref: false })]);

@@ -21,7 +21,14 @@ import { createAdmin } from "./admin.node.ts";
 import { sendToken } from "./ask-region.node.ts";
 import { Cluster } from "./cluster.node.ts";
 import { openOn } from "./door/door.node.ts";
-import { createControlDoor, createDirectDoor, createFrontDoor, type Surroundings } from "./door/doors.node.ts";
+import {
+  createControlDoor,
+  createDirectDoor,
+  createFrontDoor,
+  type DirectOrigin,
+  type Surroundings,
+} from "./door/doors.node.ts";
+import { Gate } from "./door/gate.node.ts";
 import { openGeoDatabase } from "./door/geo-database.node.ts";
 import { purgeNotices } from "./door/refused-purges.node.ts";
 import type { LaunchEvent } from "./events.ts";
@@ -59,6 +66,9 @@ const GEO_DATABASE = fileURLToPath(
   import.meta.resolve("@ip-location-db/geo-whois-asn-country-mmdb/geo-whois-asn-country.mmdb"),
 );
 
+/** Origins that can be added or moved before the regions must restart. Each takes two ports for each region. */
+const SPARE_WAYS = 8;
+
 export interface LaunchOptions {
   /** The validated configuration, as written in its file. */
   readonly config: Config;
@@ -83,11 +93,17 @@ export interface LaunchOptions {
   readonly waits?: Waits;
   /** Replaces `bundleProject`. Tests share one bundle among many runs. */
   readonly bundle?: (entry: string, configFile: string | undefined) => Promise<string>;
+  /** Whether the run is prepared for reload.node.ts. */
+  readonly reloads?: boolean;
+  /** Secrets by name, in addition to those of this process's environment. */
+  readonly secrets?: Readonly<Record<string, string | undefined>>;
+  /** Called when the regions have joined, before the doors open. */
+  readonly beforeOpening?: (cluster: Cluster) => Promise<void>;
   readonly onEvent?: (event: LaunchEvent) => void;
 }
 
 /** The decisions made before anything starts. */
-interface Plan {
+export interface Plan {
   readonly options: LaunchOptions;
   readonly config: Config;
   readonly settingsName: string;
@@ -102,8 +118,22 @@ interface Plan {
   readonly onEvent: (event: LaunchEvent) => void;
 }
 
+/** A run with what it was made from. */
+export interface Launched {
+  readonly cluster: Cluster;
+  readonly gates: NonNullable<Surroundings["gates"]>;
+  /** Change it with `usePlan`. */
+  plan: Plan;
+  script: string;
+  /** Called with the outcome of each request at the front door. */
+  recheck?: ReturnType<typeof recheckOrigins>;
+}
+
 /** Starts a run. Rejects with `CannotLaunch` for faults that the user can fix, after stopping what was started. */
-export async function launch(options: LaunchOptions): Promise<Cluster> {
+export const launch = async (options: LaunchOptions): Promise<Cluster> => (await launchRun(options)).cluster;
+
+/** Like `launch`, for a caller that changes the run later. */
+export async function launchRun(options: LaunchOptions): Promise<Launched> {
   const plan = settle(options);
   try {
     return await start(plan);
@@ -114,7 +144,7 @@ export async function launch(options: LaunchOptions): Promise<Cluster> {
   }
 }
 
-async function start(plan: Plan): Promise<Cluster> {
+async function start(plan: Plan): Promise<Launched> {
   const step = stepTimer(plan.onEvent);
   await plan.folder.prepare();
   if (resolve(plan.folder.path).startsWith(DEFAULT_STATE_FOLDER)) makeStateFolder();
@@ -144,6 +174,8 @@ async function start(plan: Plan): Promise<Cluster> {
     const [script] = await Promise.all([bundled, originStarted]);
     step(`bundled the Worker (${Math.round(script.length / 1024)} KiB) and read the address database`);
     if (cluster.origin !== undefined) step(`started the example origin on ${cluster.origin.url}`);
+    const run: Launched = { cluster, plan, script, gates: { front: new Gate(), control: new Gate() } };
+    usePlan(run, plan);
     await addRegions(cluster, plan, script);
     const { frontDoor, control } = plan.ports;
     const at = (port: number): string => `http://127.0.0.1:${port}`;
@@ -154,23 +186,40 @@ async function start(plan: Plan): Promise<Cluster> {
     step(
       `starting ${plan.regions.length === 1 ? "one region" : `${plan.regions.length} regions, one process each`}: ${plan.regions.join(" ")}`,
     );
-    await cluster.startRegions();
-    await cluster.record();
-    await cluster.greetRegions();
-    await cluster.untilHubsAgree();
+    await joinRegions(cluster);
     step("every region has joined");
     await importOldTokens(cluster, plan);
-    await openDoors(cluster, plan, findAddress);
+    await plan.options.beforeOpening?.(cluster);
+    await openDoors(run, findAddress);
     await cluster.record();
     for (const text of await unreachable) plan.onEvent({ kind: "notice", text });
-    return cluster;
+    return run;
   } catch (error) {
     await cluster.stop();
     throw error;
   }
 }
 
-function settle(options: LaunchOptions): Plan {
+/** Starts the regions that were added, and waits until they are ready for visitors. */
+export async function joinRegions(cluster: Cluster): Promise<void> {
+  await cluster.startRegions();
+  await cluster.record();
+  await cluster.greetRegions();
+  await cluster.untilHubsAgree();
+}
+
+/** Makes the doors and the next record of the run follow a plan. */
+export function usePlan(run: Launched, plan: Plan): void {
+  run.plan = plan;
+  run.recheck = recheckOrigins(othersOrigins(plan), (text) => plan.onEvent({ kind: "notice", text }));
+  run.cluster.startedFrom = plan.startedFrom;
+  const { url, assumedIn } = directOrigin(plan.config);
+  if (plan.distances === "emulated")
+    run.cluster.distantOrigin = { hostname: url.hostname, ...(assumedIn && { assumedIn }) };
+}
+
+/** Makes the plan. Throws `CannotLaunch` if a route has no region. */
+export function settle(options: LaunchOptions): Plan {
   const regions = options.regions ?? Object.keys(options.config.regions).filter(isRegionId);
   const unservable = unservableRoutes(options.config, regions);
   if (unservable.length > 0) throw new CannotLaunch(2, ...unservable);
@@ -208,7 +257,7 @@ const portsOf = ({ ports, regions, wantsExample }: Plan): (readonly [port: numbe
 ];
 
 /** The origins that this run does not start itself. */
-const othersOrigins = ({ config, wantsExample, ports }: Plan): Config["origins"] =>
+export const othersOrigins = ({ config, wantsExample, ports }: Plan): Config["origins"] =>
   Object.fromEntries(
     Object.entries(config.origins).filter(
       ([, { url }]) =>
@@ -217,7 +266,8 @@ const othersOrigins = ({ config, wantsExample, ports }: Plan): Config["origins"]
     ),
   );
 
-async function addExampleOrigin(cluster: Cluster, plan: Plan): Promise<void> {
+/** Starts the example shop. */
+export async function addExampleOrigin(cluster: Cluster, plan: Plan): Promise<void> {
   const { exampleOrigin: port, exampleCopy: copyPort } = plan.ports;
   const logFile = join(plan.folder.path, "logs", "origin.log");
   const origin = new ExampleOrigin({ port, copyPort }, logFile, (why) => cluster.lost(origin, why));
@@ -227,7 +277,7 @@ async function addExampleOrigin(cluster: Cluster, plan: Plan): Promise<void> {
 }
 
 /** Assigns each region its ports, links and settings. Nothing runs yet; its ports are reserved. */
-async function addRegions(cluster: Cluster, plan: Plan, script: string): Promise<void> {
+export async function addRegions(cluster: Cluster, plan: Plan, script: string): Promise<void> {
   const taken = new Set<number>();
   const ports = new Map<RegionId, LocalRegionPorts>();
   for (const id of plan.regions) {
@@ -235,10 +285,12 @@ async function addRegions(cluster: Cluster, plan: Plan, script: string): Promise
     ports.set(id, { edge: plan.ports.edges[id], internal: await free(), control: await free(), unused: await free() });
   }
   const internalPorts = Object.fromEntries([...ports].map(([id, { internal }]) => [id, internal]));
-  const cabling = await layLinks(plan.config, plan.regions, internalPorts, plan.distances);
+  const spares = plan.options.reloads ? SPARE_WAYS : 0;
+  const cabling = await layLinks(plan.config, plan.regions, internalPorts, plan.distances, spares);
+  cluster.ways = cabling.ways;
   cluster.cables = new Cables(cabling.links);
   const geoFolder = await plan.folder.keepGeoDatabase(plan.geoDatabase);
-  const secrets = localSecrets(plan.config, process.env);
+  const secrets = localSecrets(plan);
   for (const name of secrets.missing) {
     const text = `the configuration refers to a secret that is not set in the environment: ${name}`;
     plan.onEvent({ kind: "notice", text });
@@ -246,7 +298,7 @@ async function addRegions(cluster: Cluster, plan: Plan, script: string): Promise
   const bindings = {
     ...secrets.bindings,
     MERIDIAN_CONFIG: compiledText({
-      ...(await withLocalLog(plan.config, plan.folder.requestLog(), cluster.servers)),
+      ...(await withLocalLog(plan.config, plan.folder.requestLog(), cluster.receivers)),
       ...writtenInRun(plan),
     }),
     MERIDIAN_SETTINGS_NAME: plan.settingsName,
@@ -278,7 +330,7 @@ async function addRegions(cluster: Cluster, plan: Plan, script: string): Promise
 }
 
 /** The routes and origins of version 0. A rollback to it stores them, so they must have no defaults either. */
-function writtenInRun({ config, options: { written } }: Plan): WrittenSettings | undefined {
+export function writtenInRun({ config, options: { written } }: Plan): WrittenSettings | undefined {
   if (written === undefined) return undefined;
   const checked = validate(written);
   return checked.kind === "valid" ? asWritten(config, written, checked.config) : undefined;
@@ -300,18 +352,18 @@ async function importOldTokens(cluster: Cluster, { folder, regions, onEvent }: P
   for (const text of notices) onEvent({ kind: "notice", text });
 }
 
-async function openDoors(
-  cluster: Cluster,
-  plan: Plan,
-  findAddress: Awaited<ReturnType<typeof openGeoDatabase>>,
-): Promise<void> {
+async function openDoors(run: Launched, findAddress: Awaited<ReturnType<typeof openGeoDatabase>>): Promise<void> {
+  const { cluster, plan } = run;
   const country = (code: string) => countryPlace(code)?.coordinates;
   const address = (text: string) => {
     const { point, country: code } = findAddress(text);
     return point ?? (code === undefined ? undefined : country(code));
   };
   const surroundings: Surroundings = {
-    atlas: { home: regionPlace(plan.config, plan.regions[0] ?? "enam"), country, address },
+    get atlas() {
+      return { home: regionPlace(run.plan.config, run.plan.regions[0] ?? "enam"), country, address };
+    },
+    gates: plan.options.reloads ? run.gates : undefined,
     clusterKey: await plan.folder.clusterKey(),
     distances: plan.distances,
     schemes: plan.options.schemes,
@@ -325,16 +377,12 @@ async function openDoors(
     await plan.held.release(port);
     return `http://127.0.0.1:${await openOn(server, port, purpose)}`;
   };
-  const recheck = recheckOrigins(othersOrigins(plan), (text) => plan.onEvent({ kind: "notice", text }));
   const noticePurge = purgeNotices((text) => plan.onEvent({ kind: "notice", text }));
   const frontDoor = createFrontDoor(surroundings, (request, handed) => {
     noticePurge(request);
-    recheck(handed);
+    run.recheck?.(handed);
   });
-  const origin = directOrigin(plan.config);
-  const { url, assumedIn } = origin;
-  if (plan.distances === "emulated")
-    cluster.distantOrigin = { hostname: url.hostname, ...(assumedIn && { assumedIn }) };
+  const origin = (): DirectOrigin => directOrigin(run.plan.config);
   cluster.addresses = {
     frontDoor: await open(frontDoor, plan.ports.frontDoor, "front door"),
     control: await open(createControlDoor(surroundings, cluster.hearControl), plan.ports.control, "control API"),
@@ -344,7 +392,7 @@ async function openDoors(
 }
 
 /** The origin that the direct door leads to: that of the last route, which should match everything. */
-function directOrigin(config: Config): Parameters<typeof createDirectDoor>[1] & EmulatedOrigin {
+function directOrigin(config: Config): DirectOrigin & EmulatedOrigin {
   const origin = config.origins[config.routes.at(-1)?.origin ?? ""] ?? Object.values(config.origins)[0];
   if (origin === undefined) throw new CannotLaunch(2, "the configuration has no origin");
   const host = origin.host === "client" ? undefined : origin.host;
@@ -368,10 +416,11 @@ interface LocalSecrets {
 }
 
 /**
- * Takes the secrets that the configuration refers to from `environment`. A missing one does not prevent a start: the
+ * Takes the secrets that the configuration refers to from the environment. A missing one does not prevent a start: the
  * feature that needs it fails with an error.
  */
-function localSecrets(config: Config, environment: Readonly<Record<string, string | undefined>>): LocalSecrets {
+export function localSecrets({ config, options }: Plan): LocalSecrets {
+  const environment = { ...process.env, ...options.secrets };
   const names = secretNames(config);
   const set = names.flatMap((name) => (environment[name] ? [[name, environment[name]] as const] : []));
   return { bindings: Object.fromEntries(set), missing: names.filter((name) => !environment[name]) };

@@ -72,6 +72,8 @@ export interface RegionOptions {
 /** A region's process. `start` and `stop` wait for each other; calling either twice does nothing more. */
 export class LocalRegion {
   readonly options: RegionOptions;
+  /** Further text bindings, for its next start. */
+  laterBindings: RegionOptions["bindings"] = {};
   #miniflare: Miniflare | undefined;
   #pid: number | undefined;
   #log: LogFile | undefined;
@@ -212,7 +214,7 @@ export class LocalRegion {
           unsafeUseModuleFallbackService: true,
           compatibilityDate: COMPATIBILITY.date,
           compatibilityFlags: [...COMPATIBILITY.flags],
-          bindings: { ...bindings, MERIDIAN_STARTED_AT: String(Date.now()) },
+          bindings: { ...bindings, ...this.laterBindings, MERIDIAN_STARTED_AT: String(Date.now()) },
           durableObjects: {
             // A shard that starts again after an eviction opens a database, which fails if the disk is full.
             SHARD: { ...object("Shard"), unsafePreventEviction: true },

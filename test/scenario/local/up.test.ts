@@ -103,7 +103,7 @@ describe("meridian up", () => {
     }
   });
 
-  it("names the unsafe defaults that an earlier release has stored, and stores none itself", async () => {
+  it("names the unsafe defaults that an earlier release has stored, stores none itself, and starts with the newer of file and version", async () => {
     const written = { origins: { site: { url: "http://127.0.0.1:9" } }, routes: [{ name: "all", origin: "site" }] };
     const file = join(folder, "site.json");
     await writeFile(file, JSON.stringify({ ...written, regions: { weur: {} } }));
@@ -131,6 +131,19 @@ describe("meridian up", () => {
     const { written: id } = await api("/rollback", { to: "0" });
     const stored = await api(`/versions/${id}`);
     expect({ origins: stored.origins, routes: stored.routes }).toEqual(written);
+
+    const named = (name: string) => ({ ...written, routes: [{ name, origin: "site" }] });
+    const save = () => writeFile(file, JSON.stringify({ ...named("saved"), regions: { weur: {} } }));
+    const inForce = async () => api(`/versions/${(await api("")).version}`);
+    await save();
+    await api("/versions", { ...named("applied"), canary: "none" });
+    await stop();
+    expect(await start()).toMatch(/the applied version \S+ stays in force/);
+    expect(await inForce()).toMatchObject(named("applied"));
+    await stop();
+    await save();
+    expect(await start()).toContain("the file is newer than version");
+    expect(await inForce()).toMatchObject(named("saved"));
     await stop();
   });
 

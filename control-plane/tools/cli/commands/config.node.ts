@@ -6,6 +6,7 @@ import type { Command } from "commander";
 import { REGION_IDS } from "../../../../config/runtime/world/regions.ts";
 import type { FixedSettings } from "../../../../config/version/fixed-settings.ts";
 import { whyTooLarge } from "../../../../config/version/size.ts";
+import { SAVED_COMMENT } from "../../../../config/version/version.ts";
 import type { ConfigState } from "../../../api/rollout/schemas.ts";
 import { ROUTES } from "../../../api/routes.ts";
 import { ROLLOUT_LIMITS } from "../../../hub/rollout/limits.ts";
@@ -19,6 +20,7 @@ import { addCommonOptions, type CommonOptions, connect, fail } from "../common-o
 import { EXIT } from "../exit-codes.ts";
 import { readListFile } from "../list-file.node.ts";
 import { readRun } from "../local-run.node.ts";
+import { hasSettings, whyNoTrial } from "../needs-trial.node.ts";
 import { noteOldSettings } from "../own-configuration.node.ts";
 import { checkSettings, readSettingsFile, settingsInRun, unapplied } from "../settings-file.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
@@ -76,7 +78,10 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   )
     .argument(...FILE)
     .option("--comment <text>", "why, for the history")
-    .option("--canary <region>", "the region that tries it first, or none (default: the quietest with enough requests)")
+    .option(
+      "--canary <region>",
+      "the region that tries it first, or none (default: the quietest with enough requests; none in a local run without visitors)",
+    )
     .option(
       "--watch <seconds>",
       "how long it is tried there",
@@ -219,13 +224,34 @@ async function apply(call: ConfigCall, file?: string): Promise<Done | FailedCall
     const state = await client.ask(ROUTES.config, {});
     return state.kind === "failed" ? state : withUnapplied(shown, fixed, state.value);
   }
-  const body = { ...settings, trialSeconds: watch, comment, canary: region };
-  const answer = await client.ask(ROUTES.applyVersion, { body });
-  return answer.kind === "failed" ? answer : withUnapplied(await follow(call, answer.value), fixed, answer.value);
+  const isChosen = region !== undefined || command.getOptionValueSource("watch") !== "default";
+  const reason = isChosen ? undefined : await whyNoTrial(client, settings);
+  if (reason !== undefined) terminal.err(`No trial: ${reason}.`);
+  const body = { ...settings, trialSeconds: watch, comment, canary: reason === undefined ? region : ("none" as const) };
+  let answer = await client.ask(ROUTES.applyVersion, { body });
+  if (answer.kind === "failed" && (await isOvertakenBySave(client, answer)))
+    answer = await client.ask(ROUTES.applyVersion, { body });
+  return answer.kind === "failed"
+    ? answer
+    : withUnapplied(await follow(call, answer.value, settings), fixed, answer.value);
 }
 
+/** Whether a version was refused because `up` applied a saved file at the same moment. */
+async function isOvertakenBySave(client: ApiClient, { failure }: FailedCall): Promise<boolean> {
+  if (failure.kind !== "problem" || failure.problem.code !== "version-replaced") return false;
+  const state = await client.ask(ROUTES.config, {});
+  return state.kind === "answer" && isSaved(state.value);
+}
+
+const isSaved = ({ version, versions }: ConfigState): boolean =>
+  versions.some(({ id, comment }) => id === version && comment === SAVED_COMMENT);
+
 /** Shows the progress until every region uses the version that was decided, or has said why it does not. */
-async function follow({ client, terminal }: ConfigCall, first: ConfigState): Promise<Done | FailedCall> {
+async function follow(
+  { client, terminal }: ConfigCall,
+  first: ConfigState,
+  settings?: WrittenSettings,
+): Promise<Done | FailedCall> {
   // The end of a trial writes no version. The region that tried one may still report that trial.
   const wanted = first.written ?? first.version;
   let [state, said] = [first, ""];
@@ -240,7 +266,9 @@ async function follow({ client, terminal }: ConfigCall, first: ConfigState): Pro
     if (answer.kind === "failed") return answer;
     state = answer.value;
   }
-  const outcome = outcomeOf(state, wanted);
+  // `up` may have applied the same file meanwhile.
+  const isSame = settings !== undefined && isSaved(state) && (await hasSettings(client, state.version, settings));
+  const outcome = outcomeOf(state, isSame ? state.version : wanted);
   const undeployedProtection = await findUndeployed(client, state.version);
   if (undeployedProtection === undefined) return outcome;
   const cdn = readRun(terminal.folder)?.control === client.api ? "local-run" : "deployment";

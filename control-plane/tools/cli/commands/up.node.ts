@@ -3,6 +3,7 @@
 // Exit codes: 0 stopped by the user, 1 failed, 2 bad usage or configuration.
 
 import { resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { type Command, InvalidArgumentError } from "commander";
 import { LIMITS } from "../../../../config/limits.ts";
 import { printable } from "../../../../config/runtime/printable.ts";
@@ -11,13 +12,15 @@ import { regionsOf } from "../../../../config/runtime/world/places.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import { noMajorityWarning } from "../../../../config/schema/majority.ts";
 import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";
-import type { Cluster } from "../../local/cluster.node.ts";
+import type { LaunchOptions, Plan } from "../../local/launcher.node.ts";
 import { DEFAULT_FRONT_DOOR, FRONT_DOOR_RANGE } from "../../local/prepare/ports.ts";
-import { regionsThatFit } from "../../local/prepare/region-count.ts";
+import { REGION_BYTES, regionsThatFit } from "../../local/prepare/region-count.ts";
+import type { UsableSource } from "../../local/sources/config-source.node.ts";
+import { lastSaved, type Stamps, stamp } from "../../local/sources/stamps.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import { outliveReader } from "../closed-output.node.ts";
 import type { AdaptedExample } from "../init/adapt-example.node.ts";
-import { createDisplay } from "../text/up-display.node.ts";
+import { createDisplay, type Display } from "../text/up-display.node.ts";
 
 interface UpOptions {
   readonly origin?: readonly string[];
@@ -27,6 +30,7 @@ interface UpOptions {
   readonly port: number;
   readonly state?: string;
   readonly geoDatabase?: string;
+  readonly watch?: boolean;
   readonly json?: boolean;
 }
 
@@ -50,6 +54,8 @@ export function register(program: Command): void {
       "--config <file>",
       `configuration file, a module or JSON (default: ${CONFIG_NAME}, else the example shop's)`,
     )
+    .option("--watch", "apply the configuration and meridian.worker.ts when they are saved (default in a terminal)")
+    .option("--no-watch", "read them only at the start")
     .option("--no-delay", "do not emulate network distances")
     .option("--port <number>", "the front door's port; all other ports shift with it", parsePort, DEFAULT_FRONT_DOOR)
     .option("--state <folder>", "folder for tokens and state (default: .meridian in the project)")
@@ -62,47 +68,51 @@ async function up(options: UpOptions): Promise<void> {
   outliveReader();
   const display = createDisplay(options.json === true);
   // Imported here, so that the other commands do not load a runtime that they never use.
-  const [{ launch }, { CannotLaunch }, { ownOrExample, loadConfiguration, noticesOf }, state] = await Promise.all([
+  const [{ launchRun, settle }, { CannotLaunch }, { ownOrExample, DEFAULT_CONFIG }, state] = await Promise.all([
     import("../../local/launcher.node.ts"),
     import("../../local/prepare/cannot-launch.ts"),
     import("../../local/prepare/configuration.node.ts"),
     import("../../local/state/state-folder.node.ts"),
   ]);
-  const { bundleAndStop } = await import("../../local/prepare/bundle.node.ts");
+  const [{ loadSource }, { bundleSource }, { settleAtStart }, { Follower, settingsOf }] = await Promise.all([
+    import("../../local/sources/config-source.node.ts"),
+    import("../../local/sources/worker-source.node.ts"),
+    import("../up/file-version.node.ts"),
+    import("../up/follow.node.ts"),
+  ]);
   const configFile = resolve(options.config ?? ownOrExample());
-  const loaded = await loadConfiguration(configFile);
+  const startedWith = JSON.stringify([configFile, options.origin, options.regions, options.port]);
+  const start = { v: 1, startedAt: Date.now(), startedWith } as const;
+  const loaded = await loadSource(configFile);
   if (loaded.kind === "unusable") return fail(2, ...loaded.lines);
-  const { config = loaded.config, notices } = await adaptedFor(options, configFile, loaded.input);
-  const chosen = chooseRegions(loaded.config, options.regions);
-  const outdated = noticesOf(loaded);
-  for (const text of [...outdated, ...notices, chosen.notice, noMajorityWarning(chosen.regions.length)]) {
-    if (text !== undefined) display.event({ kind: "notice", text });
-  }
+  if (options.config === undefined) stamp(loaded.stamps, DEFAULT_CONFIG);
+  const adapted = await adaptedFor(options, configFile, loaded.input);
+  const optionsFor = (source: UsableSource, file: string, before?: Plan): LaunchOptions => {
+    const config = (isDeepStrictEqual(source.input, loaded.input) && adapted.config) || source.config;
+    return launchOptions(options, { ...source, config }, file, display, before);
+  };
+  const first = optionsFor({ ...loaded, notices: [...loaded.notices, ...adapted.notices] }, configFile);
+  const worker: Stamps = new Map();
 
   const stop = untilStopped();
   try {
-    const starting = launch({
-      config,
-      written: loaded.input,
-      configFile,
-      regions: chosen.regions,
-      distances: options.delay ? "emulated" : "none",
-      frontDoor: options.port,
-      bundle: bundleAndStop,
-      onEvent: display.event,
-      ...(options.origin === undefined ? {} : { originUrls: options.origin }),
-      ...(options.state === undefined ? {} : { stateFolder: options.state }),
-      ...(options.geoDatabase === undefined ? {} : { geoDatabase: options.geoDatabase }),
+    const starting = launchRun({
+      ...first,
+      bundle: () => bundleSource(configFile, worker),
+      beforeOpening: async (cluster) => {
+        const file = { settings: settingsOf(settle(first)), savedAt: lastSaved(loaded.stamps) };
+        for (const text of await settleAtStart(cluster, file, start)) display.event({ kind: "notice", text });
+      },
     });
-    const cluster = await Promise.race([starting, stop.wanted.then(() => undefined)]);
-    if (cluster === undefined) {
+    const run = await Promise.race([starting, stop.wanted.then(() => undefined)]);
+    if (run === undefined) {
       // A cancelled start is not awaited: this process's exit stops what it has started.
       display.stopping();
       await new state.StateFolder(options.state ?? state.DEFAULT_STATE_FOLDER).removeOwnRun();
       process.exit(0);
     }
-    for (const text of await versionNotices(cluster)) display.event({ kind: "notice", text });
-    display.ready(cluster);
+    display.ready(run.cluster);
+    if (first.reloads) void new Follower(run, { configFile, config: loaded.stamps, worker, optionsFor }).follow();
     // A bug in the launcher must not stop all regions: it is reported, and the run continues.
     process.on("uncaughtException", (error) => {
       display.event({
@@ -112,7 +122,7 @@ async function up(options: UpOptions): Promise<void> {
     });
     await stop.wanted;
     display.stopping();
-    await cluster.stop();
+    await run.cluster.stop();
     process.exit(0);
   } catch (error) {
     if (error instanceof CannotLaunch) return fail(error.exitCode, error.message);
@@ -120,17 +130,33 @@ async function up(options: UpOptions): Promise<void> {
   }
 }
 
-/** What the user should know about a version that an earlier release has applied. */
-async function versionNotices({ control, token }: Cluster): Promise<readonly string[]> {
-  const [{ ApiClient }, { checkVersion, earlierDefaultsLines }, { describeFailure }] = await Promise.all([
-    import("../client.node.ts"),
-    import("../earlier-defaults.node.ts"),
-    import("../failure.ts"),
-  ]);
-  const client = new ApiClient(control, token);
-  const checked = await checkVersion(client).finally(() => client.close());
-  if (!("failure" in checked)) return earlierDefaultsLines(checked);
-  return [`the applied version was not checked for earlier defaults: ${describeFailure(checked.failure).join(" ")}`];
+/** The launcher's options for a configuration, whose warnings this shows. `before`: the run that it changes. */
+function launchOptions(
+  options: UpOptions,
+  { config, input, notices, secrets }: UsableSource,
+  configFile: string,
+  display: Display,
+  before?: Plan,
+): LaunchOptions {
+  const isSame = before !== undefined && isDeepStrictEqual(regionsOf(before.options.config), regionsOf(config));
+  const { regions, notice } = chooseRegions(config, isSame ? before.regions : options.regions, before?.regions.length);
+  for (const text of [...notices, notice, isSame ? undefined : noMajorityWarning(regions.length)]) {
+    if (text !== undefined) display.event({ kind: "notice", text });
+  }
+  return {
+    config,
+    written: input,
+    configFile,
+    secrets,
+    regions,
+    distances: options.delay ? "emulated" : "none",
+    frontDoor: options.port,
+    reloads: options.watch ?? process.stdout.isTTY === true,
+    onEvent: display.event,
+    ...(options.origin === undefined ? {} : { originUrls: options.origin }),
+    ...(options.state === undefined ? {} : { stateFolder: options.state }),
+    ...(options.geoDatabase === undefined ? {} : { geoDatabase: options.geoDatabase }),
+  };
 }
 
 /** Settings that suit the site of `--origin`, unless the user has a configuration. */
@@ -177,9 +203,11 @@ interface ChosenRegions {
 }
 
 /** The regions that the user names, configured or not. By default as many of the configured ones as fit into memory. */
-function chooseRegions(config: Config, wanted: readonly RegionId[] | undefined): ChosenRegions {
+function chooseRegions(config: Config, wanted: readonly RegionId[] | undefined, running = 0): ChosenRegions {
   if (wanted !== undefined) return { regions: wanted };
-  const { regions, leftOut } = regionsThatFit(regionsOf(config), bytes(process.availableMemory()), config.memoryMiB);
+  // A restart frees the memory of the running regions.
+  const available = bytes(process.availableMemory() + running * REGION_BYTES);
+  const { regions, leftOut } = regionsThatFit(regionsOf(config), available, config.memoryMiB);
   if (leftOut.length === 0) return { regions };
   return {
     regions,

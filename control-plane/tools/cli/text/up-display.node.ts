@@ -35,8 +35,8 @@ function textDisplay(): Display {
   const secondsSince = (): string => `${((performance.now() - startedAt) / 1000).toFixed(1)} s`.padStart(7);
   return {
     event: (event) => {
-      const text = event.kind === "step" ? event.step : toneOf(event)(event.text);
-      say(`${colours.dim(secondsSince())}  ${text}`);
+      const lines = event.kind === "step" ? [event.step] : linesOf(event).map((line) => toneOf(event)(line));
+      for (const line of lines) say(`${colours.dim(secondsSince())}  ${line}`);
     },
     ready: (cluster) => {
       for (const line of [...addresses(cluster), "", ...commands(cluster), ""]) say(line);
@@ -46,9 +46,15 @@ function textDisplay(): Display {
   };
 }
 
+/** Only the mistakes in a saved file take several lines. */
+const linesOf = ({ kind, text }: Exclude<LaunchEvent, { kind: "step" }>): string[] =>
+  kind === "reload" ? text.split("\n") : [text];
+
 /** Losses are red, recoveries green, notices yellow. */
 function toneOf(event: Exclude<LaunchEvent, { kind: "step" }>): (text: string) => string {
   if (event.kind === "notice") return colours.yellow;
+  if (event.kind === "reload")
+    return { applied: colours.green, restarting: colours.yellow, refused: colours.red }[event.state];
   return event.kind === "process" && event.state === "restarted" ? colours.green : colours.red;
 }
 

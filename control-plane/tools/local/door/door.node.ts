@@ -15,6 +15,7 @@ import { PURGE_NOT_HERE, PURGE_REFUSAL } from "../../../../config/runtime/purge-
 import { KiB } from "../../../../config/runtime/units.ts";
 import { lingerAfterAnswer } from "../link/early-answer.node.ts";
 import { PortInUse } from "../prepare/free-ports.node.ts";
+import type { Gate } from "./gate.node.ts";
 import { type Handed, hand, handUpgrade, type ProxyPassage } from "./proxy.node.ts";
 import { abandonedPurge, purgeIn, type UnseenPurge } from "./refused-purges.node.ts";
 import { requestTarget } from "./request-target.ts";
@@ -37,6 +38,7 @@ export interface DoorOptions {
   /** The door's name in `Proxy-Status`. */
   readonly name: string;
   readonly choose: (request: IncomingMessage) => ProxyPassage;
+  readonly gate?: Gate | undefined;
   /** Called with the outcome of each request. */
   readonly onHanded?: (request: IncomingMessage, handed: Handed) => void;
   /** Called with the door's port for each purge that Node cannot parse, or whose sender has left. */
@@ -47,7 +49,7 @@ export interface DoorOptions {
 
 /** Makes a door; `listen` opens it. */
 export function createDoor(options: DoorOptions): Server {
-  const { name, connections = DOOR_CONNECTIONS } = options;
+  const { name, gate, connections = DOOR_CONNECTIONS } = options;
   /** Connections beyond the limit, which were already answered. */
   const refused = new WeakSet<Duplex>();
   const notePurge = (purge: UnseenPurge | undefined): void => {
@@ -77,7 +79,7 @@ export function createDoor(options: DoorOptions): Server {
         if (passage.kind === "refused") refuse(response, problemOf(name, 400, passage.detail));
         else if (passage.kind === "server") response.writeHead(204, { Allow: METHODS }).end();
         else {
-          const handed = await hand(request, response, passage);
+          const handed = await handThrough(request, response, passage, options);
           if (handed.kind === "refused") {
             const { status, reason, lost } = handed;
             refuse(response, problemOf(name, status, reason, lost && "lost-on-the-way"));
@@ -125,6 +127,7 @@ export function createDoor(options: DoorOptions): Server {
   server.on("upgrade", async (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     if (refused.has(socket)) return;
     socket.on("error", () => socket.destroy());
+    while (gate?.opening) await gate.opening;
     try {
       const passage = passageOf(request, options);
       if (passage.kind !== "passage") {
@@ -144,6 +147,28 @@ export function createDoor(options: DoorOptions): Server {
     }
   });
   return server;
+}
+
+/**
+ * Like `hand`, once the gate is open. A request that outlasts the gate's patience, such as a long poll, loses its region.
+ * If it may be repeated, it goes to the restarted ones.
+ */
+async function handThrough(
+  request: IncomingMessage,
+  response: ServerResponse,
+  passage: ProxyPassage,
+  { gate, choose }: DoorOptions,
+): Promise<Handed> {
+  if (gate === undefined) return hand(request, response, passage);
+  for (let isLate = gate.opening !== undefined; ; isLate = true) {
+    while (gate.opening) await gate.opening;
+    if (response.destroyed) return { kind: "abandoned" };
+    const { targets, onSilent } = isLate ? choose(request) : passage;
+    const { closings } = gate;
+    gate.pass(request, response);
+    const handed = await hand(request, response, { ...passage, targets, onSilent });
+    if (handed.kind !== "refused" || handed.status !== 503 || gate.closings === closings) return handed;
+  }
 }
 
 const METHODS = "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS";

@@ -20,6 +20,7 @@ import { roundTrip } from "../../../../config/runtime/world/distance.ts";
 import type { Coordinates, RegionId } from "../../../../config/runtime/world/regions.ts";
 import { LOCAL_LIMITS } from "../limits.ts";
 import { createDoor } from "./door.node.ts";
+import type { Gate } from "./gate.node.ts";
 import { type Atlas, type Door, nearestFirst, placeClient } from "./nearest.ts";
 import type { Handed, ProxyField, ProxyTarget } from "./proxy.node.ts";
 import { purgeCounter } from "./refused-purges.node.ts";
@@ -34,6 +35,8 @@ export interface Surroundings {
   readonly edgePort: (region: RegionId) => number;
   readonly controlPort: (region: RegionId) => number;
   readonly clusterKey: string;
+  /** Only in a run that can be reloaded. */
+  readonly gates?: { readonly front: Gate; readonly control: Gate } | undefined;
   /** Whether distances are emulated. */
   readonly distances: "emulated" | "none";
   /** `claimed`: the front door asserts https for a client that asks for it. Only for tests. */
@@ -75,6 +78,7 @@ export function createFrontDoor(
   };
   return createDoor({
     name: "meridian-front-door",
+    gate: surroundings.gates?.front,
     choose: (request) => {
       const place = placeOf(request, surroundings);
       // An edge delays only the start of a message, so a WebSocket goes to the region's own, over the whole distance.
@@ -107,6 +111,7 @@ export function createControlDoor(
 ): Server {
   return createDoor({
     name: "meridian-control-door",
+    gate: surroundings.gates?.control,
     choose: () => ({
       targets: nearestFirst(surroundings.atlas.home, surroundings.doors()).map((door) => ({
         host: "127.0.0.1",
@@ -129,23 +134,19 @@ export interface DirectOrigin {
 }
 
 /** The door to the origin without the CDN, at the client's own distance. */
-export function createDirectDoor(surroundings: Surroundings, origin: DirectOrigin): Server {
-  const { url } = origin;
-  const isSecure = url.protocol === "https:";
+export function createDirectDoor(surroundings: Surroundings, origin: () => DirectOrigin): Server {
   return createDoor({
     name: "meridian-direct-door",
-    choose: (request) => ({
-      targets: [
-        {
-          host: url.hostname,
-          port: Number(url.port || (isSecure ? 443 : 80)),
-          secure: isSecure,
-          roundTrip: roundTripOf(surroundings, placeOf(request, surroundings), origin.place),
-        },
-      ],
-      fields: [["Host", origin.host ?? url.host]],
-      drop: [...INTERNAL, "meridian-from"],
-    }),
+    choose: (request) => {
+      const { url, host = url.host, place } = origin();
+      const secure = url.protocol === "https:";
+      const roundTrip = roundTripOf(surroundings, placeOf(request, surroundings), place);
+      return {
+        targets: [{ host: url.hostname, port: Number(url.port || (secure ? 443 : 80)), secure, roundTrip }],
+        fields: [["Host", host]],
+        drop: [...INTERNAL, "meridian-from"],
+      };
+    },
   });
 }
 

@@ -59,7 +59,7 @@ function reportFailure({ near }: Connection, status: number): void {
 /** One direction of requests between two places; answers return over the same connections. */
 export class Link {
   tap: Tap | undefined;
-  readonly #options: LinkOptions;
+  #options: LinkOptions;
   readonly #servers: Server[] = [];
   readonly #connections = new Set<Connection>();
   #cut: Cut | undefined;
@@ -81,6 +81,11 @@ export class Link {
     this.#servers.push(server);
     await once(server.listen(0, "127.0.0.1"), "listening");
     return (server.address() as AddressInfo).port;
+  }
+
+  /** Leads new connections to another target, at the same distance. */
+  leadTo(target: Omit<LinkOptions, "oneWay">): void {
+    this.#options = { ...target, oneWay: this.#options.oneWay };
   }
 
   /** Cuts the link. Cutting again changes how it is cut. */

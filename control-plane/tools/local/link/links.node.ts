@@ -7,11 +7,9 @@ import { millis } from "../../../../config/runtime/units.ts";
 import { roundTrip } from "../../../../config/runtime/world/distance.ts";
 import { regionPlace } from "../../../../config/runtime/world/places.ts";
 import { type Coordinates, isRegionId, type RegionId } from "../../../../config/runtime/world/regions.ts";
-import { originGroup } from "../../../../config/schema/origin-group.ts";
 import type { Config } from "../../../../config/schema/schema.ts";
-import { emulatedOrigin } from "../prepare/emulated-origin.ts";
 import { type Cut, type Impairment, Link, type LinkOptions } from "./link.node.ts";
-import { originAddress } from "./origin-address.node.ts";
+import { type OriginWay, planWays } from "./origin-ways.node.ts";
 
 /** The end of a link: a region, or an origin by its name. */
 export type LinkEnd = RegionId | `origin:${string}`;
@@ -19,6 +17,7 @@ export type LinkEnd = RegionId | `origin:${string}`;
 /** The links, and for each region the local port of each service binding. */
 export interface Cabling {
   readonly links: ReadonlyMap<string, Link>;
+  readonly ways: readonly OriginWay[];
   readonly bindings: Readonly<Record<string, Readonly<Record<string, number>>>>;
   /** For each region, where the calls of its emulated data centres lead. */
   readonly destinations: Readonly<Record<string, Destinations>>;
@@ -82,7 +81,9 @@ export class Cables {
 }
 
 const peerBinding = (region: RegionId): string => `PEER_${region.toUpperCase()}`;
-const originBinding = (name: string): string => `ORIGIN_${name.toUpperCase().replaceAll("-", "_")}`;
+
+/** The target of a spare link, which nothing calls. */
+const NOWHERE = { host: "127.0.0.1", port: 0 } as const;
 
 /** Creates every link between `regions`, whose processes listen on `internalPorts`. */
 export async function layLinks(
@@ -90,36 +91,36 @@ export async function layLinks(
   regions: readonly RegionId[],
   internalPorts: Readonly<Partial<Record<RegionId, number>>>,
   distances: "emulated" | "none",
+  spareWays = 0,
 ): Promise<Cabling> {
   const links = new Map<string, Link>();
   const bindings: Record<string, Record<string, number>> = {};
   const destinations: Record<string, Destinations> = {};
-  const sites = Object.keys(config.origins).map((name) => originGroup(name, config));
+  const ways = planWays(config, spareWays);
   for (const from of regions) {
     const here = regionPlace(config, from);
     const own: Record<string, number> = {};
     const leads = Object.fromEntries(["SHARD", "HUB", "METER"].map((binding) => [binding, { binding, place: here }]));
-    const lay = async (binding: string, to: LinkEnd, target: Omit<LinkOptions, "oneWay">, place: Coordinates) => {
+    const lay = async (binding: string, target: Omit<LinkOptions, "oneWay">, place: Coordinates) => {
       const isDelayed = distances === "emulated";
       const link = new Link({ ...target, oneWay: millis(isDelayed ? roundTrip(here, place) / 2 : 0) });
-      links.set(linkName(from, to), link);
       own[binding] = await link.listen();
       if (isDelayed) own[`SHORT_${binding}`] = await link.listen("short");
       leads[binding] = { binding: `SHORT_${binding}`, place };
+      return link;
     };
     for (const to of regions) {
       const port = internalPorts[to];
       if (to === from || port === undefined) continue;
-      await lay(peerBinding(to), to, { host: "127.0.0.1", port }, regionPlace(config, to));
+      links.set(linkName(from, to), await lay(peerBinding(to), { host: "127.0.0.1", port }, regionPlace(config, to)));
     }
-    for (const [name, origin] of Object.entries(config.origins)) {
-      const address = originAddress(origin);
-      const { place } = emulatedOrigin(config, origin);
-      const reportsRefusal = sites.some((origins) => origins.length > 1 && origins.includes(name));
-      await lay(originBinding(name), `origin:${name}`, { ...address, reportsRefusal }, place);
+    for (const way of ways) {
+      const link = await lay(way.binding, way.end?.target ?? NOWHERE, way.place);
+      way.links.set(from, link);
+      if (way.end !== undefined) links.set(linkName(from, `origin:${way.end.name}`), link);
     }
     bindings[from] = own;
     destinations[from] = distances === "none" ? {} : leads;
   }
-  return { links, bindings, destinations };
+  return { links, ways, bindings, destinations };
 }

@@ -69,13 +69,20 @@ const joined = (entry: string, own: string): Plugin => ({
   },
 });
 
-/** Like `bundleWorker`, with the team's own Worker in front if there is a meridian.worker.ts beside `configFile`. */
-export function bundleProject(entry: string, configFile: string | undefined, configuration?: string): Promise<string> {
-  // The example stands in for the project's own configuration.
-  const beside = configFile === EXAMPLE_CONFIG ? DEFAULT_CONFIG : configFile;
-  const own = beside && resolve(dirname(beside), "meridian.worker.ts");
+/** Where the team's own Worker is, if it has one. The example stands in for the project's own configuration. */
+export const ownWorkerOf = (configFile: string): string =>
+  resolve(dirname(configFile === EXAMPLE_CONFIG ? DEFAULT_CONFIG : configFile), "meridian.worker.ts");
+
+/** Like `bundleWorker`, with the team's own Worker in front if there is one. `plugins` are used only then. */
+export function bundleProject(
+  entry: string,
+  configFile: string | undefined,
+  configuration?: string,
+  plugins: readonly Plugin[] = [],
+): Promise<string> {
+  const own = configFile && ownWorkerOf(configFile);
   return own && existsSync(own)
-    ? bundleWorker(JOINED_ENTRY, [joined(entry, own)], configuration)
+    ? bundleWorker(JOINED_ENTRY, [...plugins, joined(entry, own)], configuration)
     : bundleWorker(entry, [], configuration);
 }
 

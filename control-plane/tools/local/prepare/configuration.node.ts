@@ -45,14 +45,15 @@ export type LoadedConfig =
 export async function readConfiguration(
   file: string,
 ): Promise<{ readonly kind: "read"; readonly content: unknown; readonly repeated: readonly string[] } | Unusable> {
+  const sources = new Set<string>();
   try {
     // Node names modules by their real paths.
-    const sources = new Set([realpathSync(file)]);
+    sources.add(realpathSync(file));
     const { default: content } = await importConfiguration(file, sources);
     if (content !== undefined) return { kind: "read", content, repeated: await repeatedKeys(sources) };
     return unusable(`${file} has no default export: add export default defineConfig({ ... })`);
   } catch (error) {
-    return unusable(whyUnreadable(file, error as Error));
+    return unusable(whyUnreadable(file, sources, error as Error));
   }
 }
 
@@ -93,15 +94,19 @@ export function invalidFile(file: string, errors: readonly ConfigError[]): Unusa
   );
 }
 
-/** One line for an error of the import, with the line in the file, which Node names in the stack only. */
-function whyUnreadable(file: string, error: Error): string {
+/** One line for an error of the import, with the line in the file or in one of its `sources`, which Node names in the stack only. */
+function whyUnreadable(file: string, sources: ReadonlySet<string>, error: Error): string {
   if (!existsSync(file)) return `There is no file ${file}`;
   const { message, stack = "" } = error;
   if (error instanceof UnreadableSource) return message;
-  // The stack has the file's path or its URL, in which a space is written as %20.
-  const [, after = ""] = stack.replaceAll(pathToFileURL(file).href, file).split(file);
-  const [, line] = /^:(\d+)/.exec(after) ?? [];
-  return `${file}${line === undefined ? "" : `:${line}`} cannot be read: ${message}`;
+  const places = stack.split("\n").flatMap((frame) =>
+    [file, ...sources].flatMap((source) => {
+      // The stack has a file's path or its URL, in which a space is written as %20.
+      const [, after = ""] = frame.replaceAll(pathToFileURL(source).href, source).split(source);
+      return /^:\d+/.exec(after)?.map((line) => source + line) ?? [];
+    }),
+  );
+  return `${places[0] ?? file} cannot be read: ${message}`;
 }
 
 const unusable = (...lines: readonly string[]): Unusable => ({ kind: "unusable", lines });

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { validate } from "../../../../config/schema/validate.ts";
 import { fixedSettings } from "../../../../config/version/fixed-settings.ts";
+import { SAVED_COMMENT } from "../../../../config/version/version.ts";
 import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
 import { register } from "../../../../control-plane/tools/cli/commands/config.node.ts";
 import { type Answering, FakeApi, problemReply } from "./fake-api.ts";
@@ -77,6 +78,37 @@ describe("meridian config", () => {
       method === "POST" ? { status: 202, body: quiet } : { status: 200, body: state };
     const { err } = await run(answering, "apply", fileWith(SETTINGS));
     expect(err).toMatch(/60 s: no requests yet, and it needs 20\. .*--canary none$/m);
+  });
+
+  const OTHER = { ...SETTINGS, routes: [{ name: "other", origin: "shop" }] };
+  test.each([
+    ["no trial in a local run without visitors", "local", OTHER, [], "none"],
+    ["a trial there if its length is given", "local", OTHER, ["--watch", "60"], undefined],
+    ["a trial in a deployment without visitors", "production", OTHER, [], undefined],
+    ["no trial of what is in force", "production", SETTINGS, [], "none"],
+  ])("apply asks for %s", async (_name, mode, file, options, canary) => {
+    const bodies: Record<string, object> = {
+      "/v1/health": { status: "ok", region: "weur", mode },
+      "/v1/stats": { ...EXAMPLES.stats, total: { ...EXAMPLES.stats.total, requests: 0 } },
+      "/v1/config/versions/0": { id: "0", ...SETTINGS },
+    };
+    const answering: Answering = ({ method, url }) => ({
+      status: method === "POST" ? 202 : 200,
+      body: bodies[url] ?? state,
+    });
+    expect(await run(answering, "apply", fileWith(file), ...options)).toMatchObject({ exit: 0 });
+    const posted = api.asked.filter(({ method }) => method === "POST");
+    expect(posted.map(({ body }) => (body as { canary?: string }).canary)).toEqual([canary]);
+  });
+
+  test("apply succeeds if `up` has applied the same file meanwhile", async () => {
+    const versions = [{ ...state.versions[0], id: ID, comment: SAVED_COMMENT }];
+    const answering: Answering = ({ method }) =>
+      method === "POST"
+        ? { status: 202, body: { ...state, versions, version: ID, written: "weur.k3f9x2.17" } }
+        : { status: 200, body: { id: ID, ...SETTINGS } };
+    expect(await run(answering, "apply", fileWith(SETTINGS), "--canary", "none")).toMatchObject({ exit: 0 });
+    expect(await run(answering, "apply", fileWith(OTHER), "--canary", "none")).toMatchObject({ exit: 1 });
   });
 
   test("apply names the limit of redirects, and sends no body that is too large for the API", async () => {

@@ -1,0 +1,49 @@
+// Holds a door's new requests while the regions restart, and knows when those in progress have ended. A client then sees
+// a slow answer, and no error. The door's limit on connections bounds the requests that wait.
+
+import type { IncomingMessage, ServerResponse } from "node:http";
+
+/** A stream that its client keeps open for good, and opens again by itself. */
+const isEndless = ({ headers, url = "" }: IncomingMessage): boolean =>
+  headers.accept === "text/event-stream" || /^\/v1\/tail(?:\?|$)/.test(url);
+
+export class Gate {
+  #closed: PromiseWithResolvers<void> | undefined;
+  readonly #inProgress = new Set<ServerResponse>();
+  /** How often it has been closed. */
+  closings = 0;
+  #onIdle: (() => void) | undefined;
+
+  /** Resolves when the gate opens; undefined while it is open. */
+  get opening(): Promise<void> | undefined {
+    return this.#closed?.promise;
+  }
+
+  /** Notes a request that passes, until its response has ended. */
+  pass(request: IncomingMessage, response: ServerResponse): void {
+    if (isEndless(request)) return;
+    this.#inProgress.add(response);
+    response.once("close", () => {
+      this.#inProgress.delete(response);
+      if (this.#inProgress.size === 0) this.#onIdle?.();
+    });
+  }
+
+  /** Holds new requests. Resolves when those in progress have ended, or after `patienceMillis`. */
+  async close(patienceMillis: number): Promise<void> {
+    this.closings++;
+    this.#closed ??= Promise.withResolvers();
+    if (this.#inProgress.size === 0) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, patienceMillis);
+    this.#onIdle = resolve;
+    await promise;
+    clearTimeout(timer);
+    this.#inProgress.clear();
+  }
+
+  open(): void {
+    this.#closed?.resolve();
+    this.#closed = undefined;
+  }
+}

@@ -1,0 +1,60 @@
+// Bundles the regions' script, and notes the team's files that it is made from: meridian.worker.ts and its imports,
+// whether they exist or not. Installed packages and Meridian's own code are left out.
+
+import { SourceMap } from "node:module";
+import { resolve } from "node:path";
+import type { Plugin } from "esbuild";
+import { isOwnSource } from "../../package/import-configuration.node.ts";
+import { moduleFile } from "../../package/locations.node.ts";
+import { bundleAndStop, LOCAL_ENTRY, ownWorkerOf } from "../prepare/bundle.node.ts";
+import { type Stamps, stamp } from "./stamps.node.ts";
+
+const EXTENSIONS = [".tsx", ".ts", ".jsx", ".js", ".json"];
+
+/** The files that the bundler tries for an import. */
+const candidates = (path: string): string[] => [
+  path,
+  ...[path.replace(/\.js$/, ""), resolve(path, "index")].flatMap((base) => EXTENSIONS.map((end) => base + end)),
+];
+
+const stamping = (stamps: Stamps): Plugin => ({
+  name: "stamping",
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^\./ }, ({ path, importer, resolveDir }) => {
+      if (stamps.has(importer)) candidates(resolve(resolveDir, path)).some((file) => stamp(stamps, file));
+      return undefined;
+    });
+    // Files that are imported by an alias, or from another workspace.
+    onLoad({ filter: /./, namespace: "file" }, ({ path }) => {
+      if (isOwnSource(path) && !path.startsWith(moduleFile(""))) stamp(stamps, path);
+      return undefined;
+    });
+  },
+});
+
+/** Returns the script, or throws like `bundleWorker`. Either way, `stamps` then has its files and no others. */
+export function bundleSource(configFile: string, stamps: Stamps): Promise<string> {
+  stamps.clear();
+  stamp(stamps, ownWorkerOf(configFile));
+  return bundleAndStop(LOCAL_ENTRY, configFile, undefined, [stamping(stamps)]);
+}
+
+const IN_SCRIPT = /\bworker\.js:(\d+):(\d+)/g;
+
+const mapping: Plugin = {
+  name: "mapping",
+  setup: ({ initialOptions }) => void Object.assign(initialOptions, { sourcemap: "inline", sourcesContent: false }),
+};
+
+/** An error of the runtime, with places in the source files instead of those in the script. Never rejects. */
+export async function withSourcePlaces(message: string, configFile: string): Promise<string> {
+  if (message.search(IN_SCRIPT) < 0) return message;
+  const script = await bundleAndStop(LOCAL_ENTRY, configFile, undefined, [mapping]).catch(() => "");
+  const [, encoded] = /sourceMappingURL=\S+,(\S+)\s*$/.exec(script) ?? [];
+  if (encoded === undefined) return message;
+  const map = new SourceMap(JSON.parse(Buffer.from(encoded, "base64").toString()));
+  return message.replaceAll(IN_SCRIPT, (place, line, column) => {
+    const found = map.findOrigin(Number(line), Number(column));
+    return "fileName" in found ? `${found.fileName}:${found.lineNumber}` : place;
+  });
+}

@@ -1,0 +1,24 @@
+// Takes the launcher's commands after a file was saved (config/runtime/node/reload.ts). Without them, an edge would
+// answer redirects and bypassed requests by the old routes for five more seconds, and hits until its lease ends.
+
+import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { verifyMac } from "../../config/runtime/node/peer-signature.worker.ts";
+import { LINKS_PATH, RENEW_PATH, setLinkedOrigins } from "../../config/runtime/node/reload.ts";
+import { WorkerPorts } from "../serve/ports.worker.ts";
+
+/** Answers `POST PATH?value=VALUE&mac=MAC` for the two paths. Undefined for any other request. */
+export async function takeReload(request: Request, env: Environment): Promise<Response | undefined> {
+  const { pathname, searchParams } = new URL(request.url);
+  if (request.method !== "POST" || (pathname !== LINKS_PATH && pathname !== RENEW_PATH)) return undefined;
+  const value = searchParams.get("value") ?? "";
+  if (!(await verifyMac(env.CLUSTER_KEY, `${pathname} ${value}`, searchParams.get("mac") ?? ""))) {
+    return new Response("not from the launcher\n", { status: 401 });
+  }
+  if (pathname === LINKS_PATH) {
+    setLinkedOrigins(JSON.parse(value));
+    return new Response(null, { status: 204 });
+  }
+  const ports = new WorkerPorts(env);
+  await ports.edge.version.renew(ports);
+  return new Response(ports.config().handledUnder.version);
+}
