@@ -11,6 +11,6 @@ export type { Listed, ListOptions, ReadList };
 /** The distinct scopes of a text whose lines end with line feeds. */
 export const readList = (text: string, options: ListOptions = {}): ReadList => readLines(text, options, readTable);
 
-/** The URLs of a list, each in its likeliest reading: for what requests them. */
+/** The URLs of a list, each in its likeliest reading and as its whole line: for what requests them. */
 export const readUrls = (text: string, options: Pick<ListOptions, "site"> = {}): ReadList =>
   urlsOf(readList(text, options));
