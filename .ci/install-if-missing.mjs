@@ -1,9 +1,10 @@
 // Runs before `npm start` and `npm test` with whatever Node the machine has: installs the locked dependencies when what
-// is installed differs from the lockfile. Among them is the Node that everything else runs on. With `--check` it
+// is installed differs from the lockfile, and a newer Node if the machine's is too old. With `--check` it
 // installs nothing: it prints the difference, if there is one, and exits with 1.
 
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
+import { addNodeToClone } from "../control-plane/tools/package/own-node.mjs";
 
 /** What is wrong with what is installed; undefined if nothing is. */
 function difference() {
@@ -12,8 +13,6 @@ function difference() {
   if (!existsSync(account)) return "nothing is installed";
   const installed = JSON.parse(readFileSync(account, "utf8")).packages;
   const wanted = JSON.parse(readFileSync("package-lock.json", "utf8")).packages;
-  if (Number.parseInt(process.versions.node, 10) < 24 && !existsSync("node_modules/.bin/node"))
-    return "nothing is installed";
   for (const [place, { version, optional }] of Object.entries(wanted)) {
     // Binaries for other platforms are optional and rightly absent.
     if (place === "" || (optional && installed[place] === undefined)) continue;
@@ -29,12 +28,15 @@ if (process.argv.includes("--check")) {
 }
 if (reason !== undefined) {
   console.log(`Installing the locked dependencies (${reason}; this takes a minute or two) ...`);
-  // The bundled Node is newer than the one that runs npm here, so npm's engine warnings would mislead.
-  // `npm pack --dry-run` passes its option on.
-  const words = ["ci", "--no-audit", "--no-fund", "--no-dry-run", "--loglevel=error"];
-  const result = spawnSync("npm", words, { stdio: "inherit" });
+  // The scripts get a Node that is new enough, so npm's engine warnings would mislead.
+  // `npm pack --dry-run` passes its option on. On Windows, npm needs a shell.
+  const result = spawnSync("npm ci --no-audit --no-fund --no-dry-run --loglevel=error", {
+    shell: true,
+    stdio: "inherit",
+  });
   if (result.status !== 0) {
     console.error("npm ci failed: see above. Meridian needs npm 10 or newer and access to a package registry.");
     process.exit(1);
   }
 }
+addNodeToClone();

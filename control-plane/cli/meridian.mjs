@@ -3,14 +3,18 @@
 // the installed package. Plain JavaScript on purpose.
 
 import { existsSync } from "node:fs";
+import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
-import { findDependency, runModule } from "../tools/package/own-node.mjs";
+import { runModule } from "../tools/package/own-node.mjs";
 
 const root = new URL("../../", import.meta.url);
 const source = new URL("./main.node.ts", import.meta.url);
 const isClone = existsSync(source);
 
-if (findDependency("commander") === undefined) {
+try {
+  createRequire(import.meta.url).resolve("commander");
+} catch (error) {
+  if (error.code !== "MODULE_NOT_FOUND") throw error;
   const install = isClone ? `npm ci --prefix "${fileURLToPath(root)}"` : "npm install";
   console.error(`Meridian's dependencies are missing. Install them once with:  ${install}`);
   process.exit(1);

@@ -1,7 +1,7 @@
 // Meridian as its users get it: installed by npm outside the checkout, and run through npx with the machine's own Node.
 // The tests of a project run in order, as a user's commands do.
 
-import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { publint } from "publint";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
@@ -10,6 +10,7 @@ import { Shop } from "../../origin/example/shop.node.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import { run } from "../sites/program.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
+import { addNativeSite } from "./native-site.node.ts";
 import { gitUrlIn, isHit, makeScratch, Project } from "./project.node.ts";
 
 const port = await freeFrontDoor();
@@ -59,6 +60,24 @@ async function expectFourJobs(project: Project, wranglerFile: string): Promise<v
   expect(await dryRun(project, wranglerFile)).toContain(SITE);
 }
 
+/** The site of `addNativeSite` starts with the machine's Node, and Meridian caches and purges its page. */
+async function expectSiteBehindCdn(project: Project): Promise<void> {
+  const node = (await project.run("node -p process.execPath")).trim();
+  await project.serving(`npm start -- ${port + 32}`, () =>
+    project.serving(`${UP} --origin ${at(32)}`, async () => {
+      expect(await textOf(PAGE)).toBe(node);
+      await expectHitUntilPurge(project, "/products/7");
+    }),
+  );
+}
+
+test("the tarball's installation leaves a site with a native module its Node", async () => {
+  const project = new Project(join(scratch, "my native site"));
+  await project.copyFrom(inject("installation"));
+  await addNativeSite(project);
+  await expectSiteBehindCdn(project);
+});
+
 describe("the tarball, installed in an empty folder without install scripts", () => {
   const project = new Project(join(scratch, "my new cdn"));
   let installed: string[];
@@ -100,7 +119,9 @@ describe("the tarball, installed in an empty folder without install scripts", ()
   });
 
   test("runs with neither ps nor a shell on the search path", async () => {
-    const bare = UP.replace("npx meridian", "env PATH=node_modules/.bin meridian");
+    const onlyNode = new Project(join(scratch, "bin")).folder;
+    symlinkSync((await project.run("node -p process.execPath")).trim(), join(onlyNode, "node"));
+    const bare = UP.replace("npx meridian", "env PATH=../bin:node_modules/.bin meridian");
     await project.serving(bare, async () => {
       await expect.poll(() => isHit(PAGE)).toBe(true);
       await expect(project.run(bare)).rejects.toThrow("start a second one");
@@ -123,7 +144,8 @@ describe("the tarball, installed in an empty folder without install scripts", ()
   test("runs under wrangler dev, where that app does not get the control API's requests", async () => {
     const classes = 'export { Hub, Meter, Shard } from "meridian/worker";';
     project.write("meridian.worker.ts", project.read("meridian.worker.ts") + classes);
-    await project.serving(`npx ${DEV}`, async () => {
+    // wrangler by itself refuses Node 20.
+    await project.serving(`${process.execPath} node_modules/.bin/${DEV}`, async () => {
       await expectHitUntilPurge(project, `--tag product-7 --api ${DEV_CONTROL}`);
       expect(await textOf(`${DOOR}/hello/you`)).toBe('{"hello":"you"}');
       expect(await project.run(`curl -si ${DOOR}/hello/you -H Host:control.localhost`)).toMatch(/^HTTP\/1.1 40[14]/);
@@ -171,9 +193,15 @@ describe("a git URL, installed in the repository of a site that is CommonJS and 
   beforeAll(async () => {
     for (const [path, text] of Object.entries(OWN)) project.write(path, text);
     project.write("package.json", '{ "name": "site", "type": "commonjs", "scripts": { "build": "exit 1" } }');
+    await addNativeSite(project);
     await project.run("npm install --save-dev", await gitUrlIn(scratch));
     await project.run("git init");
     await project.run("git add .");
+  });
+
+  test("leaves the site and its native module their Node", async () => {
+    await expectSiteBehindCdn(project);
+    rmSync(join(project.folder, ".meridian"), { recursive: true });
   });
 
   test("does the four jobs", () => expectFourJobs(project, "meridian-cdn/wrangler.toml"));

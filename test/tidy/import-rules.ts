@@ -249,6 +249,7 @@ const OTHER_READERS = [
   "control-plane/tools/append-lines.node.ts",
   "control-plane/tools/local/door/geo-database.node.ts",
   "control-plane/tools/local/supervision/processes.node.ts",
+  "control-plane/tools/package/fetch-node.mjs",
   "control-plane/tools/package/wrangler-file.node.ts",
 ];
 

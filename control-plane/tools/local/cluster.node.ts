@@ -197,6 +197,7 @@ export class Cluster implements Controls {
   freeze(region: RegionId, signal: "SIGSTOP" | "SIGCONT"): boolean {
     const pid = this.#regions.get(region)?.process.pid;
     if (pid === undefined) return false;
+    if (process.platform === "win32") throw new Error("Windows cannot freeze a process: use kill or isolate instead");
     process.kill(pid, signal);
     this.#note(region, "frozen", signal === "SIGSTOP" ? "begun" : "ended");
     return true;

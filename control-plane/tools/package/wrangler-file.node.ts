@@ -55,6 +55,9 @@ function workerName(project: string): string {
   return ["meridian", ...words].join("-");
 }
 
+/** Yarn's Plug'n'Play has no node_modules, so npx finds no command there. */
+const RUNNER = process.versions.pnp === undefined ? "npx --no-install" : "yarn run";
+
 /** Environments do not inherit these. */
 const BINDINGS = `secrets.required = ["CLUSTER_KEY", "API_TOKENS"]
 version_metadata.binding = "VERSION"
@@ -80,7 +83,7 @@ name = "${name}"
 
 main = "${up}${SCRIPT}"
 no_bundle = true
-build = { command = "npx --no-install meridian build", watch_dir = ["${up}${basename(PROJECT.configuration)}", "${up}meridian.worker.ts"] }
+build = { command = "${RUNNER} meridian build", watch_dir = ["${up}${basename(PROJECT.configuration)}", "${up}meridian.worker.ts"] }
 compatibility_date = "${COMPATIBILITY.date}"
 compatibility_flags = ["${COMPATIBILITY.flags.join('", "')}"]
 preview_urls = false

@@ -39,7 +39,8 @@ const VARIABLES: Readonly<Record<string, string>> = {
   CLOUDFLARE_ACCOUNT_ID: "The account to deploy to, if wrangler.toml has no `account_id`.",
   NODE_EXTRA_CA_CERTS: "A file with your own certificate authority, for an HTTPS origin of the local run.",
   XDG_STATE_HOME: "`relay` keeps unsent purges in the folder `meridian` below it.",
-  XDG_CACHE_HOME: "`observe` keeps Prometheus in the folder `meridian` below it.",
+  XDG_CACHE_HOME:
+    "[A fetched Node](installing.md#node) and the Prometheus of `observe` are in the folder `meridian` below it.",
   NO_COLOR: "Turns colours off.",
 };
 

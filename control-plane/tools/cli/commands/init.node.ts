@@ -23,7 +23,7 @@ import { EXIT } from "../exit-codes.ts";
 import { adviceOn } from "../init/advice.ts";
 import { configurationText } from "../init/configuration-text.ts";
 import { isFixedHost } from "../init/find-host.ts";
-import { otherNode, servedState } from "../init/folder-warnings.node.ts";
+import { servedState } from "../init/folder-warnings.node.ts";
 import { hitAdvice } from "../init/hit-advice.ts";
 import { askerOf } from "../init/look.node.ts";
 import { summaryOf } from "../init/summary.ts";
@@ -119,9 +119,7 @@ async function init(
     .map(lossText)
     .map(({ finding, advice }) => `The site ${finding}. ${advice}.`);
   const { folder } = PROJECT;
-  const ofFolder = IS_CLONE
-    ? []
-    : [...(await servedState(ask, found, folder)), ...otherNode(folder, process.env.npm_config_user_agent)];
+  const ofFolder = IS_CLONE ? [] : await servedState(ask, found, folder);
   for (const warning of [...advice.warnings, ...losses, ...ofFolder])
     terminal.err(withDocumentPaths(`warning: ${warning}`));
   terminal.exit(EXIT.done);

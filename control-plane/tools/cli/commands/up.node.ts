@@ -7,14 +7,15 @@ import { isDeepStrictEqual } from "node:util";
 import { type Command, InvalidArgumentError } from "commander";
 import { LIMITS } from "../../../../config/limits.ts";
 import { printable } from "../../../../config/runtime/printable.ts";
-import { bytes } from "../../../../config/runtime/units.ts";
 import { regionsOf } from "../../../../config/runtime/world/places.ts";
+import { bytes } from "../../../../config/runtime/units.ts";
 import { isRegionId, REGION_IDS, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import { noMajorityWarning } from "../../../../config/schema/majority.ts";
 import type { Config, ConfigInput } from "../../../../config/schema/schema.ts";
 import type { LaunchOptions, Plan } from "../../local/launcher.node.ts";
 import { DEFAULT_FRONT_DOOR, FRONT_DOOR_RANGE } from "../../local/prepare/ports.ts";
 import { REGION_BYTES, regionsThatFit } from "../../local/prepare/region-count.ts";
+import { usableMemory } from "../../local/prepare/usable-memory.node.ts";
 import type { UsableSource } from "../../local/sources/config-source.node.ts";
 import { lastSaved, type Stamps, stamp } from "../../local/sources/stamps.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
@@ -206,7 +207,7 @@ interface ChosenRegions {
 function chooseRegions(config: Config, wanted: readonly RegionId[] | undefined, running = 0): ChosenRegions {
   if (wanted !== undefined) return { regions: wanted };
   // A restart frees the memory of the running regions.
-  const available = bytes(process.availableMemory() + running * REGION_BYTES);
+  const available = bytes(usableMemory() + running * REGION_BYTES);
   const { regions, leftOut } = regionsThatFit(regionsOf(config), available, config.memoryMiB);
   if (leftOut.length === 0) return { regions };
   return {

@@ -50,11 +50,7 @@ export const checkMachine = (facts: MachineFacts): CheckResult[] => [
 const checkNode = ({ node }: MachineFacts): CheckResult =>
   Number.parseInt(node, 10) >= LEAST_NODE
     ? ok("node", node)
-    : problem(
-        "node",
-        `${node}; ${LEAST_NODE} or newer is needed`,
-        "Install the Node of this project: npm install --include=optional",
-      );
+    : problem("node", `${node}; ${LEAST_NODE} or newer is needed`, "Use npx meridian, which fetches one");
 
 function checkNpm({ npm }: CloneFacts): CheckResult {
   const advice = `Install npm ${LEAST_NPM} or newer; npm start and npm test need it`;

@@ -1,11 +1,11 @@
 // Gathers the facts about this machine.
 
-import { execFile } from "node:child_process";
+import { exec, execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { bytes } from "../../../../config/runtime/units.ts";
 import { REGION_IDS, type RegionId } from "../../../../config/runtime/world/regions.ts";
 import { isFree } from "../../local/prepare/free-ports.node.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "../../local/prepare/ports.ts";
+import { usableMemory } from "../../local/prepare/usable-memory.node.ts";
 import type { RunRecord } from "../../local/state/state-files.ts";
 import { IS_CLONE, PROJECT } from "../../package/locations.node.ts";
 import type { CloneFacts, MachineFacts, NeededPort } from "./machine-checks.ts";
@@ -25,7 +25,7 @@ export async function machineFacts(
     node: process.versions.node,
     takenPorts: run === "other" ? undefined : await taken(record ? portsOfStoppedRegions(record) : defaultPorts()),
     frontDoor: record?.frontDoor,
-    availableMemory: bytes(process.availableMemory()),
+    availableMemory: usableMemory(),
     regions: configured.filter((region) => record?.regions[region] === undefined),
     ...(IS_CLONE && { clone: await cloneFacts() }),
   };
@@ -38,8 +38,9 @@ async function cloneFacts(): Promise<CloneFacts> {
   return { npm, packageFault, browser: findBrowser() };
 }
 
+/** On Windows, npm needs a shell. */
 const npmVersion = (): Promise<string | undefined> =>
-  runProgram("npm", ["--version"]).then(
+  promisify(exec)("npm --version").then(
     ({ stdout }) => stdout.trim(),
     () => undefined,
   );

@@ -1,12 +1,11 @@
 // What Meridian's installation changes for the site in whose folder it is: its development server may serve
-// `.meridian/`, which holds the control token, and npm may run its scripts with another Node.
+// `.meridian/`, which holds the control token.
 
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { readTextLeniently } from "../../../../config/runtime/read-text.node.ts";
 import { isLoopback } from "../../../../config/runtime/spelling/loopback.ts";
-import { upwardFrom } from "../../package/locations.node.ts";
 import { viteBaseOf } from "./programs.ts";
 import type { AskSite } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
@@ -42,16 +41,4 @@ async function isServed(ask: AskSite, { origin, host }: SiteSurvey, file: string
     if (answer?.status === 200 && Number(answer.fields["content-length"]) === statSync(file).size) return true;
   }
   return false;
-}
-
-/** A warning if npm has put the Node from Meridian's dependencies on the search path of the scripts in `folder`. */
-export function otherNode(folder: string, userAgent = "", version: string = process.versions.node): readonly string[] {
-  const [, usual] = /^npm\/\S+ node\/v(\d+)/.exec(userAgent) ?? [];
-  const [own] = version.split(".");
-  const manifest = join(folder, "package.json");
-  const hasScripts = existsSync(manifest) && /"(?:build|dev|start)"\s*:/.test(readTextLeniently(manifest));
-  // npm 10 removes the link.
-  const isLinked = upwardFrom(folder).some((above) => existsSync(join(above, "node_modules/.bin/node")));
-  if (!hasScripts || !isLinked || usual === undefined || usual === own) return [];
-  return [`npm runs this project's scripts with Meridian's Node ${own}. To keep Node ${usual}, see docs/installing.md`];
 }

@@ -16,7 +16,7 @@ import { firstPathOf } from "../../../../control-plane/tools/cli/doctor/first-pa
 import { adaptExample } from "../../../../control-plane/tools/cli/init/adapt-example.node.ts";
 import { type Advice, adviceOn, routesInUse } from "../../../../control-plane/tools/cli/init/advice.ts";
 import { configurationText } from "../../../../control-plane/tools/cli/init/configuration-text.ts";
-import { otherNode, servedState } from "../../../../control-plane/tools/cli/init/folder-warnings.node.ts";
+import { servedState } from "../../../../control-plane/tools/cli/init/folder-warnings.node.ts";
 import { hitAdvice } from "../../../../control-plane/tools/cli/init/hit-advice.ts";
 import { lifetimeOn } from "../../../../control-plane/tools/cli/init/lifetimes.ts";
 import { askerOf } from "../../../../control-plane/tools/cli/init/look.node.ts";
@@ -323,13 +323,6 @@ describe("the project's folder", () => {
     const folder = folderWith({ ".meridian/.gitignore": "*\n", ...(vite && { "vite.config.ts": vite }) });
     const warnings = await servedState(asking(site), await surveyed(site, undefined, LOCAL), folder);
     expect(warnings).toEqual(warning === undefined ? [] : [expect.stringMatching(warning)]);
-  });
-
-  test("gets a warning about Node only if npm has linked Meridian's", () => {
-    const site = { "package.json": '{ "scripts": { "build": "vite build" } }' };
-    const warnings = (files: Record<string, string>) => otherNode(folderWith(files), "npm/11 node/v22.1.0", "24.0.0");
-    expect(warnings({ ...site, "node_modules/.bin/node": "" })).toEqual([expect.stringContaining("To keep Node 22")]);
-    expect(warnings(site)).toEqual([]);
   });
 });
 

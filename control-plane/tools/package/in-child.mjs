@@ -1,0 +1,28 @@
+// `node in-child.mjs MODULE ...` runs a module for a parent whose Node is too old (own-node.mjs), so that the two behave
+// like one process. The module gets each signal once, and stops if the parent is killed.
+
+import { pathToFileURL } from "node:url";
+
+/** How long a busy machine may take to forward a signal. */
+const FORWARD_MILLIS = 1000;
+
+// The parent forwards every signal, because `kill PID` reaches only the parent. Ctrl-C reaches both processes, and so
+// arrives here twice. `up` would take the copy for a second Ctrl-C, and exit without its cleanup.
+const ignore = () => undefined;
+const emit = process.emit.bind(process);
+process.emit = (event, ...details) => {
+  if (["SIGINT", "SIGTERM", "SIGHUP"].includes(event)) {
+    if (process.listeners(event).includes(ignore)) return true;
+    // Without a listener, the copy would end a module that listens only once.
+    process.on(event, ignore);
+    setTimeout(() => process.off(event, ignore), FORWARD_MILLIS).unref();
+  }
+  return emit(event, ...details);
+};
+
+if (!process.connected) process.exit(1);
+process.on("disconnect", () => process.kill(process.pid, "SIGTERM"));
+process.channel.unref();
+
+process.argv.splice(1, 1);
+await import(pathToFileURL(process.argv[1]).href);
