@@ -1,6 +1,6 @@
 // Runs before `npm start` and `npm test` with whatever Node the machine has: installs the locked dependencies when what
-// is installed differs from the lockfile, and a newer Node if the machine's is too old. With `--check` it
-// installs nothing: it prints the difference, if there is one, and exits with 1.
+// is installed differs from the lockfile, and a newer Node if the machine's is too old.
+// With `--check` it installs nothing: it prints the difference, if there is one, and exits with 1.
 
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";

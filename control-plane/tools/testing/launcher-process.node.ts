@@ -7,6 +7,9 @@ import { pathToFileURL } from "node:url";
 import { moduleFile, packageFile } from "../package/locations.node.ts";
 import type { Answered, Asked, Question, Results } from "./messages.ts";
 
+/** The options without which Yarn's Plug'n'Play finds no package, such as `--require "/my site/.pnp.cjs"`. */
+const OF_YARN = /--[\w-]+ (?:"[^"]*\.pnp\.[^"]*"|\S*\.pnp\.\S*)/g;
+
 export class LauncherProcess {
   readonly #child: ChildProcess;
   readonly #waiting = new Map<number, (answered: Answered) => void>();
@@ -17,7 +20,7 @@ export class LauncherProcess {
 
   private constructor(execPath: string) {
     // The test's own options, such as a loader or a debugger's port, are not for this process.
-    const env = { ...process.env, NODE_OPTIONS: undefined };
+    const env = { ...process.env, NODE_OPTIONS: process.env.NODE_OPTIONS?.match(OF_YARN)?.join(" ") };
     const main = moduleFile("control-plane/tools/testing/main.node.ts");
     this.#child = fork(main, { execPath, execArgv: [], env, stdio: ["ignore", "ignore", "inherit", "ipc"] });
     this.#child.on("message", (answered: Answered) => this.#waiting.get(answered.id)?.(answered));
