@@ -82,10 +82,10 @@ export const edgeLayers: Rule = (files) => {
     });
 };
 
-/** Only the command line's entries import the tools, so nothing that is deployed depends on them. */
+/** Only the command line's entries and a clone's installer import the tools, so nothing that is deployed depends on them. */
 export const toolsApart: Rule = (files) =>
   files
-    .filter(({ path }) => !/^(?:test|control-plane\/(?:tools|cli))\//.test(path))
+    .filter(({ path }) => !/^(?:test|\.ci|control-plane\/(?:tools|cli))\//.test(path))
     .flatMap((file) =>
       targetsOf(file)
         .filter((target) => target.startsWith("control-plane/tools/"))
