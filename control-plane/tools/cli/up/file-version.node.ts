@@ -1,6 +1,7 @@
 // Brings a local run's routes and origins in line with its file, unless an applied version is newer (newer-word.ts).
 // It calls a region's own control port, because the doors are closed during a start and a restart.
 
+import { ENDLESS_MILLIS } from "../../../../config/runtime/waits.ts";
 import { SAVED_COMMENT } from "../../../../config/version/version.ts";
 import type { ConfigState } from "../../../api/rollout/schemas.ts";
 import { ROUTES } from "../../../api/routes.ts";
@@ -16,6 +17,8 @@ import { type AppliedVersion, appliedAfter, holdingAtStart } from "./newer-word.
 
 /** How often a saved file is sent if `config apply` gets in between. */
 const ATTEMPTS = 3;
+/** On a busy machine, a timeout would report a save as refused that then takes effect. */
+const PATIENTLY = { timeoutMillis: ENDLESS_MILLIS };
 /** Settings that a line names. */
 const NAMED_CHANGES = 4;
 
@@ -53,21 +56,21 @@ async function withClient<Value>(cluster: Cluster, use: (client: ApiClient) => P
 }
 
 async function differing(client: ApiClient, id: string, settings: WrittenSettings): Promise<string[]> {
-  return differences(answered(await client.ask(ROUTES.version, { parameters: { id } })), settings).map(
+  return differences(answered(await client.ask(ROUTES.version, { parameters: { id } }, PATIENTLY)), settings).map(
     ({ path }) => path,
   );
 }
 
 /** Ends a trial that began before the file was saved. */
 async function withoutOlderTrial(client: ApiClient, savedAt: number): Promise<ConfigState> {
-  const state = answered(await client.ask(ROUTES.config, {}));
+  const state = answered(await client.ask(ROUTES.config, {}, PATIENTLY));
   if (state.trial === undefined || appliedAfter(state, state.trial.version, savedAt)) return state;
   const body = { to: state.version, comment: "the file was saved" };
-  return { ...answered(await client.ask(ROUTES.rollback, { body })), trial: undefined };
+  return { ...answered(await client.ask(ROUTES.rollback, { body }, PATIENTLY)), trial: undefined };
 }
 
 const sendFile = (client: ApiClient, settings: WrittenSettings): Promise<ApiAnswer<ConfigState>> =>
-  client.ask(ROUTES.applyVersion, { body: { ...settings, canary: "none", comment: SAVED_COMMENT } });
+  client.ask(ROUTES.applyVersion, { body: { ...settings, canary: "none", comment: SAVED_COMMENT } }, PATIENTLY);
 
 /** Applies a file that was saved during the run, and waits until the edges use it. Rejects if the API refuses it. */
 export const applySaved = (cluster: Cluster, { settings, savedAt }: SavedSettings): Promise<SaveOutcome> =>
@@ -101,7 +104,7 @@ export const settleAtStart = (cluster: Cluster, file: SavedSettings, start: Last
     } else if (paths.length > 0 && holding !== undefined) {
       const body = { to: holding.id, comment: `${holding.id}, which is newer than the file` };
       if (holding.id !== state.version)
-        await takeOver(cluster, answered(await client.ask(ROUTES.rollback, { body })).version);
+        await takeOver(cluster, answered(await client.ask(ROUTES.rollback, { body }, PATIENTLY)).version);
       notices.push(staysText(holding, paths));
     }
     await writeLastStart(cluster.stateFolder, start);
