@@ -261,7 +261,8 @@ export function listing(
     if (isInvalidated() || wouldReplaceByError(ports, fetch, response.status)) return;
     if (settling || ports.knowledge.purges.verdict(target, entry.seen) === "hard") return;
     const { policy, request, key, url } = fetch;
-    const fetched = { policy, tier: request.context.tier, isFromOrigin: isFromOrigin(answer) };
+    const followsScout = fetch.expects?.follows === "scout";
+    const fetched = { policy, tier: request.context.tier, isFromOrigin: isFromOrigin(answer), followsScout };
     ports.store.put({ key, url, vary, variant }, { ...entry, body }, fetched);
   };
   return { entry, vary, variant, settling, isInvalidated: isInvalidated(), withheld: fetch.withheld, store };

@@ -88,6 +88,8 @@ export interface FetchedFor {
   readonly tier: RequestContext["tier"];
   /** No tier above has the entry. */
   readonly isFromOrigin?: boolean;
+  /** It is the first fill of its URL, which was looked up before only for a scout. */
+  readonly followsScout?: boolean;
 }
 
 /** An entry that waits to be written. */
@@ -236,7 +238,7 @@ export class Shelf {
    * or if it belongs to a large object. The tier that asks the origin writes some others as well, so all of a quiet site
    * survives a restart. It always writes an immutable file, because the next deployment may delete it at the origin.
    */
-  stored(rowKey: RowKey, entry: Entry, { policy, tier, isFromOrigin }: FetchedFor): void {
+  stored(rowKey: RowKey, entry: Entry, { policy, tier, isFromOrigin, followsScout }: FetchedFor): void {
     this.#notes.withdraw(rowKey.key);
     const isLastTier = tier === "shield" || isFromOrigin;
     if (entry.isShelved) {
@@ -244,7 +246,9 @@ export class Shelf {
       return;
     }
     this.outdate(rowKey);
-    const wasLacked = this.#ports.frequencies.of(keyHash(rowKey)) > 1;
+    // The shard below writes such a fill. A second row at the shield would double the billed writes of new pages.
+    const isWrittenBelow = tier === "shield" && followsScout;
+    const wasLacked = !isWrittenBelow && this.#ports.frequencies.of(keyHash(rowKey)) > 1;
     const isOnlyCopy = isFromOrigin && entry.target.isImmutable;
     const isNeeded = wasLacked || isLarge(entry) || isOnlyCopy;
     if (isNeeded || (isLastTier && this.#mayWriteFirst())) this.#offer(rowKey, entry, policy);

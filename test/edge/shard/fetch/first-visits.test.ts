@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { FILL_AGENT } from "../../../../config/runtime/browser-fields.ts";
 import { HEAD_FILL_BYTES } from "../../../../edge/shard/fetch/head-as-get.ts";
 import { NOTE_MILLIS, NOTE_RATE } from "../../../../edge/shard/shelf/scout-notes.ts";
+import { SHELF_FIRST_WRITE_BURST } from "../../../../edge/shard/shelf/shelf.ts";
 import { FillAllowance, HITS_PER_EARLY_FILL, MOST_EARLY_FILLS } from "../../../../edge/sharing/fill-allowance.ts";
 import { navigationFields, withCookie } from "../../../fixtures/browser-fields.ts";
 import { TwoTiers } from "../../../fixtures/two-tiers.ts";
@@ -130,6 +131,17 @@ describe("a scout's note on disk", () => {
     loseIsolates(site);
     expect(site.shield.rows.rows.size).toBeLessThanOrEqual(NOTE_RATE.burst);
   });
+});
+
+test("a busy shield leaves the row of a first fill to the visitors' region", async () => {
+  const site = siteOf();
+  const pages = SHELF_FIRST_WRITE_BURST + 5;
+  await inTurn(pages, (index) => inTurn(2, () => site.get(`/${index}`, BROWSER)));
+  const written = [site.shard, site.shield].map(({ shelf }) => {
+    shelf.write();
+    return shelf.counts.written;
+  });
+  expect(written).toEqual([pages, SHELF_FIRST_WRITE_BURST]);
 });
 
 describe("HEAD", () => {
