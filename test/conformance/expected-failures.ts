@@ -146,8 +146,9 @@ export const EXPECTED_FAILURES: Readonly<Record<string, Expected>> = {
     "conditional-etag-vary-headers-mismatch",
   ),
   ...because(
-    "a HEAD that shows no validator proves nothing about the stored body",
+    "a HEAD renews a small expired response with a GET, as in nginx",
     "RFC 9111 section 4.3.5",
+    "head-writethrough",
     "head-200-freshness-update",
     "head-200-update",
     "head-200-retain",
