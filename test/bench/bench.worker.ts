@@ -5,11 +5,15 @@
 
 import { DurableObject } from "cloudflare:workers";
 import type { Environment } from "../../config/runtime/node/environment.worker.ts";
+import { allowance } from "../../edge/shard/isolate.worker.ts";
 import { CONTEXT_FIELD, FACTS_FIELD, type RequestContext } from "../../edge/tier/wire.ts";
 import edge from "../../edge/worker.ts";
 import { storeCalls, withStore } from "./default-route.worker.ts";
 
 export { Hub, Meter, Shard } from "../../edge/worker.ts";
+
+// The rows for new URLs measure a scout together with its fill.
+allowance.lift();
 
 interface BenchEnvironment extends Environment {
   readonly CONSTANT: DurableObjectNamespace<Constant>;
