@@ -136,7 +136,9 @@ describe("a scout's note on disk", () => {
 test("a busy shield leaves the row of a first fill to the visitors' region", async () => {
   const site = siteOf();
   const pages = SHELF_FIRST_WRITE_BURST + 5;
-  await inTurn(pages, (index) => inTurn(2, () => site.get(`/${index}`, BROWSER)));
+  await inTurn(pages, (index) =>
+    inTurn(2, (visit) => site.get(`/${index}`, BROWSER, "GET", { requestId: `${visit}`.repeat(32) })),
+  );
   const written = [site.shard, site.shield].map(({ shelf }) => {
     shelf.write();
     return shelf.counts.written;
