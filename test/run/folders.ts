@@ -50,7 +50,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "package/edits",
   ],
   "control-plane/tools/monitoring/": scenarios("alerts"),
-  "control-plane/tools/package/": ["package/install"],
+  "control-plane/tools/package/": ["scenario/own-node", "package/install"],
   "control-plane/tools/testing/": ["scenario/advance", "scenario/test-api", "package/tutorial", "package/cache-tests"],
 
   "docs/cache-tests.md": ["package/cache-tests"],
